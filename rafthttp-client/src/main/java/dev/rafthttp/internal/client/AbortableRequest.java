@@ -6,8 +6,8 @@ import org.eclipse.jetty.client.Response;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request that one thread sends, and any other thread may abort at the same moment. If Jetty's own request is aborted
- * while it is being sent, it throws, and never calls its listener.
+ * A request that any thread may abort while another thread is sending it. Aborting a Jetty request during {@code send}
+ * makes it throw without notifying its listener.
  */
 final class AbortableRequest {
     private final Request request;
@@ -19,14 +19,14 @@ final class AbortableRequest {
     }
 
     /**
-     * Sends the request. Call once.
+     * Sends the request. Must be called only once.
      *
-     * @param ended called once with the result of the exchange, also if the request was aborted before
+     * @param ended called once with the result, even if the request was already aborted
      */
     void send(Response.CompleteListener ended) {
         request.send(ended);
-        // This thread first writes sent, then reads the cause. A thread that aborts first writes the cause, then
-        // reads sent. One of the two therefore sees the other, and aborts.
+        // send() writes sent and then reads the cause; abort() writes the cause and then reads sent. At least one of
+        // them therefore sees the other's write and aborts the request.
         sent = true;
         Throwable cause = aborted.get();
         if (cause != null) {
@@ -34,10 +34,7 @@ final class AbortableRequest {
         }
     }
 
-    /**
-     * Ends the exchange, unless it has ended, and closes its connection. Any thread, any number of times; the first
-     * cause counts.
-     */
+    /** Aborts the exchange if it is still active, and closes its connection. Thread-safe; the first cause wins. */
     void abort(Throwable cause) {
         if (aborted.compareAndSet(null, cause) && sent) {
             request.abort(cause);

@@ -35,7 +35,7 @@ import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.util.BufferUtil;
 import org.jspecify.annotations.Nullable;
 
-/** Posts the batches of one stream. Any thread. */
+/** Posts the batches of one stream. Thread-safe. */
 final class HttpBatches implements BatchSender.Transport {
 
     private static final Pattern ACK = Pattern.compile("(\\d{1,18}) (\\d{1,18}) (\\d{1,18})");
@@ -49,7 +49,7 @@ final class HttpBatches implements BatchSender.Transport {
     private final Checksums checksums;
     private final String id = UUID.randomUUID().toString();
 
-    /** The incarnation that accepted the stream; null before that. */
+    /** The peer incarnation that accepted the stream, or null if the stream has not been accepted yet. */
     private volatile @Nullable String receiver;
 
     HttpBatches(
@@ -89,7 +89,7 @@ final class HttpBatches implements BatchSender.Transport {
                         fields.put(Protocol.POSITION, batch.position().name().toLowerCase(Locale.ROOT));
                     }
                 })
-                // Missing acknowledgements end a silent stream.
+                // The acknowledgement timeout detects a silent stream.
                 .idleTimeout(0, TimeUnit.MILLISECONDS)
                 .body(new ByteBufferRequestContent(Protocol.OCTETS, Buffers.split(batch.body())))
                 .onResponseHeaders(response -> {

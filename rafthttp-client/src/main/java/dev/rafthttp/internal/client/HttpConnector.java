@@ -22,7 +22,7 @@ import org.eclipse.jetty.http.HttpScheme;
 import org.eclipse.jetty.http.HttpStatus;
 import org.jspecify.annotations.Nullable;
 
-/** Dials the streams of one peer with Jetty's client. Any thread. */
+/** Dials one peer's streams using Jetty's client. Thread-safe. */
 record HttpConnector(PeerEnvironment environment, HttpClient http, RequestHeaders headers, Peer peer)
         implements Connector {
 

@@ -23,7 +23,7 @@ import org.eclipse.jetty.client.Response;
 import org.eclipse.jetty.client.Result;
 import org.eclipse.jetty.http.HttpStatus;
 
-/** Posts messages to one peer's {@code /raft}. */
+/** Posts messages to one peer's {@code /raft} endpoint. */
 final class HttpPoster implements Poster {
 
     private static final int MAX_RESPONSE_BYTES = 64 << 10;
@@ -35,7 +35,7 @@ final class HttpPoster implements Poster {
 
     /**
      * @param addressee supplies the peer, which is created after its poster
-     * @param readTimeout the silence after which a post fails, before round trips are added
+     * @param readTimeout the base idle timeout for a post, extended according to the round-trip time
      */
     HttpPoster(HttpClient http, RequestHeaders headers, Supplier<Peer> addressee, Duration readTimeout) {
         this.http = http;
@@ -63,7 +63,7 @@ final class HttpPoster implements Poster {
                     }
                 })
                 .idleTimeout(peer.stats().detector().closeNanos(readNanos), TimeUnit.NANOSECONDS)
-                // At this event Jetty has a connection, and writes next.
+                // Jetty fires this event once it has a connection, just before the first write.
                 .onRequestBegin(request -> outcome.begun())
                 .onResponseHeaders(response ->
                         ResponseErrors.closeUnlessSuccess(headers.cluster(), response, HttpStatus.NO_CONTENT_204))
@@ -74,8 +74,8 @@ final class HttpPoster implements Poster {
                         Response response = result.getResponse();
                         boolean taken =
                                 ResponseErrors.isSuccess(headers.cluster(), response, HttpStatus.NO_CONTENT_204);
-                        // If a peer refuses before it has read the whole body, the request fails, but the refusal
-                        // counts.
+                        // If the peer rejects the request before reading the whole body, the write fails. Report the
+                        // rejection instead of that failure.
                         if (result.getResponseFailure() != null || taken && result.isFailed()) {
                             outcome.failed(result.getFailure());
                         } else if (taken) {

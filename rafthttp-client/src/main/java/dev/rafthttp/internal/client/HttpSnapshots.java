@@ -42,7 +42,7 @@ import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.http.HttpStatus;
 
-/** Makes the requests for the snapshots to one peer. Any thread. */
+/** Sends the HTTP requests that transfer snapshots to one peer. Thread-safe. */
 final class HttpSnapshots implements SnapshotClient {
     private static final Set<Integer> UNSUPPORTED =
             Set.of(HttpStatus.NOT_FOUND_404, HttpStatus.METHOD_NOT_ALLOWED_405, HttpStatus.NOT_IMPLEMENTED_501);
@@ -69,8 +69,8 @@ final class HttpSnapshots implements SnapshotClient {
     @Override
     public SnapshotTransfer post(
             Message message, SourceReader data, SnapshotDelivery delivery, SnapshotScheduler.Share pacing) {
-        // WIRE: no "Expect: 100-continue". If Go's server rejects such a request after it has begun to read the body,
-        // it does not read the rest, and the reset of the connection loses the response.
+        // WIRE: omit "Expect: 100-continue". If Go's server rejects such a request partway through the body, it does
+        // not drain the rest, and the resulting connection reset discards the response.
         Request request = headers.preparePost(http.newRequest(delivery.url()), addressee)
                 .path(Protocol.SNAPSHOT_PATH)
                 .idleTimeout(environment.config().timers().snapshotTimeout().toMillis(), TimeUnit.MILLISECONDS);

@@ -7,8 +7,9 @@ import org.eclipse.jetty.client.transport.HttpRequest;
 import org.eclipse.jetty.http.HttpStatus;
 
 /**
- * Passes over any number of 1xx responses, as RFC 9110, section 15.2 requires. Jetty's own handler takes the second
- * {@code 100 Continue}, which proxies written in Go send, for the final response, and keeps back a final response that comes without one.
+ * Skips any number of 1xx responses, as required by RFC 9110, section 15.2. Jetty's default handler mistakes a second
+ * {@code 100 Continue}, which Go proxies send, for the final response. It also buffers a final response that is not
+ * preceded by {@code 100 Continue}.
  */
 final class InterimResponses extends ProcessingProtocolHandler {
 
@@ -17,7 +18,7 @@ final class InterimResponses extends ProcessingProtocolHandler {
         return HttpStatus.isInterim(response.getStatus());
     }
 
-    /** Lets a request with {@code Expect: 100-continue} send its body. */
+    /** Starts sending the body of a request with {@code Expect: 100-continue}. */
     static void proceed(Request request) {
         ((HttpRequest) request).getConversation().getExchanges().getLast().proceed(null, null);
     }

@@ -7,19 +7,22 @@ import java.util.regex.Pattern;
 /**
  * The number of bytes after which the JDK updates the keys of a TLS 1.3 connection.
  *
- * <p>WIRE: once it has read that many, the JDK sends a KeyUpdate for every record until the other end responds. An etcd member
- * does not read a connection on which it writes a stream, so these pile up, and then the stream stalls. Such a stream is
- * therefore reopened well before the limit.
+ * <p>WIRE: after reading that many bytes, the JDK sends a KeyUpdate for every record until the peer responds. etcd
+ * never reads from a connection on which it writes a stream, so these messages accumulate until the stream stalls. Such
+ * streams are therefore reopened well before the limit.
  */
 final class KeyLimit {
     private static final Pattern LIMIT = Pattern.compile("(?i)KeyUpdate\\s+(2\\^)?(\\d{1,18})");
 
-    /** In this JVM: 2^37, unless the security property {@code jdk.tls.keyLimits} was changed. */
+    /** The limit in this JVM: 2^37, unless overridden by the {@code jdk.tls.keyLimits} security property. */
     static final long BYTES = parse(Objects.requireNonNullElse(Security.getProperty("jdk.tls.keyLimits"), ""));
 
     private KeyLimit() {}
 
-    /** The lowest limit in a value such as {@code AES/GCM/NoPadding KeyUpdate 2^37, …}; the largest long if it has none. */
+    /**
+     * Returns the lowest limit in a value such as {@code AES/GCM/NoPadding KeyUpdate 2^37, …}, or {@link
+     * Long#MAX_VALUE} if there is none.
+     */
     static long parse(String limits) {
         return LIMIT.matcher(limits)
                 .results()

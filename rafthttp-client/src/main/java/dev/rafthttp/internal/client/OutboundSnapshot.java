@@ -32,15 +32,15 @@ import org.eclipse.jetty.util.Callback;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One {@code POST /raft/snapshot}, from the request's headers to the response.
+ * A single {@code POST /raft/snapshot} exchange.
  *
- * <p>Jetty's threads call it. It ends exactly once, together with the exchange. A thread that ends the exchange early
- * first writes the cause to {@link #endCause}.
+ * <p>Called by Jetty's threads. The transfer completes exactly once, when the exchange completes. A thread that aborts
+ * the exchange first stores the cause in {@link #endCause}.
  */
 final class OutboundSnapshot extends BufferingResponseListener implements SnapshotTransfer {
     private static final int MAX_RESPONSE_BYTES = 64 << 10;
 
-    /** The most that Jetty writes at once. */
+    /** Maximum size of a single write. */
     private static final int BUFFER_BYTES = 64 << 10;
 
     private final ClusterId cluster;
@@ -51,7 +51,7 @@ final class OutboundSnapshot extends BufferingResponseListener implements Snapsh
     private final SnapshotScheduler.Share pacing;
     private final PeerEnvironment environment;
 
-    /** Belongs to the one read or write that is under way. */
+    /** Owned by the read or write in progress; they never overlap. */
     private final ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
 
     private final AbortableRequest request;
@@ -59,7 +59,7 @@ final class OutboundSnapshot extends BufferingResponseListener implements Snapsh
     private final CompletableFuture<Void> outcome = new CompletableFuture<>();
     private final AtomicReference<@Nullable RaftTransportException> endCause = new AtomicReference<>();
 
-    /** @param request complete, except for its body */
+    /** @param request the fully configured request, without a body */
     OutboundSnapshot(
             PeerEnvironment environment,
             MemberId peer,
@@ -76,14 +76,15 @@ final class OutboundSnapshot extends BufferingResponseListener implements Snapsh
         this.delivery = delivery;
         this.pacing = pacing;
         this.environment = environment;
-        // WIRE: chunked even where the size is known, as etcd's is. So data of another size never looks complete.
+        // WIRE: like etcd, use chunked encoding even if the size is known. A body of the wrong size can then be aborted
+        // before it looks complete.
         this.request = new AbortableRequest(
                 request.onRequestBegin(begun -> delivery.begun()).body(body));
     }
 
     @Override
     public CompletionStage<Void> send() {
-        // First, so that no request is left behind if there is no memory for it.
+        // Allocate before sending, so that an OutOfMemoryError does not leak the request.
         ByteBuffer prefix = prefix();
         delivery.meter().resumed(0);
         request.send(this);
@@ -124,7 +125,7 @@ final class OutboundSnapshot extends BufferingResponseListener implements Snapsh
             delivery.meter().add(bytes);
             then.run();
         };
-        // A write that fails ends the exchange, which reports the failure.
+        // A failed write fails the exchange, and onComplete() reports it.
         body.write(false, piece, Callback.from(Callback.InvocationType.NON_BLOCKING, written, cause -> {}));
     }
 
@@ -141,7 +142,7 @@ final class OutboundSnapshot extends BufferingResponseListener implements Snapsh
         return prefix.flip();
     }
 
-    /** The peer then sees an incomplete body, and stores nothing. */
+    /** Aborts the transfer. The peer receives a truncated body and discards it. */
     @Override
     public void end(RaftTransportException cause) {
         endCause.compareAndSet(null, cause);
@@ -155,7 +156,7 @@ final class OutboundSnapshot extends BufferingResponseListener implements Snapsh
         super.onHeaders(response);
     }
 
-    /** The whole response has arrived. A refusal ends the body. A success must have come after the body. */
+    /** Aborts the request body if the peer rejected it. A success counts only once the whole body has been sent. */
     @Override
     public void onSuccess(Response response) {
         if (isRefusal(response)) {
@@ -179,7 +180,7 @@ final class OutboundSnapshot extends BufferingResponseListener implements Snapsh
         }
     }
 
-    /** Whether at least the headers of a response have arrived, and it is not a success. */
+    /** Returns whether the headers of an unsuccessful final response have been received. */
     private boolean isRefusal(@Nullable Response response) {
         return response != null
                 && response.getStatus() >= HttpStatus.OK_200

@@ -22,7 +22,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.eclipse.jetty.client.HttpClient;
 
-/** A peer, together with everything that dials it: its streams, posts, snapshots and prober. Any thread. */
+/** Holds a peer and its outbound components: stream dialers, poster, snapshot sender and prober. Thread-safe. */
 final class PeerConnections {
 
     private final Poster poster;
@@ -44,7 +44,7 @@ final class PeerConnections {
             Dialect dialect,
             boolean remote) {
         this.environment = environment;
-        // As etcd's ConnReadTimeout, which applies to posts too.
+        // etcd also applies its ConnReadTimeout to posts.
         poster = new HttpPoster(
                 http, headers, this::peer, environment.config().timers().readTimeout());
         if (!remote) {
@@ -62,8 +62,8 @@ final class PeerConnections {
     }
 
     /**
-     * Returns the peer in order to send a message. Groups need streams, so a remote is dialed for its first message of a
-     * group. It is not dialed earlier, because its URLs may come from the network.
+     * Returns the peer, ready to send the given message. Groups require streams, so the first group message to a remote
+     * triggers a dial. Remotes are not dialed earlier because their URLs may come from the network.
      */
     Peer peerFor(Envelope envelope) {
         if (peer.isRemote()
@@ -99,7 +99,7 @@ final class PeerConnections {
         return snapshots;
     }
 
-    /** Posts a message past the peer's pipeline; see {@code StreamControl.post}. */
+    /** Posts a message directly, bypassing the peer's pipeline; see {@code StreamControl.post}. */
     CompletionStage<Void> post(Message message, Runnable writing) {
         CompletableFuture<Void> result = new CompletableFuture<>();
         poster.post(peer.urls().pick(), message, new Poster.Outcome() {
@@ -126,7 +126,7 @@ final class PeerConnections {
         return result;
     }
 
-    /** Begins to dial, unless the peer is a remote. */
+    /** Starts the peer and, unless it is a remote, its dialers and prober. */
     void start() {
         peer.start();
         if (!peer.isRemote()) {
@@ -135,7 +135,7 @@ final class PeerConnections {
         }
     }
 
-    /** Accepts the peer's messages again. In etcd's dialect, that requires dialing. */
+    /** Resumes receiving from the peer. In etcd's dialect, this redials the inbound streams. */
     void startReceiving(boolean isRunning) {
         peer.inbox().startReceiving();
         if (isRunning && peer.dialect() == Dialect.ETCD && !peer.isRemote()) {
@@ -143,7 +143,7 @@ final class PeerConnections {
         }
     }
 
-    /** Closes the streams and snapshots whose other end is no longer the peer: by its URLs, its name or the files of TLS. */
+    /** Closes the streams and snapshots that no longer match the peer's URLs, expected name or TLS configuration. */
     void closeUntrusted() {
         peer.trustChecks().runAll();
         dialers.closeMoved();

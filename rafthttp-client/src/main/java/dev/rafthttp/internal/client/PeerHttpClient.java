@@ -19,45 +19,43 @@ import org.eclipse.jetty.util.thread.Invocable.InvocationType;
 import org.eclipse.jetty.util.thread.Scheduler;
 
 /**
- * Jetty's HTTP client of a transport, set up for few, long-lived, busy connections between servers that know each
- * other.
+ * A transport's Jetty HTTP client, tuned for a few busy, long-lived connections to known servers.
  *
- * <p>No listener of its responses blocks. The selector's own thread therefore reads streams and acknowledgements. Every
- * peer sends acknowledgements all the time; handing them over would need a thread per peer.
+ * <p>Response listeners never block, so streams and acknowledgements are read on the selector thread. Every peer sends
+ * acknowledgements continuously, and dispatching them to the pool would require a thread per peer.
  */
 final class PeerHttpClient {
-    /** Two streams, ample room for posts, snapshots, and a probe. */
+    /** Two streams, up to 64 posts, the snapshot upload parts, and one probe. */
     private static final int MAX_CONNECTIONS_PER_PEER =
             2 + 64 + SnapshotDelivery.MAX_PER_GROUP * UploadRequest.MAX_PARTS + 1;
 
     /**
-     * The largest buffer that Jetty's pool keeps, for the streams of etcd's dialect. An idle stream holds no buffer.
+     * Buffer size for reading streams in etcd's dialect; the largest size that Jetty pools. Idle streams hold no
+     * buffer.
      */
     private static final int RESPONSE_BUFFER_BYTES = 64 << 10;
 
-    /** For a connection without a stream. A loaded machine may take this long from the connect to the request. */
+    /** Minimum idle timeout for pooled connections. Under load, a request can start this long after the connect. */
     private static final Duration MIN_IDLE = Duration.ofSeconds(2);
 
-    /** WIRE: etcd closes a connection that was silent for 5 s. A request that is sent at that moment fails. */
+    /** WIRE: etcd closes connections that are idle for 5 s, which would fail a request sent at that moment. */
     private static final Duration MAX_IDLE = Duration.ofSeconds(4);
 
-    /** In dial timeouts: by default enough for a SYN that is lost twice, or waits in a full router. */
+    /**
+     * The connect timeout as a multiple of the dial timeout. By default it covers two lost SYNs or a congested router.
+     */
     private static final int CONNECT_TIMEOUTS = 5;
 
     private final HttpClient http;
 
-    /**
-     * Makes a client; nothing runs before {@link #start}.
-     *
-     *
-     */
+    /** Creates a client, which is inactive until {@link #start} is called. */
     PeerHttpClient(TransportRuntime runtime) {
         TransportConfig config = runtime.environment().config();
         Executor executor = runtime.threads();
         HttpClientTransportOverHTTP transport = config.tlsContext()
                 .map(given -> ClientTls.transport(given.context()))
                 .orElseGet(() -> ClientTls.transport(runtime.tls()));
-        // Dials have their own deadline, which follows the link. A connection that outlasts one serves the next.
+        // Dials have their own adaptive timeout. A connection established after it expires is used by the next dial.
         Duration connectTimeout = config.timers().dialTimeout().multipliedBy(CONNECT_TIMEOUTS);
         ClientConnector connector = transport.getClientConnector();
         connector.setSelectors(1);
@@ -90,18 +88,18 @@ final class PeerHttpClient {
     /** Starts the client. The executor must be running. */
     void start() throws Exception {
         http.start();
-        // These can only be set on a started client.
+        // Jetty installs its defaults in start(), so they can only be replaced afterward.
         http.getProtocolHandlers().clear();
         http.getProtocolHandlers().put(new InterimResponses());
         http.getContentDecoderFactories().clear();
     }
 
-    /** Closes every connection. */
+    /** Stops the client and closes all connections. */
     void stop() throws Exception {
         http.stop();
     }
 
-    /** Idle connections and cached destinations of a removed peer expire after this time. */
+    /** Returns the timeout after which idle connections and the cached destinations of removed peers expire. */
     private static Duration idleTimeout(Duration probeInterval) {
         Duration twoProbes = probeInterval.multipliedBy(2);
         Duration atLeast = twoProbes.compareTo(MIN_IDLE) < 0 ? MIN_IDLE : twoProbes;

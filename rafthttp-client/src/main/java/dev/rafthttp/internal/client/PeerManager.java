@@ -42,7 +42,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The outbound half of a transport: routes each call to the peer that it concerns. The listening transport extends this
+ * The outbound half of a transport, which routes each call to the target peer. The listening transport extends this
  * class. Thread-safe.
  */
 public class PeerManager implements RaftTransport, StreamControl {

@@ -43,7 +43,7 @@ import org.slf4j.LoggerFactory;
 public final class PeerTable implements PeerRegistry {
     private static final Logger LOG = LoggerFactory.getLogger(PeerTable.class);
 
-    /** How long a shutdown waits for peers to confirm the end of its streams. Writing the end is what matters. */
+    /** How long shutdown waits for peers to confirm end of stream. Short, because only the write has to complete. */
     private static final long FINISH_TIMEOUT_MILLIS = 100;
 
     private final PeerEnvironment environment;
@@ -55,7 +55,7 @@ public final class PeerTable implements PeerRegistry {
     private final UUID instance = UUID.randomUUID();
     private final Map<MemberId, PeerConnections> peers = new ConcurrentHashMap<>();
 
-    /** Remotes that were added on their own request. They count toward a limit, and expire when idle. */
+    /** Remotes added automatically on first contact. They count toward a limit and expire when idle. */
     private final Set<MemberId> introduced = new HashSet<>();
 
     /** Removed members, which the default remote policy rejects. */
@@ -214,7 +214,7 @@ public final class PeerTable implements PeerRegistry {
         if (changed) {
             LOG.info("updated the URLs of peer {} to {}", id, checked);
         }
-        // Even if the URLs are unchanged: the name to which the peer's certificate is bound may have changed.
+        // Check even if the URLs are unchanged, because the peer's expected certificate name may have changed.
         Optional.ofNullable(peers.get(id)).ifPresent(PeerConnections::closeUntrusted);
     }
 
@@ -286,7 +286,7 @@ public final class PeerTable implements PeerRegistry {
 
     /** Closes the outbound streams gracefully, so that peers do not log this member's shutdown as a failure. */
     void finishStreams() {
-        // A relay's streams must fail, so that the halves coupled with them close at once.
+        // A relay aborts its streams instead, so that the coupled streams close immediately.
         if (!environment.coupler().logsOutages()) {
             CompletableFuture.allOf(peers.values().stream()
                             .map(each -> each.dialers().finish())

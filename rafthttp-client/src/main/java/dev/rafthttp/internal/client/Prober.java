@@ -30,24 +30,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks one peer for its time at intervals, and so learns whether the peer responds, how fast, and how far its clock
- * differs; etcd's {@code addPeerToProber}. One probe at a time.
+ * Periodically requests a peer's time to measure its health, round-trip time and clock difference, like etcd's {@code
+ * addPeerToProber}. At most one probe is in flight.
  */
 final class Prober {
     private static final Logger LOG = LoggerFactory.getLogger(Prober.class);
 
     private static final int MAX_RESPONSE_BYTES = 4 << 10;
 
-    /** WIRE: {@code {"OK":true,"Now":"2015-10-21T07:28:00.123456789Z"}}; a probe reads nothing else of the JSON. */
+    /** WIRE: the response is {@code {"OK":true,"Now":"2015-10-21T07:28:00.123456789Z"}}. Only {@code Now} is used. */
     private static final Pattern NOW = Pattern.compile("\"Now\"\\s*:\\s*\"([^\"]{1,64})\"");
 
-    /** A larger difference is logged, as in etcd, because leases and logs begin to look wrong. */
+    /** As in etcd, larger differences are logged because they distort leases and log timestamps. */
     private static final Duration MAX_CLOCK_DIFFERENCE = Duration.ofSeconds(1);
 
-    /** While streams show that the peer is alive, and how far away, one probe in ten is enough for its clock. By default that is etcd's 30 s. */
+    /**
+     * While streams provide liveness and round-trip times, one probe in ten is enough to check the clock. By default
+     * this matches etcd's 30 s interval.
+     */
     private static final int MAX_SKIPPED = 9;
 
-    /** A difference that stays is logged again after this time. */
+    /** Interval between repeated clock difference warnings. */
     private static final long CLOCK_LOG_NANOS = TimeUnit.MINUTES.toNanos(10);
 
     private final PeerEnvironment environment;
@@ -55,10 +58,10 @@ final class Prober {
     private final Peer peer;
     private final BooleanSupplier isMisdirected;
 
-    /** Since when the peer had been active at the last probe to which it responded. */
+    /** The value of {@code peer.activeSince()} at the last probe, or empty if that probe failed. */
     private volatile Optional<Instant> provedSince = Optional.empty();
 
-    /** Belongs to the timer. */
+    /** Accessed only by the timer thread. */
     private int skipped;
 
     private boolean hasLoggedClock;
@@ -67,7 +70,7 @@ final class Prober {
     private volatile Cancellable probes = Cancellable.NONE;
     private volatile boolean closed;
 
-    /** @param isMisdirected whether the dials of streams show that the URL leads to another server than the peer */
+    /** @param isMisdirected whether stream dials indicate that the URL points to a server other than the peer */
     Prober(PeerEnvironment environment, HttpClient http, Peer peer, BooleanSupplier isMisdirected) {
         this.isMisdirected = isMisdirected;
         this.environment = environment;
@@ -75,10 +78,10 @@ final class Prober {
         this.peer = peer;
     }
 
-    /** Begins to probe. Call once. */
+    /** Starts probing. Must be called only once. */
     void start() {
         long interval = environment.config().timers().probeInterval().toNanos();
-        // Begins after a random time, so that members that start together do not probe together.
+        // Randomize the initial delay so that members started together do not probe in lockstep.
         probes = environment.scheduler().repeat(this::probe, Backoff.jitter(interval, environment.random()), interval);
         if (closed) {
             probes.cancel();
@@ -116,7 +119,7 @@ final class Prober {
                 .tag(peer.id())
                 .path(Protocol.PROBING_PATH)
                 .timeout(peer.stats().detector().dialNanos(interval), TimeUnit.NANOSECONDS)
-                // The time to connect is no part of a round trip.
+                // Exclude the connect time from the round-trip time.
                 .onRequestHeaders(request -> start.set(environment.scheduler().nanoTime()))
                 .send(new BufferingResponseListener(MAX_RESPONSE_BYTES) {
                     private boolean isPeer;
@@ -151,7 +154,10 @@ final class Prober {
                 });
     }
 
-    /** WIRE: our transports name their cluster and member. etcd names neither, so only the dials tell who it is. */
+    /**
+     * WIRE: rafthttp includes its cluster and member IDs in the response. etcd does not, so its identity is inferred
+     * from stream dials.
+     */
     private boolean isFromPeer(Response response) {
         if (response.getStatus() != HttpStatus.OK_200) {
             return false;
@@ -164,7 +170,7 @@ final class Prober {
                         && Refusal.isFromMember(environment.config().clusterId(), headers::get);
     }
 
-    /** @param theirs the peer's time; empty if the peer did not respond */
+    /** @param theirs the peer's time, or empty if the probe failed */
     private void probed(URI url, long roundTripNanos, Optional<Instant> theirs) {
         if (closed) {
             return;
@@ -177,12 +183,14 @@ final class Prober {
         }
         Duration difference = clockDifference(theirs.orElseThrow(), roundTripNanos);
         logIfNews(difference);
-        // A long of nanoseconds holds 292 years. TimeUnit converts a larger difference, such as to Go's zero time, to
-        // the largest long.
+        // TimeUnit saturates instead of overflowing for differences above 292 years, such as to Go's zero time.
         peer.stats().probed(new ProbeStatus(true, roundTripNanos, TimeUnit.NANOSECONDS.convert(difference)));
     }
 
-    /** The least difference that explains the peer's time, which it may have read at any moment of the round trip. */
+    /**
+     * Returns the smallest possible clock difference, given that the peer may have read its clock at any point during
+     * the round trip.
+     */
     private Duration clockDifference(Instant theirs, long roundTripNanos) {
         Instant received = environment.scheduler().now();
         Instant sent = received.minusNanos(roundTripNanos);

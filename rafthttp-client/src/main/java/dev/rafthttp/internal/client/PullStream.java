@@ -36,11 +36,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One stream of etcd's dialect, from the dial to the end: a {@code GET}, whose response carries the peer's messages to
- * this member; the dialling half of etcd's {@code streamReader}.
+ * An inbound stream in etcd's dialect: a {@code GET} request whose response carries the peer's messages. Corresponds to
+ * the dialing half of etcd's {@code streamReader}.
  *
- * <p>Jetty's threads call it, one at a time for the response. It does not hold them: until Raft has taken a message,
- * nothing more of the response is read.
+ * <p>Jetty invokes the response callbacks serially, and they never block. Reading pauses until Raft has accepted the
+ * current message.
  */
 final class PullStream implements DialledStream, InboundStream, ContentReader.Sink {
     private static final Logger LOG = LoggerFactory.getLogger(PullStream.class);
@@ -59,18 +59,18 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
     private volatile @Nullable ContentReader reader;
     private Content.@Nullable Source reply;
 
-    /** Belongs to the thread that reads. */
+    /** Accessed only by the reading thread. */
     private long bytesUntilRenewal;
 
-    /** Whether the peer has responded that it writes the stream. */
+    /** Whether the peer has accepted the stream request. */
     private volatile boolean granted;
 
-    /** Whether the response is complete. The connection is then Jetty's again, and may carry another exchange. */
+    /** Whether the response is complete. If so, Jetty owns the connection again and may reuse it. */
     private volatile boolean whole;
 
     /**
-     * @param turn completed when the stream before this one has ended. Nothing of the response is read before. The peer
-     *     ends that stream when it has accepted this one
+     * @param turn completes when the previous stream has closed; reading starts only then. The peer closes the previous
+     *     stream once it has accepted this one
      */
     PullStream(
             HttpClient http,
@@ -94,7 +94,7 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
                 .headers(headers)
                 .headers(fields -> fields.put(Protocol.RAFT_TO, peer.id().toString()))
                 .headers(fields -> peer.ownLimits().writeTo(fields::put, Extensions.NONE))
-                // The receiver limits silence, and only while it is ready to read.
+                // The receiver enforces the read timeout, and suspends it during backpressure.
                 .idleTimeout(0, TimeUnit.MILLISECONDS)
                 .onResponseHeaders(this::onHeaders)
                 .onResponseContentSource(this::read));
@@ -102,7 +102,7 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
 
     @Override
     public void open() {
-        // This stream brings the peer's messages, so it is a way in like a request to our server.
+        // This stream carries inbound messages, so it needs the same authentication as requests to our server.
         if (environment.config().requiresCertificates() && !HttpScheme.HTTPS.is(url.getScheme())) {
             ended.set(true);
             listener.refused(new PeerUnreachableException("peer " + peer.id() + " at " + url
@@ -121,7 +121,7 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
     }
 
     private void onHeaders(Response response) {
-        // After a refusal the name must be looked up again. After a stream, its bytes count towards the key limit.
+        // Never reuse the connection: a rejection calls for a new DNS lookup, and a stream uses up the TLS key limit.
         AnyHostClient.closeAfter(response);
         if (response.getStatus() != HttpStatus.OK_200 || closeCause.get() != null) {
             return;
@@ -139,7 +139,7 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
         }
     }
 
-    /** Begins to take the stream. */
+    /** Attaches a receiver to the stream. */
     private void accept() {
         if (!granted || closeCause.get() != null) {
             return;
@@ -158,7 +158,7 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
         } catch (RaftTransportException e) {
             close(e);
         } catch (RuntimeException | Error e) {
-            // Jetty ignores what is thrown here, and would leave the stream open.
+            // Jetty would swallow the exception and leave the stream open.
             LOG.error(
                     "the {} stream from peer {} at {} failed with an unexpected error",
                     type.label(),
@@ -200,7 +200,7 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
     public boolean bytes(ByteBuffer arrived) {
         StreamReceiver receiver = accepted;
         if (receiver == null) {
-            // The response is a refusal, or the dial was given up before it.
+            // The peer rejected the stream, or the dial was aborted before the response arrived.
             refusal.add(arrived);
             return true;
         }
@@ -218,7 +218,7 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
     private void count(int bytes) {
         bytesUntilRenewal -= bytes;
         if (bytesUntilRenewal <= 0) {
-            // If this renewal fails, there are several more tries.
+            // Retry at shorter intervals in case this renewal fails.
             bytesUntilRenewal = KeyLimit.BYTES / 16;
             listener.nearKeyLimit();
         }
@@ -317,7 +317,7 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
         }
     }
 
-    /** An abort closes the connection only after the read that is under way; docs/adr/0002. */
+    /** Closes the connection directly, because an abort waits for the current read to finish; see docs/adr/0002. */
     private void closeConnection() {
         Connection connection = request.request().getConnection();
         if (connection != null && !whole) {

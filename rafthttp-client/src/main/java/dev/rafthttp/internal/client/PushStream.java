@@ -39,10 +39,11 @@ import org.eclipse.jetty.util.thread.Invocable.InvocationType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One stream of the push dialect, from the dial to the end. This member's frames are the request's body, the peer's
- * acknowledgements are the response's body.
+ * An outbound stream in the push dialect. The request body carries this member's frames, and the response body carries
+ * the peer's acknowledgements.
  *
- * <p>Jetty's threads call it, one at a time for the response. The lane's writer writes to it as a sink. It ends exactly once.
+ * <p>Jetty invokes the response callbacks serially. The lane's writer uses this object as its sink. The stream
+ * terminates exactly once.
  */
 final class PushStream implements DialledStream, StreamSink {
 
@@ -61,16 +62,16 @@ final class PushStream implements DialledStream, StreamSink {
     private final AbortableRequest request;
     private volatile @Nullable OutboundStream attached;
 
-    // Two fields, because the response may come before Jetty says that the request has been sent.
+    // Tracked separately, because the response may arrive before Jetty reports that the request was sent.
     private volatile boolean isSent;
     private volatile boolean hasMemberResponded;
 
-    /** Whether the dial has timed out without a sign of a proxy. */
+    /** Whether the dial timed out with no evidence of a buffering proxy. */
     private volatile boolean isOnlySlow;
 
     private volatile boolean isProxied;
 
-    /** Null unless the peer has accepted the stream. Belongs to the thread that reads the response. */
+    /** Null until the peer accepts the stream. Accessed only by the thread that reads the response. */
     private @Nullable AcknowledgementReader acknowledgements;
 
     PushStream(
@@ -100,9 +101,9 @@ final class PushStream implements DialledStream, StreamSink {
                         .put(Protocol.DIAL, headers.nextDial())
                         .put(Protocol.EXTENSIONS, offer.header().orElse(""))
                         .put(HttpHeader.EXPECT, HttpHeaderValue.CONTINUE.asString()))
-                // WIRE: the body waits for 200, not for 100. But without Expect, Go's server reads a body away before
-                // it responds.
-                // Missing acknowledgements end a silent stream, not a timeout of the connection.
+                // WIRE: the body is sent after the 200, not the 100. Expect is still required, because Go's server
+                // otherwise drains the body before responding. There is no idle timeout: the acknowledgement timeout
+                // detects a silent stream.
                 .idleTimeout(0, TimeUnit.MILLISECONDS)
                 .body(body)
                 .onRequestCommit(committed -> isSent = true)
@@ -132,7 +133,7 @@ final class PushStream implements DialledStream, StreamSink {
         request.send(this::ended);
     }
 
-    /** A missing response may mean a proxy that buffers the request, or a slow peer. A trial tells them apart. */
+    /** Fails the dial, after running a trial if needed to distinguish a buffering proxy from a slow peer. */
     @Override
     public void dialTimedOut(long timeoutMillis) {
         if (attached != null || ended.get()) {
@@ -164,7 +165,7 @@ final class PushStream implements DialledStream, StreamSink {
         if (HttpStatus.isInterim(response.getStatus())) {
             return;
         }
-        // A quick response may end the request before Jetty reports its commit.
+        // A fast response can complete the request before Jetty fires the commit event.
         isSent = true;
         if (response.getHeaders().contains(Protocol.CLUSTER_ID)) {
             hasMemberResponded = true;
@@ -202,8 +203,8 @@ final class PushStream implements DialledStream, StreamSink {
     }
 
     /**
-     * The peer ended its response: a refusal is complete, or the peer ends the stream, perhaps because we have finished
-     * it.
+     * Handles the end of the response: either a complete rejection, or the peer closing the stream, possibly in reply
+     * to {@link #finish}.
      */
     private void responseEnded(Response response) {
         if (response.getStatus() == HttpStatus.OK_200) {
@@ -216,8 +217,7 @@ final class PushStream implements DialledStream, StreamSink {
             }
             return;
         }
-        // If the peer has responded with 100 Continue before, the exchange waits for the rest of our
-        // body, which does not come.
+        // Abort explicitly. After a 100 Continue, the exchange would otherwise wait forever for the request body.
         close(ResponseErrors.ofStream(cluster, peer.id(), url, response, refusal.toString()));
     }
 

@@ -33,11 +33,11 @@ import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
 
-/** Turns a peer's refusal into the error that it stands for, by the table of {@link Refusal}. */
+/** Converts a peer's error responses to exceptions. */
 final class ResponseErrors {
     private static final int SHOWN_CHARACTERS = 200;
 
-    /** The headers that say how a response came over its connection. They are not part of what the peer says. */
+    /** Hop-by-hop and framing headers, which describe the connection rather than the peer's response. */
     private static final Set<HttpHeader> OF_ONE_HOP = EnumSet.of(
             HttpHeader.CONNECTION,
             HttpHeader.KEEP_ALIVE,
@@ -50,8 +50,8 @@ final class ResponseErrors {
     private ResponseErrors() {}
 
     /**
-     * @param ours this member's cluster
-     * @param body the text of the response, possibly empty
+     * @param ours the local cluster ID
+     * @param body the response body, possibly empty
      */
     static RaftTransportException of(
             Asked asked, ClusterId ours, MemberId peer, URI url, int status, HttpFields headers, String body) {
@@ -78,12 +78,10 @@ final class ResponseErrors {
         };
     }
 
-    /** @param body the text of the response, possibly empty */
     static RaftTransportException ofPost(ClusterId ours, MemberId peer, URI url, Response response, String body) {
         return of(Asked.POST, ours, peer, url, response, body);
     }
 
-    /** @param body the text of the response, possibly empty */
     static RaftTransportException ofStream(ClusterId ours, MemberId peer, URI url, Response response, String body) {
         return of(Asked.STREAM, ours, peer, url, response, body);
     }
@@ -95,7 +93,7 @@ final class ResponseErrors {
         return refusal;
     }
 
-    /** The error of a stream that was accepted without checksums although they are required; otherwise empty. */
+    /** Returns an error if checksums are required but the stream was accepted without them. */
     static Optional<RaftTransportException> ofExtensions(
             Checksums checksums, MemberId peer, URI url, Extensions agreed) {
         if (checksums != Checksums.ON || agreed.hasChecksums()) {
@@ -105,19 +103,19 @@ final class ResponseErrors {
                 "checksums are on, but peer " + peer + " at " + url + " accepted the stream without them"));
     }
 
-    /** Whether a response has the status of a success, and comes from a member of our cluster. */
+    /** Returns whether the response has the given status and comes from a member of the local cluster. */
     static boolean isSuccess(ClusterId ours, Response response, int success) {
         return response.getStatus() == success && Refusal.isFromMember(ours, response.getHeaders()::get);
     }
 
-    /** Keeps the connection of a response only if that is a success. Call when its headers have arrived. */
+    /** Prevents connection reuse unless the response is successful. Must be called from the headers callback. */
     static void closeUnlessSuccess(ClusterId ours, Response response, int success) {
         if (!isSuccess(ours, response, success)) {
             AnyHostClient.closeAfter(response);
         }
     }
 
-    /** The version that a response announces; empty if it has none, or a malformed one. */
+    /** Returns the server version in the response, or empty if it is missing or malformed. */
     static Optional<ServerVersion> announcedVersion(Response response) {
         return Optional.ofNullable(response.getHeaders().get(Protocol.SERVER_VERSION))
                 .filter(ServerVersion::isWellFormed)
@@ -134,7 +132,7 @@ final class ResponseErrors {
                         Collectors.mapping(HttpField::getValue, Collectors.toList())));
     }
 
-    /** Why a stream was not accepted, with or without a response. */
+    /** Returns the error for a failed dial, whether or not a response was received. */
     static RaftTransportException ofStream(ClusterId ours, MemberId peer, URI url, Result result, ResponseText body) {
         Response response = result.getResponse();
         if (response != null

@@ -3,10 +3,10 @@ package dev.rafthttp.internal.client;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/** The text of a refusal, collected from pieces of any size. Used only by the thread that reads the response. */
+/** Accumulates the body of an error response. Accessed only by the thread that reads the response. */
 final class ResponseText {
     /**
-     * A refusal of a member is shorter. A longer text, of a proxy for example, ends with the piece that exceeds this.
+     * Large enough for any member's error. Longer bodies, such as proxy error pages, are truncated at a chunk boundary.
      */
     private static final int MAX_CHARACTERS = 1024;
 

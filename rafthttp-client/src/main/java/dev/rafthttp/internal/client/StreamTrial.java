@@ -20,20 +20,22 @@ import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.util.Callback;
 
 /**
- * Tests whether a stream reaches a peer: sends single bytes in a long request, which the peer echoes.
+ * Tests whether streams can reach a peer by sending single bytes in a long-lived request, which the peer echoes.
  *
- * <p>A slow or missing echo proves nothing, because either process or the network may be overloaded. A proxy shows only
- * if probes, which are finite requests that are sent later, overtake the echo. If the probes fail too, the result is
- * {@link Passage#UNKNOWN}.
+ * <p>A slow or missing echo alone is inconclusive, because either process or the network may be overloaded. A buffering
+ * proxy is detected only if probes, which are ordinary requests sent later, overtake the echo. If the probes also fail,
+ * the result is {@link Passage#UNKNOWN}.
  *
- * <p>Used once. Jetty's threads and the timer call it.
+ * <p>Single-use. Called by Jetty's threads and the timer thread.
  */
 final class StreamTrial {
 
-    /** HAProxy delays a chunk by 200 ms in each direction. */
+    /** Low enough to detect HAProxy, which delays a chunk by 200 ms in each direction. */
     private static final long MAX_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(150);
 
-    /** How often in a row probes must overtake the echo. Once is possible when a paused process resumes. */
+    /**
+     * Number of consecutive probes that must overtake the echo. A single one can do so when a paused process resumes.
+     */
     private static final int OVERTAKES = 4;
 
     private final PeerEnvironment environment;
@@ -45,12 +47,12 @@ final class StreamTrial {
     private final CompletableFuture<Passage> result = new CompletableFuture<>();
     private final AsyncRequestContent body = new AsyncRequestContent(Protocol.OCTETS);
 
-    /** Completed with the time at which the awaited part of the echo arrives: first its headers, then each byte. */
+    /** Completes with the arrival time of the next part of the echo: first the headers, then each byte. */
     private volatile CompletableFuture<Long> arrival = new CompletableFuture<>();
 
     private volatile boolean isSent;
 
-    /** @param timeoutNanos for each probe, and for each part of the echo */
+    /** @param timeoutNanos the timeout for each probe and each part of the echo */
     StreamTrial(
             PeerEnvironment environment,
             HttpClient http,
@@ -77,7 +79,7 @@ final class StreamTrial {
                 .path(Protocol.PROBING_PATH)
                 .timeout(timeoutNanos, TimeUnit.NANOSECONDS)
                 .send(probe -> {
-                    // WIRE: a relay forwards a probe to etcd, whose response names no cluster. The echo's must.
+                    // WIRE: a relay forwards probes to etcd, which omits the cluster ID. Only the echo must include it.
                     if (probe.isFailed() || probe.getResponse().getStatus() != HttpStatus.OK_200) {
                         result.complete(Passage.UNKNOWN);
                     } else if (!result.isDone()) {
@@ -141,15 +143,15 @@ final class StreamTrial {
         if (ResponseErrors.isSuccess(headers.cluster(), response, HttpStatus.OK_200)) {
             arrival.complete(now());
             InterimResponses.proceed(response.getRequest());
-            // This probe may need a new connection, whose handshake would hide a delay of the echo.
+            // Warm up first: a probe that needs a new connection is slow enough to mask a delayed echo.
             probe(() -> race(OVERTAKES));
         } else {
-            // A member's own rejection has passed, and says nothing about a proxy.
+            // A rejection from a member is inconclusive. Any other error response comes from a proxy.
             result.complete(response.getHeaders().contains(Protocol.CLUSTER_ID) ? Passage.UNKNOWN : Passage.BLOCKED);
         }
     }
 
-    /** Sends a byte and then a probe, until the byte keeps up once, or has lost so many rounds. */
+    /** Sends a byte followed by a probe, and repeats until the echo keeps up once or has lost {@code rounds} times. */
     private void race(int rounds) {
         CompletableFuture<Long> echoed = new CompletableFuture<>();
         arrival = echoed;

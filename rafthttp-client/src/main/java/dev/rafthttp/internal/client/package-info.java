@@ -1,4 +1,4 @@
-/** The peer manager, and the dials, posts, probes and snapshots of its peers, on Jetty's client. */
+/** Peer management and outbound streams, posts, probes and snapshots, built on Jetty's client. */
 @NullMarked
 package dev.rafthttp.internal.client;
 

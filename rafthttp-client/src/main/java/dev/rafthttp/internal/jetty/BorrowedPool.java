@@ -3,7 +3,7 @@ package dev.rafthttp.internal.jetty;
 import java.util.concurrent.Executor;
 import org.eclipse.jetty.util.thread.ThreadPool;
 
-/** A user's executor as Jetty's pool, which Jetty neither starts nor stops, and of whose threads it knows nothing. */
+/** Adapts a user-supplied executor to Jetty's {@link ThreadPool}, without lifecycle management or thread statistics. */
 record BorrowedPool(Executor executor) implements ThreadPool {
 
     @Override
@@ -13,7 +13,7 @@ record BorrowedPool(Executor executor) implements ThreadPool {
 
     @Override
     public void join() {
-        // Its owner ends it.
+        // The executor's owner shuts it down.
     }
 
     @Override

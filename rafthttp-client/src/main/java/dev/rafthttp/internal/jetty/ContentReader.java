@@ -10,22 +10,22 @@ import org.eclipse.jetty.util.thread.Invocable.InvocationType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a body as it arrives, from Jetty's own buffers. The selector's thread reads it, without a hand-off and without
- * a copy. An idle body holds no buffer.
+ * Reads a body incrementally from Jetty's buffers on the selector thread, without copying or dispatching. An idle body
+ * holds no buffer.
  *
- * <p>A body that never pauses would hold the selector's thread, which other connections need. After {@link #TURN_BYTES}
- * in a row a thread of the executor therefore continues, until there is nothing to read. So it does after every pause.
+ * <p>A continuous body would starve the selector's other connections. After {@link #TURN_BYTES} consecutive bytes, and
+ * after every pause, reading therefore moves to the executor until no more data is available.
  *
- * <p>One thread at a time reads. Any thread may call {@link #resume}.
+ * <p>Only one thread reads at a time. Any thread may call {@link #resume}.
  */
 public final class ContentReader {
     /**
-     * How many bytes the selector's thread reads in a row. Measured: a larger bound delays heartbeats beside large
-     * messages, and is not faster.
+     * Maximum number of consecutive bytes read on the selector thread. In benchmarks, higher values delayed heartbeats
+     * sent alongside large messages without improving throughput.
      */
     public static final int TURN_BYTES = 128 << 10;
 
-    /** What reading a chunk costs beside its bytes, in bytes that cost as much. HTTP allows chunks of one byte. */
+    /** Fixed cost charged per chunk, in bytes. It bounds the work for bodies that consist of one-byte chunks. */
     public static final int CHUNK_BYTES = 256;
 
     private final Content.Source source;
@@ -37,45 +37,47 @@ public final class ContentReader {
     private final AtomicReference<State> state = new AtomicReference<>(State.READING);
     private final Yielder yielder = new Yielder();
 
-    /** What the sink has not taken yet. Owned by the reading thread. */
+    /** The chunk that the sink has not fully consumed. Owned by the reading thread. */
     private Content.@Nullable Chunk left;
 
-    /** The thread of the executor that continues now. If the source calls back on it, its turn has no limit. */
+    /**
+     * The executor thread that is currently reading. Source callbacks on this thread are exempt from the turn limit.
+     */
     private volatile @Nullable Thread continuing;
 
     private enum State {
         READING,
-        /** {@link #resume} was called while a thread read. The sink may take what it left. */
+        /** {@link #resume} was called during a read, so the reader must retry instead of parking. */
         RESUMED,
-        /** No thread reads until {@link #resume} is called. */
+        /** Reading is paused until {@link #resume} is called. */
         PARKED,
-        /** The sink has had its last call. */
+        /** The body has ended or failed. The sink receives no more calls. */
         OVER
     }
 
-    /** Takes the body. The reading thread calls it; it must not block. */
+    /** Consumes the body. Called on the reading thread; must not block. */
     public interface Sink {
         /**
-         * Takes bytes that have arrived. Must not keep the buffer.
+         * Consumes received bytes. Must not retain the buffer.
          *
-         * @return true if the sink took all bytes and more may come; false to pause. The bytes that it left, if any,
-         *     are offered again after {@link ContentReader#resume}
-         * @throws Exception to end the reading; {@link #failed} is then called with the exception
+         * @return true if all bytes were consumed and reading may continue, or false to pause. Unconsumed bytes are
+         *     offered again after {@link ContentReader#resume}
+         * @throws Exception to stop reading; the exception is passed to {@link #failed}
          */
         boolean bytes(ByteBuffer arrived) throws Exception;
 
-        /** The body is complete. The last call, unless it throws. */
+        /** Called when the body is complete. No further calls follow unless this method throws. */
         void end();
 
-        /** The body is broken, or {@link #bytes} or {@link #end} threw. The last call. */
+        /** Called when reading fails, or when {@link #bytes} or {@link #end} throws. No further calls follow. */
         void failed(Throwable cause);
     }
 
     /**
-     * Makes a reader for the body of a request; nothing is read before {@link #start}.
+     * Creates a reader for a request body. Call {@link #start} to begin reading.
      *
-     * @param source must have no other reader
-     * @param executor its threads continue after a turn of the selector's thread, and after a pause
+     * @param source the body, which must have no other reader
+     * @param executor continues reading after the selector thread's turn and after a pause
      */
     public ContentReader(Content.Source source, Executor executor, Sink sink) {
         this(source, executor, sink, false);
@@ -89,22 +91,20 @@ public final class ContentReader {
     }
 
     /**
-     * Does what the constructor does, for the body of a response in Jetty's client. Any thread may abort that exchange.
-     * Jetty lets an abort wait for a callback, but not for a read outside of one. So this reader reads only in
-     * callbacks; docs/adr/0002.
+     * Creates a reader for a client response body, whose exchange any thread may abort. Jetty serializes aborts with
+     * callbacks but not with other reads, so this reader reads the source only inside callbacks; see docs/adr/0002.
      */
     public static ContentReader ofResponse(Content.Source source, Executor executor, Sink sink) {
         return new ContentReader(source, executor, sink, true);
     }
 
-    /** Begins to read. A sender that waits for {@code 100 Continue} gets it. Call once. */
+    /** Starts reading, and sends {@code 100 Continue} if the sender expects it. Must be called only once. */
     public void start() {
         source.demand(available);
     }
 
     /**
-     * Offers the bytes that the sink left again, on a thread of the executor. Any thread, any number of times; does not
-     * block.
+     * Resumes reading on the executor, starting with any unconsumed bytes. Thread-safe, idempotent and non-blocking.
      */
     public void resume() {
         State before = state.getAndUpdate(now -> switch (now) {
@@ -130,11 +130,11 @@ public final class ContentReader {
         }
     }
 
-    /** @param mayReadSource false to offer only what the sink has left, and then to demand a callback */
+    /** @param mayReadSource false to offer only the unconsumed chunk and then demand a callback */
     private void read(long turnBytes, boolean mayReadSource) {
         try {
             long turn = turnBytes;
-            // An executor may run a task late that it has rejected. By then the source may belong to another request.
+            // An executor may still run a task that it rejected. By then, the source may belong to another request.
             while (turn > 0 && state.get() != State.OVER) {
                 Content.Chunk chunk = left == null && mayReadSource ? source.read() : left;
                 if (chunk == null) {
@@ -148,7 +148,7 @@ public final class ContentReader {
                 }
 
                 if (turnBytes > TURN_BYTES) {
-                    // Not on the selector's thread, for which other connections wait.
+                    // Never yield on the selector thread, because that would delay other connections.
                     yielder.before(chunk.remaining());
                 }
                 turn -= CHUNK_BYTES + chunk.remaining();
@@ -157,7 +157,7 @@ public final class ContentReader {
                         return;
                     }
                     if (turnBytes == TURN_BYTES) {
-                        // Resumed during the call. A resumed body never continues on the selector's thread.
+                        // resume() was called during bytes(). A resumed body always continues on the executor.
                         break;
                     }
                 } else {
@@ -174,12 +174,12 @@ public final class ContentReader {
                 executor.execute(rest);
             }
         } catch (Throwable e) {
-            // Jetty would only log an Error, and leave the body unread.
+            // Jetty would only log an Error and leave the body unread.
             fail(e);
         }
     }
 
-    /** Whether this thread stops and leaves the rest to {@link #resume}; not if that was called meanwhile. */
+    /** Parks the reader and returns true, unless {@link #resume} was called concurrently. */
     private boolean isParked() {
         if (state.compareAndSet(State.READING, State.PARKED)) {
             return true;

@@ -25,25 +25,25 @@ import org.jspecify.annotations.Nullable;
  * byte varies by orders of magnitude. A connection that used up its read time gets its next turn on the executor.
  */
 public class LoopEndPoint extends SocketChannelEndPoint {
-    /** Read time on the selector thread, for which every other connection waits. */
+    /** Read time per turn on the selector thread. Kept short because all other connections are waiting. */
     private static final long LOOP_TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
-    /** Read time on any other thread. Long enough to amortize the round trip through the selector. */
+    /** Read time per turn on other threads. Long enough to amortize the round trip through the selector. */
     private static final long POOL_TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    /** Always readable in one turn. Jetty closes a connection if it cannot discard a small unread body at once. */
+    /** Minimum read allowance per turn. Jetty closes a connection if it cannot discard a small unread body at once. */
     private static final int MIN_TURN_BYTES = 16 << 10;
 
-    /** What selector threads may write in one turn. */
+    /** Maximum number of bytes that selector threads may write per turn. */
     private static final int TURN_WRITE_BYTES = 1 << 20;
 
-    /** The cost of a write call, in bytes that take as long to copy. */
+    /** Fixed cost charged per write call, as the number of bytes that take equally long to copy. */
     private static final int WRITE_CALL_BYTES = 4 << 10;
 
     private final Executor executor;
 
-    // One thread at a time reads, and one writes. A reset by the selector can race with either. Losing it only ends the
-    // turn early, which causes another selection.
+    // There is at most one reader and one writer at a time. The selector's reset can race with either, but a lost reset
+    // only ends the turn early, which triggers another selection.
     private volatile long bytesRead;
     private volatile long bytesWritten;
     private volatile long firstReadNanos;
@@ -52,7 +52,7 @@ public class LoopEndPoint extends SocketChannelEndPoint {
     /** The selector thread that has emptied the socket in this turn, or null. */
     private volatile @Nullable Thread drainedBy;
 
-    /** @param executor runs callbacks that may block, and those of a connection that used up its last turn */
+    /** @param executor runs blocking callbacks, and all callbacks after the connection has used up a turn */
     public LoopEndPoint(
             SocketChannel channel, ManagedSelector selector, SelectionKey key, Scheduler scheduler, Executor executor) {
         super(channel, selector, key, scheduler);

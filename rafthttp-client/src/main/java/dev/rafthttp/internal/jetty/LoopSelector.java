@@ -5,7 +5,7 @@ import java.util.concurrent.Executor;
 import org.eclipse.jetty.io.ManagedSelector;
 import org.eclipse.jetty.io.SelectorManager;
 
-/** A selector that stays on one {@link EventLoopThread}. As an executor, it runs tasks there between two selects. */
+/** A selector pinned to one {@link EventLoopThread}. As an executor, it runs tasks on that thread between selects. */
 public final class LoopSelector extends ManagedSelector implements Executor {
 
     /** @param manager must have an executor from {@link #pinning} */

@@ -6,10 +6,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Notices that a posted body arrives too slowly. Only the time counts during which the reader waited for bytes, so that a
- * slow reader does not harm the sender. A body that brings no byte at all ends by the idle timeout of its connection.
+ * Enforces a minimum data rate on a request body. Only time spent waiting for data counts, so a slow reader does not
+ * penalize the sender. The connection's idle timeout handles a body that stalls completely.
  *
- * <p>Belongs to the thread that reads the body.
+ * <p>Accessed only by the thread that reads the body.
  */
 public final class MinDataRate {
     private static final long GRACE_NANOS = AccessLimits.BODY_GRACE_PERIOD.toNanos();
@@ -21,22 +21,22 @@ public final class MinDataRate {
     private long waitedNanos;
     private long bytes;
 
-    /** The reader begins to wait. */
+    /** Creates a monitor and starts timing the first wait. */
     public MinDataRate(AccessLimits limits, LongSupplier nanoTime) {
         this.leastPerSecond = limits.bodyBytesPerSecond();
         this.nanoTime = nanoTime;
         this.waitsSince = nanoTime.getAsLong();
     }
 
-    /** The reader begins to wait again, after a pause that does not count. */
+    /** Restarts timing after a pause, which is excluded from the rate. */
     public void waits() {
         waitsSince = nanoTime.getAsLong();
     }
 
     /**
-     * Bytes have arrived, and the reader waits for more.
+     * Records received bytes and starts timing the next wait.
      *
-     * @throws IOException if the body has brought too few bytes for the time that the reader has waited
+     * @throws IOException if the average rate is below the minimum
      */
     public void arrived(int more) throws IOException {
         long now = nanoTime.getAsLong();

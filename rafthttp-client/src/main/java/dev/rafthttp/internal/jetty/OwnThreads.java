@@ -1,11 +1,11 @@
 package dev.rafthttp.internal.jetty;
 
-/** Recognizes the threads that work for one transport, and for which closing it therefore waits. Any thread. */
+/** Identifies the threads that run a transport's tasks, which closing the transport waits for. Thread-safe. */
 final class OwnThreads {
     @SuppressWarnings("ThreadLocalUsage") // Per transport: one transport's callback may close another.
     private final ThreadLocal<Boolean> marked = ThreadLocal.withInitial(() -> false);
 
-    /** A task that counts as the transport's own while it runs. */
+    /** Wraps a task so that its thread is marked while the task runs. */
     Runnable mark(Runnable task) {
         return () -> {
             boolean before = marked.get();

@@ -7,8 +7,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Configures the TLS of a Jetty client or server from the files and options of peer TLS, and again when the files
- * change. Open connections keep the context with which they began.
+ * Applies the peer TLS configuration to a Jetty client or server, and reloads it when the files change. Open
+ * connections keep their original context.
  */
 public final class ReloadingTls {
     private static final Logger LOG = LoggerFactory.getLogger(ReloadingTls.class);
@@ -16,10 +16,10 @@ public final class ReloadingTls {
     private ReloadingTls() {}
 
     /**
-     * Sets a factory up with the files as they are now, and again whenever they have changed.
+     * Configures a factory from the current files and reloads it whenever they change.
      *
-     * @param tls not started yet
-     * @param connections names the connections in the log, such as "peers that are dialled"
+     * @param tls a factory that has not been started
+     * @param connections describes the connections in log messages, such as "outbound connections"
      */
     public static <T extends SslContextFactory> T follow(TlsReloader files, T tls, String connections) {
         tls.setIncludeProtocols(files.files().minVersion().enabledProtocols());

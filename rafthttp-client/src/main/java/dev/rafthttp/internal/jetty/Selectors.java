@@ -11,9 +11,9 @@ public final class Selectors {
     private Selectors() {}
 
     /**
-     * The selectors that are running, by a description. Each runs the tasks that it is given between two selects.
+     * Returns an executor for each running selector, keyed by description. Tasks run between selects.
      *
-     * @param owner begins each description
+     * @param owner the prefix for each description
      */
     public static Map<String, Executor> of(String owner, Container jetty) {
         Map<String, Executor> selectors = new LinkedHashMap<>();

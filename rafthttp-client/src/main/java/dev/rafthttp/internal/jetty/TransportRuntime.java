@@ -27,16 +27,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the client half and the server half of one transport run on: the thread pool, the scheduler, the files of peer
- * TLS, and what all peers share.
+ * The resources shared by a transport's client and server: the thread pool, scheduler, TLS files and peer environment.
  *
- * <p>The owner starts the runtime before the halves and closes it after them. All of them close within one deadline,
- * see {@link #closing}. Any thread. The runtime's own lock guards its state, and is not held while it stops.
+ * <p>The owner starts the runtime before the client and server, and closes it after them. All three share one close
+ * deadline; see {@link #closing}. Thread-safe. The runtime's lock guards its state and is not held while stopping
+ * threads.
  */
 public final class TransportRuntime implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TransportRuntime.class);
 
-    /** How long an idle thread is kept after a burst, or after a callback that blocks. */
+    /** Keep-alive time for the extra threads started by a burst or a blocking callback. */
     private static final int IDLE_THREAD_MILLIS = 1_000;
 
     private final TransportConfig config;
@@ -53,11 +53,11 @@ public final class TransportRuntime implements AutoCloseable {
     private @Nullable CloseDeadline deadline;
 
     /**
-     * Makes a runtime; no thread runs before {@link #start}, except for reports.
+     * Creates a runtime. Until {@link #start} is called, threads are started only to deliver reports.
      *
-     * @param coupler told of every stream; {@link StreamCoupler#NONE} unless the transport is a relay's
-     * @throws IllegalArgumentException if the files of peer TLS cannot be used
-     * @throws IllegalStateException if the version of Jetty is not supported
+     * @param coupler notified of every stream; {@link StreamCoupler#NONE} except in a relay
+     * @throws IllegalArgumentException if the peer TLS files are invalid
+     * @throws IllegalStateException if the Jetty version is unsupported
      */
     public TransportRuntime(
             TransportConfig config, RaftCallback callback, List<TransportListener> listeners, StreamCoupler coupler) {
@@ -102,35 +102,34 @@ public final class TransportRuntime implements AutoCloseable {
         }
     }
 
-    /** What all peers share. */
     public PeerEnvironment environment() {
         return environment;
     }
 
-    /** The threads of both halves. Only the runtime starts and stops them. */
+    /** Returns the thread pool shared by the client and server. Only the runtime starts and stops it. */
     public ThreadPool threads() {
         return threads;
     }
 
-    /** A scheduler for Jetty's client or server, which starts and stops it. It runs on the runtime's one timer thread. */
+    /** Returns a Jetty scheduler backed by the runtime's timer thread. The client or server manages its lifecycle. */
     public Scheduler newJettyScheduler() {
         return new ScheduledExecutorScheduler(scheduler.executor());
     }
 
-    /** The files of peer TLS; empty if none are configured. */
+    /** Returns the peer TLS file reloader, or empty if no files are configured. */
     public Optional<TlsReloader> tls() {
         return tls;
     }
 
-    /** What the first peer said that reported the removal of this member; empty if no peer has. */
+    /** Returns the first report of this member's removal, or empty if there has been none. */
     public Optional<Removal> removal() {
         return environment.reports().removal();
     }
 
     /**
-     * Starts the threads, and begins to look for changed files of peer TLS.
+     * Starts the thread pool and begins watching the peer TLS files.
      *
-     * @throws IllegalStateException if the runtime was started or closed before
+     * @throws IllegalStateException if the runtime is already started or closed
      */
     public synchronized void start() {
         if (started || deadline != null) {
@@ -154,9 +153,9 @@ public final class TransportRuntime implements AutoCloseable {
     }
 
     /**
-     * Checks that a user's executor has a thread left. Call when the selectors have taken theirs.
+     * Checks that a user-supplied executor has a free thread. Must be called after the selectors have started.
      *
-     * @throws IllegalStateException if it has none
+     * @throws IllegalStateException if no thread is available
      */
     public void checkExecutor() {
         if (config.executor().isPresent()
@@ -169,8 +168,8 @@ public final class TransportRuntime implements AutoCloseable {
     }
 
     /**
-     * Runs the steps that close the transport. They wait for its threads, so if a callback on one of those asks, they run
-     * on a new thread, and this returns at once.
+     * Runs the shutdown steps, which wait for the transport's threads. If called from one of those threads, runs the
+     * steps on a new thread and returns immediately.
      */
     public void runShutdown(Runnable steps) {
         if (ownThreads.includesCurrent() || EventLoopThread.isCurrent()) {
@@ -183,10 +182,10 @@ public final class TransportRuntime implements AutoCloseable {
     }
 
     /**
-     * Says that the transport is closing. The first call begins the configured time, which both halves and the runtime
-     * share; changed files of peer TLS are no longer looked for.
+     * Marks the transport as closing. The first call stops watching the TLS files and starts the close timeout, which
+     * the client, server and runtime share.
      *
-     * @return the same deadline at each call
+     * @return the same deadline on every call
      */
     public synchronized CloseDeadline closing() {
         CloseDeadline begun = deadline;
@@ -199,8 +198,8 @@ public final class TransportRuntime implements AutoCloseable {
     }
 
     /**
-     * Ends every thread, within what is left of the deadline. Reports that Raft has not taken by then go on, on a
-     * thread that ends with them. Later calls do nothing.
+     * Stops all threads within the remaining close timeout. Reports that are still pending then continue on a temporary
+     * thread. Idempotent.
      */
     @Override
     public void close() {
@@ -208,7 +207,7 @@ public final class TransportRuntime implements AutoCloseable {
             return;
         }
         CloseDeadline left = closing();
-        // The pool finishes the reports that it has. It waits for threads that Raft holds, and then interrupts them.
+        // The pool finishes its pending reports. It waits for threads blocked in Raft callbacks, then interrupts them.
         try {
             if (threads instanceof QueuedThreadPool own) {
                 own.setStopTimeout(left.leftMillis());

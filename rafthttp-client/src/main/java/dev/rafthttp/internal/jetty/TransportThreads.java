@@ -13,22 +13,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs every task exactly once. While the pool runs, its threads run the tasks. Before the pool has started and after
- * it has stopped, a single spare thread runs them, one after the other; it ends when it has none. So Raft is always
- * told the result of a snapshot, whenever the transport closes.
+ * An executor that runs every task exactly once, even if the pool is not running. Before the pool starts and after it
+ * stops, tasks run sequentially on a spare thread, which exits when idle. This guarantees that Raft receives the result
+ * of every snapshot, no matter when the transport closes.
  *
- * <p>No task runs on the caller's thread, which may be inside {@code send}. Any thread.
+ * <p>Tasks never run on the calling thread, which may be inside {@code send}. Thread-safe.
  */
 final class TransportThreads implements Executor {
     private static final Logger LOG = LoggerFactory.getLogger(TransportThreads.class);
 
-    /** How long the spare thread waits for another task. */
+    /** Keep-alive time of the spare thread. */
     private static final long KEPT_MILLIS = 100;
 
     private final Executor pool;
     private final ThreadPoolExecutor spare;
 
-    /** @param threadName of the spare thread, which is a daemon */
+    /** @param threadName the name of the spare daemon thread */
     TransportThreads(Executor pool, String threadName, OwnThreads own) {
         this.pool = pool;
         spare = new ThreadPoolExecutor(1, 1, KEPT_MILLIS, TimeUnit.MILLISECONDS, new LinkedBlockingQueue<>(), task -> {
@@ -47,12 +47,12 @@ final class TransportThreads implements Executor {
         } catch (RejectedExecutionException notRunning) {
             pooled.close();
         } catch (OutOfMemoryError noThread) {
-            // Callers have no way back. Jetty has queued the task before it tried to start a thread.
+            // Callers cannot recover from this. The task is not lost: Jetty queues it before starting a thread.
             FatalErrors.report(noThread);
         }
     }
 
-    /** Whether the pool starts a task within this time. */
+    /** Returns whether the pool starts a task within the given time. */
     boolean hasFreeThread(Duration within) {
         CountDownLatch started = new CountDownLatch(1);
         pool.execute(started::countDown);
@@ -64,7 +64,7 @@ final class TransportThreads implements Executor {
         }
     }
 
-    /** Waits for the tasks of the spare thread. Call after the pool has stopped. */
+    /** Waits for the spare thread to finish its tasks. Must be called after the pool has stopped. */
     void awaitLeft(long millis) {
         if (spare.getTaskCount() == spare.getCompletedTaskCount()) {
             return;
@@ -80,7 +80,7 @@ final class TransportThreads implements Executor {
         }
     }
 
-    /** One task. A pool that stops closes the tasks that it has not begun. */
+    /** A stopping pool closes its queued tasks, which moves this task to the spare thread. */
     private final class PoolTask implements Runnable, Closeable {
         private final Runnable task;
 

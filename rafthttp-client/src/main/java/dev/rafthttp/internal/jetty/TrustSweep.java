@@ -16,19 +16,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Closes the connections of peers whose certificates are no longer trusted after the files of peer TLS have changed:
- * they are revoked, or their CA was removed. Called after each check of the files, one call at a time.
+ * Closes connections whose peer certificates are no longer trusted after a TLS reload, because the certificate was
+ * revoked or its CA was removed. Called serially after each check of the files.
  */
 public final class TrustSweep implements Consumer<TlsMaterial> {
     private static final Logger LOG = LoggerFactory.getLogger(TrustSweep.class);
 
     /**
-     * A handshake that began with the earlier files may end after the change. No handshake takes as long as this many
-     * sweeps.
+     * Sweeps per reload. A handshake that started with the old files may complete later, but none outlasts this many.
      */
     private static final int SWEEPS = 10;
 
-    /** The files may be checked more often than that. */
+    /** Minimum interval between sweeps, regardless of how often the files are checked. */
     private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final Supplier<Collection<EndPoint>> connections;
@@ -39,11 +38,11 @@ public final class TrustSweep implements Consumer<TlsMaterial> {
     private long dueNanos;
 
     /**
-     * Begins with what is trusted now.
+     * Creates a sweep with the current TLS material as its baseline.
      *
-     * @param connections gives the open connections
-     * @param areDialled whether this member dialled them; otherwise the peers did
-     * @param files say what is trusted
+     * @param connections supplies the open connections
+     * @param areDialled true for outbound connections, false for inbound connections
+     * @param files supplies the trust material
      */
     public TrustSweep(Supplier<Collection<EndPoint>> connections, boolean areDialled, TlsReloader files) {
         this.connections = connections;
@@ -81,7 +80,7 @@ public final class TrustSweep implements Consumer<TlsMaterial> {
         }
     }
 
-    /** Empty before the end of the handshake, and if the peer has shown no certificate. */
+    /** Returns the peer's certificate chain, or empty if the handshake is incomplete or the peer presented none. */
     private static Optional<X509Certificate[]> chainOf(SslConnection tls) {
         try {
             return Optional.of(

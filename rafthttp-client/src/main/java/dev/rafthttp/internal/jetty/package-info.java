@@ -1,4 +1,4 @@
-/** What client and server share: threads, and the reading of bodies. */
+/** Threading, TLS and body-reading support shared by the client and server. */
 @NullMarked
 package dev.rafthttp.internal.jetty;
 

@@ -17,7 +17,7 @@ class AbortableRequestTest {
     private Runnable whileSending = () -> {};
     private final AbortableRequest request = new AbortableRequest(scripted());
 
-    /** Records the calls. Only these methods of Jetty's interface are used here. */
+    /** Returns a stub request that records calls to {@code send} and {@code abort}. */
     private Request scripted() {
         return (Request) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {Request.class}, (proxy, method, arguments) -> {

@@ -6,7 +6,7 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
-/** Snapshot data whose parts arrive when a test says so. */
+/** A snapshot source that the test feeds one part at a time. */
 final class ArrivingParts implements SnapshotSource {
     private final long size;
 
@@ -20,7 +20,7 @@ final class ArrivingParts implements SnapshotSource {
         this.size = size;
     }
 
-    /** Lets a part arrive, which is read as one. */
+    /** Adds a part, which a single read returns. */
     void arrive(byte[] part) {
         synchronized (this) {
             parts.add(part);
@@ -28,7 +28,7 @@ final class ArrivingParts implements SnapshotSource {
         tell();
     }
 
-    /** Lets the end arrive. */
+    /** Signals the end of the data. */
     void end() {
         synchronized (this) {
             ended = true;
@@ -47,7 +47,7 @@ final class ArrivingParts implements SnapshotSource {
         }
     }
 
-    /** Whether the sender has asked for more than there is. */
+    /** Returns whether the sender is waiting for more data. */
     synchronized boolean isAwaited() {
         return arrived != null;
     }

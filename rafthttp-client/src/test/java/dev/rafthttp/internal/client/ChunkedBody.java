@@ -5,10 +5,10 @@ import java.io.IOException;
 import java.io.InputStream;
 
 /**
- * A chunked body as it came.
+ * A received chunked body.
  *
- * @param bytes the data of all whole chunks
- * @param isWhole whether the last chunk came, and not the end of the connection
+ * @param bytes the data of all complete chunks
+ * @param isWhole whether the terminating chunk was received before the connection closed
  */
 record ChunkedBody(byte[] bytes, boolean isWhole, int largestChunk) {
 

@@ -46,7 +46,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Which certificate a dialled peer gets, and which peers are trusted, also after the files have changed. */
+/** Tests client certificates and server verification, including after TLS reloads. */
 class ClientTlsTest {
     private final ManualRepeats repeats = new ManualRepeats();
     private final ExecutorService executor = Executors.newCachedThreadPool();
@@ -102,7 +102,7 @@ class ClientTlsTest {
         reloads.close();
     }
 
-    /** Asks on a connection of its own. */
+    /** Sends a request on a new connection. */
     private int ask(String host) throws Exception {
         return clients.jetty()
                 .newRequest("https://" + host + ":" + peer.getAddress().getPort())
@@ -112,7 +112,7 @@ class ClientTlsTest {
                 .getStatus();
     }
 
-    /** As this member asks its peers. */
+    /** Sends a request on a pooled connection, as the transport does. */
     private int askOnAnyConnection() throws Exception {
         return clients.jetty()
                 .newRequest("https://127.0.0.1:" + peer.getAddress().getPort())
@@ -174,7 +174,7 @@ class ClientTlsTest {
                 .hasMessageContaining("localhost");
     }
 
-    /** etcd offers h2 alone, and would end a handshake in which it is asked for something else. */
+    /** etcd offers only h2, and would abort a handshake that requests any other protocol. */
     @Test
     void shouldAskForNoProtocolByAlpnWhenItDials() throws Exception {
         try (SSLServerSocket server = (SSLServerSocket) TlsMaterial.load(files)
@@ -208,7 +208,7 @@ class ClientTlsTest {
         }
     }
 
-    /** etcd logs a warning of a connection that is closed before its handshake. */
+    /** etcd logs a warning if a connection is closed before its handshake. */
     @Test
     void shouldEndTheHandshakeWhenNoRequestNeedsTheConnection() throws Exception {
         try (SSLServerSocket server = (SSLServerSocket) TlsMaterial.load(files)
@@ -234,7 +234,7 @@ class ClientTlsTest {
         }
     }
 
-    /** The second dial must not resume the session of the first, which would skip the check. */
+    /** The second dial must not resume the first session, which would skip the check. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void shouldCompleteNoHandshakeWhenTheCertificateIsAnotherWorkloads(boolean hasSession) throws Exception {

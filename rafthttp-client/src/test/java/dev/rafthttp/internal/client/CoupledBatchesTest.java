@@ -19,7 +19,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** A coupler is told one outcome of a dial, also if that goes on with batches. */
+/** Tests that a coupler receives exactly one outcome for a dial that falls back to batches. */
 class CoupledBatchesTest {
     private final RecordingCoupler coupler = new RecordingCoupler();
     private final ScriptedPeer peer;

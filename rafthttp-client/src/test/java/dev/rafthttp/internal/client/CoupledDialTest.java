@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Streams of etcd's dialect that are dialled when a coupler says so, and the calls to that coupler. */
+/** Tests coupler-initiated dials in etcd's dialect and the resulting coupler events. */
 class CoupledDialTest {
     private static final PeerUnreachableException BECAUSE = new PeerUnreachableException("the other half is gone");
 

@@ -9,9 +9,9 @@ import java.net.URI;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 
-/** A transport that dials a scripted peer, what it reports to Raft, and what one of its classes logs. */
+/** Base class for tests that dial a scripted peer. Records Raft reports and the output of one logger. */
 abstract class DialFixture {
-    /** Long enough that no test sees a second dial after a refusal that is retried slowly. */
+    /** A redial delay long enough that no test sees a retry after a permanent rejection. */
     static final Duration NEVER = Duration.ofMinutes(10);
 
     static final String OUTAGE_LOG = "dev.rafthttp.internal.stats.OutageLog";
@@ -37,12 +37,12 @@ abstract class DialFixture {
         log.close();
     }
 
-    /** Starts the transport, whose peer is at these URLs. */
+    /** Starts the transport with one peer at the given URLs. */
     void start(TestConfig config, URI... urls) {
         manager = Transports.started(config, reports, urls);
     }
 
-    /** A refusal in the words and headers of etcd 3.4.23, whose bodies end with a newline. */
+    /** Returns an error response formatted like those of etcd 3.4.23, including the trailing newline. */
     static String refusal(String status, String body) {
         String line = body.isEmpty() ? "" : body + "\n";
         String cluster = body.equals("cluster ID mismatch") ? "dead" : "c1";

@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A server at a peer's URL that is not a member of our cluster: a web server, a proxy, or a member of another cluster. */
+/** Tests peer URLs that point outside the cluster: to a web server, a proxy or a member of another cluster. */
 class ForeignServerTest extends DialFixture {
     private static final List<String> STREAMS = List.of(STREAM_MSGAPP, STREAM_MESSAGE, PULL_MSGAPP, PULL_MESSAGE);
 
@@ -45,7 +45,7 @@ class ForeignServerTest extends DialFixture {
         super(OUTAGE_LOG);
     }
 
-    /** Redials soon, except after a permanent refusal. */
+    /** Returns a configuration that redials quickly, except after a permanent rejection. */
     private static TestConfig impatient(Dialect dialect) {
         return pullConfig().peerDialect(dialect).redial(Duration.ofMillis(10), Duration.ofMillis(20), NEVER);
     }
@@ -147,11 +147,11 @@ class ForeignServerTest extends DialFixture {
         assertThat(manager.activeSince(REMOTE)).isEmpty();
     }
 
-    /** Only a new connection looks the peer's name up again. */
+    /** Only a new connection resolves the peer's host name again. */
     @ParameterizedTest
     @ValueSource(strings = {POST, SNAPSHOT, PROBE, STREAM_MESSAGE, PULL_MESSAGE})
     void shouldCloseTheConnectionWhenARequestIsRefused(String request) {
-        // Open streams leave the refused request as the only user of the pool.
+        // With the streams open, only the rejected request uses the connection pool.
         peer.acceptStreams().writeStreams(Transports.LOCAL.toString());
         CompletableFuture<Integer> next = new CompletableFuture<>();
         peer.on(request, (headers, in, out) -> {
@@ -172,7 +172,7 @@ class ForeignServerTest extends DialFixture {
                         .probeInterval(request.equals(PROBE) ? Duration.ofMillis(500) : NEVER),
                 peer.url());
 
-        // A connection that is kept would carry one of the later requests.
+        // A pooled connection would be reused by one of these requests.
         await().until(() -> {
             if (request.equals(POST)) {
                 manager.send(snapshot(1));

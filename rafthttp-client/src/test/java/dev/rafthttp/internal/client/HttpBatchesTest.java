@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What follows when something that is no member responds to the dial of a stream. */
+/** Tests the fallback to batches when a proxy rejects a stream. */
 class HttpBatchesTest extends DialFixture {
     private static final String LENGTH_REQUIRED = "HTTP/1.1 411 Length Required\r\nContent-Length: 0\r\n\r\n";
 

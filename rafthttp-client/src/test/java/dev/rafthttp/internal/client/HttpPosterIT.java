@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Messages that go by {@code POST /raft}, to a peer that refuses streams. */
+/** Tests {@code POST /raft} against a peer that rejects streams. */
 class HttpPosterIT {
     private static final String NO_CONTENT = "HTTP/1.1 204 No Content\r\nX-Etcd-Cluster-ID: c1\r\n\r\n";
 
@@ -50,7 +50,7 @@ class HttpPosterIT {
         peer.close();
     }
 
-    /** Starts, and waits until both lanes have been refused and messages take the pipeline. */
+    /** Starts the transport and waits until both streams are rejected, so that messages use the pipeline. */
     private void start(TestConfig config, URI... urls) {
         manager = Transports.started(config, reports, urls);
         await().until(() -> peer.requests(ScriptedPeer.STREAM_MSGAPP).size() >= 2
@@ -160,9 +160,7 @@ class HttpPosterIT {
         assertThat(reports.unreachable()).contains(REMOTE);
     }
 
-    /**
-     * Until the post's connection has been idle for its 5 s: a close by the peer might destroy its response on the way.
-     */
+    /** Waits for the 5 s idle timeout, because a close by the peer could discard the response in transit. */
     @Test
     void shouldCountRefusedWhenThePeerDoesNotReadTheWholeBody() {
         Semaphore mayEnd = new Semaphore(0);
@@ -174,7 +172,7 @@ class HttpPosterIT {
         });
         start(config(), peer.url());
 
-        // More than two sockets' buffers take.
+        // Larger than the send and receive socket buffers combined.
         manager.send(app(1, 48 << 20));
 
         await().atMost(Duration.ofSeconds(30))
@@ -268,7 +266,7 @@ class HttpPosterIT {
 
     private void assertOnly(SnapshotStatus status) {
         await().until(() -> !reports.snapshots().isEmpty());
-        // When all threads have ended, nothing more can be reported.
+        // Closing stops all threads, so no report can arrive after the assertion.
         manager.close();
         assertThat(reports.snapshots()).containsExactly(status);
     }

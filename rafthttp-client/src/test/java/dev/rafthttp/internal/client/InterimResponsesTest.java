@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Any number of 1xx responses may come before the final one. */
+/** Tests that any number of 1xx responses may precede the final response. */
 class InterimResponsesTest extends DialFixture {
     InterimResponsesTest() throws IOException {
         super(OUTAGE_LOG);

@@ -17,7 +17,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs in a JVM of its own, because the limit is read once. */
+/** Runs in a separate JVM, because the key limit is read only once. */
 class KeyLimitIT {
     private static final int LIMIT = 4 << 20;
 

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The threads of a transport, whose number must not depend on the number of its peers. */
+/** Tests that the thread count is independent of the number of peers. */
 class ManyPeersTest {
     private static final int PEERS = 128;
 

@@ -20,7 +20,7 @@ import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.client.transport.HttpDestination;
 import org.junit.jupiter.api.Test;
 
-/** An hour of virtual time in which nobody listens at a peer's URL. The dials, posts and probes are real. */
+/** Simulates a one-hour peer outage in virtual time, with real dials, posts and probes. */
 class PeerAwayIT {
     private static final Duration STEP = Duration.ofSeconds(10);
 

@@ -24,7 +24,8 @@ class PeerHttpClientTest {
         try (ScriptedPeer peer = ScriptedPeer.listening()) {
             runtime.start();
             clients.start();
-            // Again, because a connection that gets no processor for two seconds has expired before it is open.
+            // Retry, because on an overloaded machine the two-second idle timeout can expire before the connection
+            // opens.
             await().ignoreExceptionsInstanceOf(ExecutionException.class).until(() -> {
                 assertThat(http.newRequest(peer.url()).send().getStatus()).isEqualTo(404);
                 return http.getDestinations().size() == 1;
@@ -39,7 +40,7 @@ class PeerHttpClientTest {
         }
     }
 
-    /** Otherwise each probe costs the handshakes of TCP and TLS, and reports them as the round trip. */
+    /** Otherwise every probe would need TCP and TLS handshakes, which would inflate the round-trip time. */
     @Test
     void shouldKeepAConnectionUntilTheNextProbeWhenTheIntervalIsTheDefault() {
         TransportConfig config =

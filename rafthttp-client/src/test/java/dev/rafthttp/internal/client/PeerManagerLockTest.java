@@ -21,7 +21,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The user's code, called while a peer is closed, may wait for another thread that changes the membership. */
+/** Tests that user code called while a peer closes can wait for a membership change on another thread. */
 class PeerManagerLockTest {
     private static final MemberId OTHER = MemberId.parse("c3");
 

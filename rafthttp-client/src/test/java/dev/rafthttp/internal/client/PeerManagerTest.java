@@ -290,7 +290,7 @@ class PeerManagerTest {
 
         manager.removePeer(REMOTE);
 
-        // One dial may be on its way.
+        // Each lane may still have a dial in flight.
         int dials = peer.accepted() + 2;
         await().during(Duration.ofMillis(300)).until(() -> peer.accepted() <= dials);
     }
@@ -524,7 +524,7 @@ class PeerManagerTest {
         assertThat(reports.unreachable()).hasSize(unreachable);
     }
 
-    /** Three are under way, the others wait behind them. */
+    /** Three snapshots are in flight and the rest are queued. */
     @Test
     void shouldReportEverySnapshotOnceWhenItClosesWhileTheyWait() {
         peer.acceptStreams().on(POST, (headers, in, out) -> in.transferTo(OutputStream.nullOutputStream()));
@@ -573,7 +573,7 @@ class PeerManagerTest {
     void shouldCloseInTimeWhenThePeerDoesNotRead() {
         peer.acceptStream(Lane.MSGAPP).on(ScriptedPeer.STREAM_MESSAGE, (headers, in, out) -> {
             out.write(ReceivedHeaders.ascii(ScriptedStream.CONTINUE + ScriptedStream.ACCEPTED));
-            // Reads no more until the connection is reset.
+            // Stop reading, and keep writing until the connection is reset.
             while (true) {
                 out.write(ReceivedHeaders.ascii("8\r\n\0\0\0\0\0\0\0\0\r\n"));
                 Thread.onSpinWait();
@@ -630,7 +630,7 @@ class PeerManagerTest {
 
         manager.updatePeer(REMOTE, List.of(NOWHERE));
 
-        // Unused connections may stay in the pool.
+        // Idle connections may remain in the pool.
         await().until(() -> peer.serving() == 0);
         assertThat(snapshot)
                 .failsWithin(Duration.ofSeconds(30))

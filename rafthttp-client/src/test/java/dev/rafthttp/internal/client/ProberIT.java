@@ -44,7 +44,7 @@ class ProberIT extends DialFixture {
         return "HTTP/1.1 200 OK\r\nContent-Type: " + type + "\r\nContent-Length: " + body.length() + "\r\n\r\n" + body;
     }
 
-    /** A busy machine may not respond to the first probes in time. */
+    /** Waits for a healthy probe. The first probes may time out on a busy machine. */
     private ProbeStatus awaitHealthyProbe() {
         return await().until(() -> peer(manager).probe().filter(ProbeStatus::healthy), Optional::isPresent)
                 .orElseThrow();
@@ -55,7 +55,7 @@ class ProberIT extends DialFixture {
         return peer(manager).probe().orElseThrow();
     }
 
-    /** Waits until so many more probes have received a response, of which all but the last have been evaluated too. */
+    /** Waits for {@code count} more probes. All but the last have been fully processed on return. */
     private void awaitMoreProbes(int count) {
         int before = peer.requests(PROBE).size();
         await().until(() -> peer.requests(PROBE).size() >= before + count);
@@ -178,7 +178,7 @@ class ProberIT extends DialFixture {
         await().during(Duration.ofMillis(600)).until(() -> peer.requests(PROBE).size() <= probes + 1);
     }
 
-    /** A response with the present time, and these lines among its headers. */
+    /** Returns a probe response with the current time and the given extra headers. */
     private static byte[] now(String headers) {
         String response = ok("application/json", "{\"OK\":true,\"Now\":\"" + Instant.now() + "\"}");
         return ReceivedHeaders.ascii(response.replace("Content-Type", headers + "Content-Type"));
@@ -238,7 +238,7 @@ class ProberIT extends DialFixture {
             around.scheduler.advance(Duration.ofMinutes(1));
             await().until(() -> !peer.requests(PROBE).isEmpty());
 
-            // The request was delayed, and the response was not.
+            // Simulate a delay of the request only.
             around.scheduler.advance(Duration.ofSeconds(10));
             theirs.complete(around.scheduler.now());
 

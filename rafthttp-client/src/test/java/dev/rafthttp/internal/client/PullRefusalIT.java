@@ -24,13 +24,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A stream of etcd's dialect that the peer does not let us read, and the dials after it. */
+/** Tests rejected dials and redialing in etcd's dialect. */
 class PullRefusalIT extends DialFixture {
     PullRefusalIT() throws IOException {
         super(OUTAGE_LOG);
     }
 
-    /** Repeats a dial soon after a failure that may pass, and not after a permanent one. */
+    /** Returns a configuration that redials quickly, except after a permanent rejection. */
     private static TestConfig impatient() {
         return pullConfig()
                 .pullStreams(Duration.ofSeconds(20), Duration.ofMillis(1))
@@ -43,7 +43,7 @@ class PullRefusalIT extends DialFixture {
     }
 
     private void awaitOneDialOfEachLane() {
-        // Were it retried at the pace of others, hundreds of dials would have come within this time.
+        // The normal retry interval would produce hundreds of dials in this time.
         await().during(Duration.ofMillis(500))
                 .until(() -> peer.requests(PULL_MESSAGE).size() == 1
                         && peer.requests(PULL_MSGAPP).size() == 1);
@@ -73,7 +73,7 @@ class PullRefusalIT extends DialFixture {
 
         await().until(() -> peer.requests(PULL_MSGAPP).size() >= 3
                 && peer.requests(PULL_MESSAGE).size() >= 3);
-        // Reports have threads of their own.
+        // Reports are delivered asynchronously.
         await().until(() -> !reports.removals().isEmpty());
         assertThat(reports.removals())
                 .singleElement()
@@ -125,7 +125,7 @@ class PullRefusalIT extends DialFixture {
 
         await().until(() -> peer.requests(PULL_MESSAGE).size() >= 5
                 && peer.requests(PULL_MSGAPP).size() >= 5);
-        // Jetty says of most of it that the response was a 400.
+        // Jetty reports most of these responses as a 400.
         assertThat(log.texts()).hasSize(1).allSatisfy(line -> assertThat(line).contains("peer b2 "));
     }
 
@@ -141,7 +141,7 @@ class PullRefusalIT extends DialFixture {
             peer.on(lane == Lane.MSGAPP ? PULL_MSGAPP : PULL_MESSAGE, (headers, in, out) -> {
                 out.write(ReceivedHeaders.ascii(
                         "HTTP/1.1 200 OK\r\nX-Etcd-Cluster-ID: c1\r\n" + field + "Transfer-Encoding: chunked\r\n\r\n"));
-                // That none of it reaches Raft, Reports sees to.
+                // Reports.process() throws if this message reaches Raft.
                 new ScriptedResponse(in, out)
                         .send(ScriptedResponse.frames(lane, List.of(Transports.fromPeer(heartbeat(1)))));
                 in.transferTo(OutputStream.nullOutputStream());
@@ -203,7 +203,7 @@ class PullRefusalIT extends DialFixture {
         start(pullConfig().dialTimeout(Duration.ofMillis(300)), peer.url());
 
         await().until(() -> hungUp.get() >= 4);
-        // Each dial that is given up leaves more time for the next, and the first may fail in another way.
+        // Each timeout extends the next one, and the first dial may fail for a different reason.
         assertThat(log.texts())
                 .anySatisfy(line -> assertThat(line)
                         .containsPattern("peer b2 at " + peer.url() + " did not respond within (300|600|1200) ms; "));

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The ends of streams that we read in etcd's dialect, and the dials after them. */
+/** Tests stream termination and redialing in etcd's dialect. */
 class PullStreamEndIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(1);
     private static final int REDIALS = 100;
@@ -100,7 +100,7 @@ class PullStreamEndIT {
         byte[] frame = heartbeats(1);
         Queue<byte[]> beginnings =
                 new ConcurrentLinkedQueue<>(List.of(Arrays.copyOf(frame, frame.length - 1), heartbeats(2)));
-        // With the headers, so that no stream is silent before.
+        // Send the first bytes with the headers, so that the stream cannot time out before them.
         peer.on(PULL_MESSAGE, (headers, in, out) -> {
             ScriptedResponse response = new ScriptedResponse(in, out);
             byte[] beginning = beginnings.poll();
@@ -144,7 +144,7 @@ class PullStreamEndIT {
 
         peer.awaitResponse(Lane.MESSAGE).send(heartbeats(2));
         await().until(() -> raft.processed().equals(List.of(fromPeer(heartbeat(1)), fromPeer(heartbeat(2)))));
-        // The bytes of the ended stream would count towards the next one's key limit.
+        // On a reused connection, the old stream's bytes would count toward the new stream's key limit.
         await("only the ended stream's connection is closed").until(() -> peer.open() == peer.accepted() - 1);
         assertThat(log.warnings()).isEmpty();
     }
@@ -276,7 +276,7 @@ class PullStreamEndIT {
         assertPauses(dials, pause);
     }
 
-    /** A dial is noted before it gets a response, so no load on this machine shortens what lies between two. */
+    /** Dials are timestamped before the response is sent, so machine load cannot shorten the measured intervals. */
     private static void assertPauses(Iterable<Long> dials, Duration pause) {
         long before = Long.MIN_VALUE;
         for (long dial : dials) {

@@ -38,9 +38,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** A stream of etcd's dialect that the peer lets us read: its dial, and what comes on it. */
+/** Tests dialing and reading an accepted stream in etcd's dialect. */
 class PullStreamTest {
-    /** What Raft addresses to itself; a capture of all types has them, though no Raft sends them. */
+    /** Raft-local message types. The all-types capture includes them, although Raft never sends them to peers. */
     private static final Set<MessageType> LOCAL_TYPES = EnumSet.of(
             MessageType.MsgHup,
             MessageType.MsgBeat,
@@ -79,7 +79,7 @@ class PullStreamTest {
         return fromPeer(lane == Lane.MSGAPP ? app(number) : heartbeat(number));
     }
 
-    /** etcd's own adds what Go's client says of itself, {@code User-Agent} and {@code Accept-Encoding}, and no more. */
+    /** etcd's own request adds only Go's default {@code User-Agent} and {@code Accept-Encoding} headers. */
     @Test
     void shouldAskAsEtcdDoesWhenItDials() {
         start(pullConfig());
@@ -135,7 +135,7 @@ class PullStreamTest {
         long refused = golden.messages().size() - forRaft.size();
         await(Seed.howToRepeat(seed))
                 .until(() -> raft.processed().size() >= forRaft.size() && localTypesDropped(golden.lane()) >= refused);
-        // Proposals have a queue of their own, so that one that waits for a leader holds up nothing.
+        // Proposals are queued separately, so that one waiting for a leader does not block other messages.
         assertThat(others(raft.processed())).isEqualTo(others(forRaft));
         assertThat(proposals(raft.processed())).isEqualTo(proposals(forRaft));
         assertThat(localTypesDropped(golden.lane())).isEqualTo(refused);
@@ -272,12 +272,12 @@ class PullStreamTest {
         assertThat(uncaught).hasAtLeastOneElementOfType(InternalError.class);
     }
 
-    /** Returns what reaches the uncaught exception handler. */
+    /** Returns the list that collects errors passed to the uncaught exception handler. */
     private List<Throwable> failWithAFatalErrorAtCommit1() {
         List<Throwable> uncaught = new CopyOnWriteArrayList<>();
         raft.onProcess(message -> {
             if (message.getCommit() == 1) {
-                // The transport reports the error to this handler. Awaitility's would fail the test.
+                // Replace Awaitility's handler, which would fail the test when the transport reports the error.
                 Thread.currentThread().setUncaughtExceptionHandler((thread, error) -> uncaught.add(error));
                 throw new InternalError("of this test");
             }

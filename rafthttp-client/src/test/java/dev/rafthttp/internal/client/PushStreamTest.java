@@ -29,7 +29,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** A push stream that the peer accepts, from its dial to its end. */
+/** Tests the lifecycle of an accepted push stream. */
 class PushStreamTest {
     private final Reports reports = new Reports();
     private final ScriptedPeer peer;
@@ -274,7 +274,7 @@ class PushStreamTest {
         ScriptedStream second = peer.awaitStream(Lane.MSGAPP);
         manager.sendAll(Stream.of(app(4), app(5)).map(Envelope::of).toList());
 
-        // A decoder that begins at (0, 0) would make other messages of frames that go on from the first stream.
+        // The new decoder starts at (0, 0), so it would misdecode frames that depend on the first stream's state.
         await().until(() -> second.messages().equals(List.of(app(4), app(5))));
     }
 
@@ -299,7 +299,7 @@ class PushStreamTest {
             for (int cut = 0; cut < 40; cut++) {
                 ScriptedStream stream = peer.awaitStream(Lane.MSGAPP);
                 int messages = random.nextInt(100);
-                // The last cut may have met this stream already.
+                // The previous cut may already have closed this stream.
                 await("seed " + seed).until(() -> stream.messages().size() >= messages || stream.isOver());
                 peer.cut();
             }

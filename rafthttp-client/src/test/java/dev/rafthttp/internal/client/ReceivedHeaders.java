@@ -9,14 +9,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request's line and headers as they were on the wire.
+ * The raw request line and headers of a received request.
  *
- * @param requestLine its first line
- * @param fields the others, as {@code Name: value}
+ * @param requestLine the first line
+ * @param fields the header lines, as {@code Name: value}
  */
 record ReceivedHeaders(String requestLine, List<String> fields) {
 
-    /** Reads the headers of one request; null if the connection ended before they began. */
+    /** Reads the headers of one request, or returns null if the connection closed before the request line. */
     static @Nullable ReceivedHeaders read(InputStream in) throws IOException {
         String first = line(in);
         if (first == null) {
@@ -32,7 +32,7 @@ record ReceivedHeaders(String requestLine, List<String> fields) {
         return new ReceivedHeaders(first, List.copyOf(fields));
     }
 
-    /** Reads to the next CRLF; null if there is nothing more. */
+    /** Reads up to the next CRLF, or returns null at end of stream. */
     static @Nullable String line(InputStream in) throws IOException {
         StringBuilder line = new StringBuilder();
         for (int read = in.read(); read >= 0; read = in.read()) {
@@ -44,7 +44,7 @@ record ReceivedHeaders(String requestLine, List<String> fields) {
         return line.isEmpty() ? null : line.toString();
     }
 
-    /** The fields, with placeholders for the instance and the sequence number, which vary. */
+    /** Returns the fields, with placeholders for the instance ID and sequence number, which vary. */
     List<String> knownFields() {
         return fields.stream()
                 .map(field -> field.replaceFirst("(X-Rafthttp-Instance: )[0-9a-f-]{36}$", "$1(a UUID)"))
@@ -52,7 +52,7 @@ record ReceivedHeaders(String requestLine, List<String> fields) {
                 .toList();
     }
 
-    /** The values of a field. */
+    /** Returns all values of the named field. */
     List<String> all(String name) {
         String prefix = name + ": ";
         return fields.stream()
@@ -61,13 +61,13 @@ record ReceivedHeaders(String requestLine, List<String> fields) {
                 .toList();
     }
 
-    /** Reads the body that these headers announce with {@code Content-Length}. */
+    /** Reads a body of the size given by {@code Content-Length}. */
     byte[] readBody(InputStream in) throws IOException {
         List<String> length = all("Content-Length");
         return in.readNBytes(length.isEmpty() ? 0 : Integer.parseInt(length.get(0)));
     }
 
-    /** Reads the data of one chunk; null at the last one, or at the end of the connection. */
+    /** Reads the data of one chunk, or returns null at the terminating chunk or end of stream. */
     static byte @Nullable [] readChunk(InputStream in) throws IOException {
         String size = line(in);
         if (size == null) {

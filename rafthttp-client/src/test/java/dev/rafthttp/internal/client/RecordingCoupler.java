@@ -9,13 +9,13 @@ import dev.rafthttp.spi.PeerListener;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** A coupler that records its calls, and decides when to dial. Any thread. */
+/** A coupler that records its calls and disables automatic dialing. Thread-safe. */
 final class RecordingCoupler implements StreamCoupler, PeerListener {
     private final List<String> events = new CopyOnWriteArrayList<>();
     private final List<Throwable> causes = new CopyOnWriteArrayList<>();
     private volatile Runnable onClosed = () -> {};
 
-    /** Does this, on the thread that tells it, when a stream is over. */
+    /** Sets an action to run on the notifying thread when a stream closes. */
     void onClosed(Runnable what) {
         onClosed = what;
     }
@@ -48,12 +48,12 @@ final class RecordingCoupler implements StreamCoupler, PeerListener {
         events.add("refused " + type.label());
     }
 
-    /** What it was told, in order. */
+    /** Returns the recorded events in order. */
     List<String> events() {
         return events;
     }
 
-    /** Why streams were closed or refused, in order. */
+    /** Returns the causes of stream closures and failed dials in order. */
     List<Throwable> causes() {
         return causes;
     }

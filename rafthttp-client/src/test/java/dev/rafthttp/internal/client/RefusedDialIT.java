@@ -24,9 +24,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A dial that the peer refuses, or never responds to, and the dials after it. */
+/** Tests rejected and timed-out dials, and redialing, in the push dialect. */
 class RefusedDialIT extends DialFixture {
-    /** Each dial that is given up leaves more time for the next, and the first may fail in another way. */
+    /** Each timeout extends the next one, and the first dial may fail for a different reason. */
     private static final String GIVEN_UP = " did not accept within (300|600|1200) ms; ";
 
     RefusedDialIT() throws IOException {
@@ -53,7 +53,7 @@ class RefusedDialIT extends DialFixture {
         await().untilAsserted(() -> assertThat(log.texts())
                 .hasSize(1)
                 .allSatisfy(line -> assertThat(line).contains("peer b2 ").contains(logged)));
-        // Were it retried at the pace of others, a thousand dials would have come within this time.
+        // The normal retry interval would produce hundreds of dials in this time.
         await().during(Duration.ofMillis(500))
                 .until(() -> peer.requests(STREAM_MESSAGE).size() == 1);
     }
@@ -79,7 +79,7 @@ class RefusedDialIT extends DialFixture {
                 .hasSize(1)
                 .allSatisfy(line -> assertThat(line)
                         .endsWith(" responded with " + status.substring(0, 3) + " \"" + body + "\"; retrying"));
-        // Reports have threads of their own.
+        // Reports are delivered asynchronously.
         await().until(() -> reports.unreachable().contains(REMOTE));
         assertThat(reports.removals()).isEmpty();
     }
@@ -262,7 +262,7 @@ class RefusedDialIT extends DialFixture {
                 .anySatisfy(line -> assertThat(line).containsPattern("peer b2 at " + peer.url() + GIVEN_UP));
     }
 
-    /** Of the message lane. */
+    /** Returns the reason for the message lane's last failure. */
     private String lastFailure() {
         return manager.status().peers().get(0).lanes().get(Lane.MESSAGE).lastFailure().stream()
                 .map(failure -> failure.reason())
@@ -270,7 +270,7 @@ class RefusedDialIT extends DialFixture {
                 .orElse("");
     }
 
-    /** Otherwise a peer that needs longer than the dial timeout would never be reached. */
+    /** Otherwise a peer that responds more slowly than the dial timeout would never be reached. */
     @Test
     void shouldGiveTheNextDialMoreTimeWhenOneHasUsedItUp() {
         peer.on(STREAM_MESSAGE, (headers, in, out) -> in.transferTo(OutputStream.nullOutputStream()));

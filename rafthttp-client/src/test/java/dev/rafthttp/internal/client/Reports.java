@@ -11,7 +11,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** A Raft node that keeps what the outbound half reports, and on which thread. Any thread. */
+/** A Raft callback that records reports and the threads that deliver them. Thread-safe. */
 final class Reports implements RaftCallback {
     private final List<MemberId> unreachable = new CopyOnWriteArrayList<>();
     private final List<SnapshotStatus> snapshots = new CopyOnWriteArrayList<>();
@@ -58,7 +58,6 @@ final class Reports implements RaftCallback {
         return removals;
     }
 
-    /** The threads that reported. */
     Set<Thread> threads() {
         return threads;
     }

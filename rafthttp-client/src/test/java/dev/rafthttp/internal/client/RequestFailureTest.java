@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
 
-/** A probe or a dial that throws, in virtual time: the next one comes all the same. */
+/** Tests, in virtual time, that probing and dialing continue after an exception. */
 class RequestFailureTest {
     private static final Duration INTERVAL = Duration.ofSeconds(5);
 
@@ -62,7 +62,7 @@ class RequestFailureTest {
             throw (RuntimeException) failure;
         }
 
-        /** It was never started. */
+        /** The client was never started. */
         @Override
         public void close() {}
     }

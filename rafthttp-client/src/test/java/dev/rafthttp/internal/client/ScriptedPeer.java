@@ -25,8 +25,8 @@ import javax.net.ssl.SSLSocket;
 import org.awaitility.Awaitility;
 
 /**
- * A peer on a loopback socket that responds to requests with the bytes its script says. Without a script a stream is
- * refused with 503, and all else with 404. One thread a connection.
+ * A loopback peer that sends scripted responses, using one thread per connection. Without a script, it responds with
+ * 503 to push streams and 404 to all other requests.
  */
 final class ScriptedPeer implements AutoCloseable {
     static final String STREAM_MSGAPP = "POST /raft/stream/msgappv2";
@@ -50,13 +50,10 @@ final class ScriptedPeer implements AutoCloseable {
     private final AtomicInteger serving = new AtomicInteger();
     private final AtomicInteger handshakes = new AtomicInteger();
 
-    /** What is done with one request, on the thread of its connection. */
+    /** Handles one request on its connection's thread. */
     @FunctionalInterface
     interface Script {
-        /**
-         * Reads the body and responds. The connection is kept for another request if this returns, and closed if it
-         * throws.
-         */
+        /** Reads the body and responds. Returning keeps the connection alive; throwing closes it. */
         void serve(ReceivedHeaders headers, InputStream in, OutputStream out) throws IOException;
     }
 
@@ -64,19 +61,19 @@ final class ScriptedPeer implements AutoCloseable {
         this.server = new SocketServer(server);
     }
 
-    /** One that accepts connections. */
+    /** Starts a peer with no scripts. */
     static ScriptedPeer listening() throws IOException {
         return listening(ServerSocketFactory.getDefault());
     }
 
-    /** The same on a socket of this kind, such as one of TLS. */
+    /** Starts a peer with the given socket factory, for example to use TLS. */
     static ScriptedPeer listening(ServerSocketFactory sockets) throws IOException {
         ScriptedPeer peer = new ScriptedPeer(sockets.createServerSocket(0, 50, InetAddress.getLoopbackAddress()));
         peer.server.start(peer::serve);
         return peer;
     }
 
-    /** One that accepts both streams and takes what comes on them. */
+    /** Starts a peer that accepts and reads both push streams. */
     static ScriptedPeer accepting() throws IOException {
         return listening().acceptStreams();
     }
@@ -98,7 +95,7 @@ final class ScriptedPeer implements AutoCloseable {
         });
     }
 
-    /** Accepts to write both streams of etcd's dialect, or another member's than that of {@link Transports}. */
+    /** Serves both streams in etcd's dialect to the member with ID {@code reader}. */
     ScriptedPeer writeStreams(String reader) {
         for (Lane lane : List.of(Lane.MSGAPP, Lane.MESSAGE)) {
             on("GET /raft/stream/" + lane.label() + "/" + reader, (headers, in, out) -> {
@@ -111,13 +108,13 @@ final class ScriptedPeer implements AutoCloseable {
         return this;
     }
 
-    /** Sets what happens with each request that has this request line. */
+    /** Sets the script for requests with the given method and path. */
     ScriptedPeer on(String request, Script script) {
         scripts.put(request, script);
         return this;
     }
 
-    /** Reads the body that has a length, if there is one, and responds with these bytes, every time. */
+    /** Sets a fixed response, which is sent after reading any {@code Content-Length} body. */
     ScriptedPeer respond(String request, String bytes) {
         return on(request, (headers, in, out) -> {
             headers.readBody(in);
@@ -129,46 +126,46 @@ final class ScriptedPeer implements AutoCloseable {
         return server.url();
     }
 
-    /** Waits for a stream that was accepted, the oldest that was not waited for yet. */
+    /** Waits for and returns the next accepted push stream. */
     ScriptedStream awaitStream(Lane lane) {
         return Awaitility.await("a " + lane.label() + " stream")
                 .until(() -> queueOf(streams, lane).poll(), polled -> polled != null);
     }
 
-    /** Waits for a stream that the peer writes, the oldest that was not waited for yet. */
+    /** Waits for and returns the next stream that this peer writes. */
     ScriptedResponse awaitResponse(Lane lane) {
         return Awaitility.await("a dial for the " + lane.label() + " stream")
                 .until(() -> queueOf(responses, lane).poll(), polled -> polled != null);
     }
 
-    /** The headers of the requests of that line, in the order of arrival. */
+    /** Returns the headers of all requests with the given method and path, in arrival order. */
     List<ReceivedHeaders> requests(String request) {
         return requests.stream()
                 .filter(headers -> headers.requestLine().equals(request + " HTTP/1.1"))
                 .toList();
     }
 
-    /** How many connections were ever accepted. */
+    /** Returns the total number of accepted connections. */
     int accepted() {
         return accepted.get();
     }
 
-    /** How many requests are being served, such as open streams. */
+    /** Returns the number of requests in progress, including open streams. */
     int serving() {
         return serving.get();
     }
 
-    /** How many TLS handshakes were completed. */
+    /** Returns the number of completed TLS handshakes. */
     int handshakes() {
         return handshakes.get();
     }
 
-    /** How many connections neither end has closed. */
+    /** Returns the number of open connections. */
     int open() {
         return server.connections().size();
     }
 
-    /** Breaks all open connections, as a crash would. */
+    /** Resets all open connections to simulate a crash. */
     void cut() {
         for (Socket socket : server.connections()) {
             try {
@@ -177,7 +174,7 @@ final class ScriptedPeer implements AutoCloseable {
                     socket.close();
                 }
             } catch (IOException e) {
-                // Its own thread may have closed it already.
+                // The connection's thread may have closed the socket concurrently.
                 if (!socket.isClosed()) {
                     throw new UncheckedIOException(e);
                 }
@@ -213,7 +210,7 @@ final class ScriptedPeer implements AutoCloseable {
                 }
             }
         } catch (SocketException | SSLException closedByEitherEnd) {
-            // As scripted, or as tested.
+            // Expected: either the script or the transport closed the connection.
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -235,7 +232,7 @@ final class ScriptedPeer implements AutoCloseable {
         };
     }
 
-    /** Closes everything, and says what went wrong in the scripts. */
+    /** Closes all sockets and reports any script failures. */
     @Override
     public void close() {
         cut();

@@ -15,11 +15,11 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * The writing end of one stream of etcd's dialect: the response to a {@code GET}, in chunks. Told by the test's thread; its
- * connection's waits for the end.
+ * The writing end of a stream in etcd's dialect: the chunked response to a {@code GET}. The test thread writes, while
+ * the connection's thread waits in {@link #awaitEnd}.
  */
 final class ScriptedResponse {
-    /** As etcd 3.4.23 was seen to respond. */
+    /** Captured from etcd 3.4.23. */
     static final String ACCEPTED = "HTTP/1.1 200 OK\r\nX-Etcd-Cluster-Id: c1\r\nX-Server-Version: 3.4.23\r\n"
             + "Date: Wed, 25 Nov 2026 01:21:40 GMT\r\nTransfer-Encoding: chunked\r\n\r\n";
 
@@ -27,7 +27,7 @@ final class ScriptedResponse {
     private final OutputStream out;
     private volatile boolean closed;
 
-    /** @param in must support marks */
+    /** @param in the connection's input, which must support {@code mark} */
     ScriptedResponse(InputStream in, OutputStream out) {
         this.in = in;
         this.out = out;
@@ -37,12 +37,12 @@ final class ScriptedResponse {
         out.write(ReceivedHeaders.ascii(ACCEPTED));
     }
 
-    /** Accepts and sends these bytes, in one write, so that they can come to the reader together. */
+    /** Sends the response headers and the data in a single write, so that the reader can receive them together. */
     void acceptWith(byte... data) throws IOException {
         sendRaw(concatenate(ReceivedHeaders.ascii(ACCEPTED), chunk(data)));
     }
 
-    /** Returns when the reader has hung up, or has sent the next request on this connection. */
+    /** Blocks until the reader disconnects or sends another request on this connection. */
     void awaitEnd() throws IOException {
         try {
             in.mark(1);
@@ -54,7 +54,7 @@ final class ScriptedResponse {
         }
     }
 
-    /** Whether the reader has hung up, or gone on to the next request. */
+    /** Returns whether the reader has disconnected or sent another request. */
     boolean isClosed() {
         return closed;
     }
@@ -77,17 +77,17 @@ final class ScriptedResponse {
         return all.toByteArray();
     }
 
-    /** Writes bytes of the connection itself. */
+    /** Writes bytes without chunk framing. */
     void sendRaw(byte... bytes) throws IOException {
         out.write(bytes);
     }
 
-    /** Ends the response as HTTP has it, with the connection left open. */
+    /** Writes the terminating chunk and leaves the connection open. */
     void end() throws IOException {
         sendRaw(ReceivedHeaders.ascii("0\r\n\r\n"));
     }
 
-    /** The frames that a new stream of the peer's begins with, if it carries these. */
+    /** Encodes the messages as the first frames of a new stream from the peer. */
     static byte[] frames(Lane lane, List<Message> messages) {
         FrameEncoder encoder = lane == Lane.MSGAPP
                 ? new MsgAppV2Encoder(Transports.REMOTE.value(), Transports.LOCAL.value(), FrameLimits.DEFAULT)

@@ -16,8 +16,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The receiving end of one accepted push stream: takes frames, and acknowledges every chunk until told to be silent. Read by
- * its connection's thread; asked and told by the test's.
+ * The receiving end of a push stream. Decodes frames and acknowledges every chunk until silenced. The connection's
+ * thread reads, while the test thread inspects and controls the stream.
  */
 final class ScriptedStream {
     static final String CONTINUE = "HTTP/1.1 100 Continue\r\n\r\n";
@@ -48,7 +48,7 @@ final class ScriptedStream {
                 : new MessageDecoder(FrameLimits.DEFAULT);
     }
 
-    /** Accepts, and reads to the end. */
+    /** Accepts the stream and reads until it ends. */
     void serve() throws IOException {
         try {
             read();
@@ -87,12 +87,12 @@ final class ScriptedStream {
         }
     }
 
-    /** Acknowledges nothing any more by itself. */
+    /** Disables automatic acknowledgements. */
     void beSilent() {
         silent = true;
     }
 
-    /** Says that so many messages have been delivered. */
+    /** Acknowledges a cumulative total of delivered messages. */
     void acknowledge(long total) throws IOException {
         ByteBuffer ack = ByteBuffer.allocate((hasFullAcks ? 3 : 1) * Long.BYTES).putLong(total);
         if (hasFullAcks) {
@@ -101,7 +101,7 @@ final class ScriptedStream {
         respond(ack.array());
     }
 
-    /** Puts bytes on the return path, in a chunk of their own. */
+    /** Writes the bytes to the response as one chunk. */
     synchronized void respond(byte... data) throws IOException {
         ByteArrayOutputStream chunk = new ByteArrayOutputStream();
         chunk.writeBytes(ReceivedHeaders.ascii(Integer.toHexString(data.length) + "\r\n"));
@@ -110,13 +110,13 @@ final class ScriptedStream {
         out.write(chunk.toByteArray());
     }
 
-    /** Ends the response as HTTP has it, with the connection left open. */
+    /** Writes the terminating chunk and leaves the connection open. */
     synchronized void end() throws IOException {
         silent = true;
         out.write(ReceivedHeaders.ascii("0\r\n\r\n"));
     }
 
-    /** What has been decoded so far. */
+    /** Returns the messages decoded so far. */
     List<Message> messages() {
         return messages;
     }
@@ -125,7 +125,7 @@ final class ScriptedStream {
         return linkHeartbeats.get();
     }
 
-    /** The body so far. */
+    /** Returns the raw body received so far. */
     synchronized byte[] bytes() {
         return bytes.toByteArray();
     }

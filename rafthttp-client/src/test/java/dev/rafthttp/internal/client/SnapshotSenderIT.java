@@ -58,7 +58,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Snapshots to a peer that takes no uploads: they have the same bytes as etcd's, and each failure is reported. */
+/** Tests etcd wire compatibility and failure reporting for snapshots sent to a peer without upload support. */
 class SnapshotSenderIT {
     private static final String NO_CONTENT = "HTTP/1.1 204 No Content\r\nX-Etcd-Cluster-ID: c1\r\n\r\n";
 
@@ -83,7 +83,7 @@ class SnapshotSenderIT {
         manager = Transports.started(config, reports, peer.url());
     }
 
-    /** The peer takes whole bodies and responds with these bytes. */
+    /** Makes the peer read the whole body and then send the given response. */
     private void respond(String response) {
         peer.on(SNAPSHOT, (headers, in, out) -> {
             bodies.add(ChunkedBody.read(in));
@@ -91,7 +91,7 @@ class SnapshotSenderIT {
         });
     }
 
-    /** The peer responds when it has read so much, and nothing more happens until the test ends. */
+    /** Makes the peer respond after reading {@code bytes} bytes, and then stall until the test ends. */
     private void respondEarly(int bytes, String response) {
         peer.on(SNAPSHOT, (headers, in, out) -> {
             in.readNBytes(bytes);
@@ -100,7 +100,7 @@ class SnapshotSenderIT {
         });
     }
 
-    /** Does nothing until the test ends, and then closes the connection. */
+    /** Blocks until the test ends, then closes the connection. */
     private void awaitRelease() throws IOException {
         try {
             released.await();
@@ -123,7 +123,6 @@ class SnapshotSenderIT {
         }
     }
 
-    /** When all threads have ended, nothing more can be reported. */
     private CompletionStage<Void> send(Message message, InputStream data, long size) {
         return manager.sendSnapshot(Envelope.of(message), SnapshotSource.of(data, size));
     }
@@ -214,7 +213,7 @@ class SnapshotSenderIT {
 
         assertThat(failureOf(outcome)).hasMessageContaining("500");
         assertThat(snapshotData.isClosed()).isTrue();
-        // Late bytes find nobody.
+        // Data that arrives after the failure is ignored.
         snapshotData.arrive(new byte[] {1, 2, 3});
     }
 
@@ -286,7 +285,7 @@ class SnapshotSenderIT {
         expectReported(SnapshotStatus.FINISH, SnapshotStatus.FINISH);
     }
 
-    /** etcd ends a body that pauses for 5 s. */
+    /** etcd aborts a body that stalls for 5 s. */
     @Test
     void shouldSendSmallPiecesAndNoOfferToEtcdWhenTheRateIsTheLowest() throws Exception {
         int rate = RaftTransport.MIN_SNAPSHOT_RATE;
@@ -419,7 +418,7 @@ class SnapshotSenderIT {
                 .hasMessage("the snapshot to peer b2 was not sent completely: " + why);
 
         assertThat(snapshotData.isClosed()).isTrue();
-        // If the connection was made at all before the failure.
+        // The failure may occur before the connection is established.
         await().until(() -> peer.requests(SNAPSHOT).size() == bodies.size());
         assertThat(bodies).noneMatch(ChunkedBody::isWhole);
         expectReported(SnapshotStatus.FAILURE);
@@ -436,7 +435,7 @@ class SnapshotSenderIT {
                 .hasMessageContaining("TimeoutException");
 
         assertThat(snapshotData.isClosed()).isTrue();
-        // What the sockets of both ends take, and one buffer.
+        // Bounded by the socket buffers on both ends plus one write buffer.
         assertThat(snapshotData.position()).isLessThan(64 << 20);
         expectReported(SnapshotStatus.FAILURE);
     }
@@ -501,7 +500,7 @@ class SnapshotSenderIT {
         expectReported(SnapshotStatus.FAILURE);
     }
 
-    /** The peer takes the last byte while it is removed. */
+    /** Races the peer's removal against the completion of the snapshot. */
     @ParameterizedTest
     @EnumSource
     void shouldReportEachOnceWhenPeersAreRemovedAtAnyMoment(Dialect dialect) throws Exception {

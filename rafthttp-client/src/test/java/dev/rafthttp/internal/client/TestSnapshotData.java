@@ -5,7 +5,7 @@ import java.io.InputStream;
 import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
 
-/** Snapshot data of zeros that ends, fails or blocks after so many bytes, and knows whether it was closed. */
+/** A stream of zeros that ends, fails or blocks after a given number of bytes, and records whether it was closed. */
 final class TestSnapshotData extends InputStream {
     private final long size;
     private final @Nullable Exception failure;
@@ -32,7 +32,7 @@ final class TestSnapshotData extends InputStream {
         return new TestSnapshotData(size, failure, false);
     }
 
-    /** One whose reader waits, after so many bytes, until it is closed. */
+    /** Returns a stream that blocks after {@code size} bytes until it is closed. */
     static TestSnapshotData blocking(long size) {
         return new TestSnapshotData(size, null, true);
     }

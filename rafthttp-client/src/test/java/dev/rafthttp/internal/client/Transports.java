@@ -24,18 +24,18 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 
-/** The member under test, its peer, and the messages between them. */
+/** Shared IDs, configurations and messages for the member under test and its peer. */
 final class Transports {
     static final MemberId LOCAL = MemberId.parse("a1");
     static final MemberId REMOTE = MemberId.parse("b2");
     static final ClusterId CLUSTER = ClusterId.parse("c1");
 
-    /** Where nobody listens: the discard port, which needs privileges. */
+    /** A URL with no listener. The discard port is privileged, so no test can bind it by accident. */
     static final URI NOWHERE = URI.create("http://127.0.0.1:9");
 
     private Transports() {}
 
-    /** Dials again soon, is patient with a loaded machine, and does not probe while a test runs. */
+    /** Returns a configuration with fast redials, generous timeouts and probing effectively disabled. */
     static TestConfig config() {
         return TestConfig.of(LOCAL, CLUSTER)
                 .peerUrls(List.of(URI.create("http://10.0.0.1:2380"), URI.create("http://10.0.0.2:2380")))
@@ -47,7 +47,7 @@ final class Transports {
                 .probeInterval(Duration.ofMinutes(10));
     }
 
-    /** The same in etcd's dialect. */
+    /** Returns {@link #config} with etcd's dialect. */
     static TestConfig pullConfig() {
         return config().peerDialect(Dialect.ETCD).pullStreams(Duration.ofSeconds(20), Duration.ofMillis(10));
     }
@@ -59,7 +59,7 @@ final class Transports {
         return manager;
     }
 
-    /** A runtime that is not started. */
+    /** Returns a new, unstarted runtime. */
     static TransportRuntime runtime(TransportConfig config) {
         return new TransportRuntime(config, new RecordingCallback(), List.of(), StreamCoupler.NONE);
     }
@@ -94,7 +94,7 @@ final class Transports {
                 .build();
     }
 
-    /** The same message, from the peer to the member under test. */
+    /** Returns a copy of the message, addressed from the peer to the member under test. */
     static Message fromPeer(Message message) {
         return message.toBuilder().setFrom(REMOTE.value()).setTo(LOCAL.value()).build();
     }

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Which thread reads how much, and what happens with bytes that the sink does not take. */
+/** Tests the hand-off between the selector thread and the executor, and backpressure from the sink. */
 @Timeout(60)
 class ContentReaderTest {
     private final ManualExecutor pool = new ManualExecutor();
@@ -30,20 +30,20 @@ class ContentReaderTest {
     private final Taken taken = new Taken();
     private final ContentReader reader = new ContentReader(source, pool, taken);
 
-    /** What has arrived, and what is demanded. */
+    /** A content source controlled by the test. */
     private static final class ScriptedSource implements Content.Source {
         private final Queue<Content.Chunk> arrived = new ArrayDeque<>();
         private final AtomicInteger held = new AtomicInteger();
         private @Nullable Runnable demand;
         private boolean callsBackAtOnce;
 
-        /** More arrives, whether or not it is demanded. */
+        /** Adds a chunk without invoking the demand callback. */
         void add(int bytes, boolean last) {
             held.incrementAndGet();
             arrived.add(Content.Chunk.from(ByteBuffer.allocate(bytes), last, held::decrementAndGet));
         }
 
-        /** Says that there is something to read, as the selector does. */
+        /** Invokes the demand callback, as the selector would. */
         void arrive() {
             Runnable demanded = demand;
             demand = null;
@@ -275,7 +275,7 @@ class ContentReaderTest {
         assertThat(taken.failures).containsExactly(lost);
     }
 
-    /** The sink refuses every piece at first, and another thread says at once that it may take it. */
+    /** The sink first declines every chunk, and another thread immediately resumes the reader. */
     @Test
     void shouldMissNoResumeWhenItComesWhileTheReaderGivesUp() {
         ExecutorService threads = Executors.newFixedThreadPool(2);

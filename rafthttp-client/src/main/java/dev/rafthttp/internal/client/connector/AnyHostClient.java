@@ -16,20 +16,20 @@ import org.eclipse.jetty.util.Promise;
 import org.eclipse.jetty.util.component.LifeCycle;
 
 /**
- * Jetty's client, for all hosts that {@link UrlHost} accepts. Jetty's own client refuses some of them, such as
- * {@code a_b}.
+ * An HTTP client that supports every host that {@link UrlHost} accepts, including names such as {@code a_b} that Jetty
+ * rejects.
  */
 public class AnyHostClient extends HttpClient {
-    /** A host that Jetty accepts. No request goes there. */
+    /** A placeholder host that passes Jetty's validation. It is replaced before the request is sent. */
     private static final String PROXY = "host.invalid";
 
-    /** Of a response, as of a request. By default Jetty collects headers until the heap is full. */
+    /** The response header limit, equal to the request header limit. Jetty's default is unbounded. */
     private static final int MAX_HEADER_BYTES = 8 << 10;
 
-    /** Makes a client over Jetty's default transport, with or without TLS. */
+    /** Creates a client with Jetty's default transport, which supports both HTTP and HTTPS. */
     public AnyHostClient() {}
 
-    /** Makes a client over the connections of a transport. */
+    /** Creates a client with the given transport. */
     public AnyHostClient(HttpClientTransport transport) {
         super(transport);
     }
@@ -50,8 +50,8 @@ public class AnyHostClient extends HttpClient {
     }
 
     /**
-     * Closes the connection of a request if the response is a refusal. The server may not be the one that is meant, and only a
-     * new connection looks its name up again.
+     * Closes the request's connection after an unsuccessful response. The host name may have resolved to the wrong
+     * server, and only a new connection resolves it again.
      */
     public static Request closingOnRefusal(Request request) {
         return request.onResponseHeaders(response -> {
@@ -61,9 +61,10 @@ public class AnyHostClient extends HttpClient {
         });
     }
 
-    /** Closes the connection after a response, instead of keeping it in the pool. Call when its headers have arrived. */
+    /** Closes the connection after the response instead of pooling it. Must be called from the headers callback. */
     public static void closeAfter(Response response) {
-        // Any other is a copy that Jetty passes on after "Expect: 100-continue" has failed, which ends the connection.
+        // Other types are copies that Jetty forwards after a failed "Expect: 100-continue", which closes the connection
+        // anyway.
         if (response instanceof HttpResponse arriving) {
             arriving.addHeader(HttpFields.CONNECTION_CLOSE);
         }

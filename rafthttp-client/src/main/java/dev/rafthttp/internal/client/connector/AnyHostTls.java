@@ -15,23 +15,24 @@ import org.eclipse.jetty.io.ssl.SslClientConnectionFactory;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
 
 /**
- * TLS to peers. Whether a certificate is that of the dialled peer is decided within the handshake, because Jetty may write a
- * request before it tells any listener. Each connection has a context of its own, because a resumed session would skip the check.
+ * Client-side TLS for peer connections. The peer's identity is verified during the handshake, because Jetty may write a
+ * request before it notifies handshake listeners. Each connection uses a new context, because session resumption would
+ * skip the verification.
  *
- * <p>The JDK checks the host, except that it refuses every certificate for a host with {@code _}. For such a host this class
- * checks it, as Go does.
+ * <p>The JDK verifies host names, but rejects every certificate for a name that contains {@code _}. This class verifies
+ * such names itself, following Go's rules.
  */
 abstract class AnyHostTls extends SslContextFactory.Client implements SslClientConnectionFactory.SslEngineFactory {
     private final boolean isHostReplaced;
 
-    /** @param isHostReplaced whether the subclass's check of each certificate replaces the check of its host */
+    /** @param isHostReplaced whether the subclass's certificate check replaces host name verification */
     AnyHostTls(boolean isHostReplaced) {
         this.isHostReplaced = isHostReplaced;
         setEndpointIdentificationAlgorithm("HTTPS");
         setSNIProvider(new ServerNames());
     }
 
-    /** The context of one connection, whose handshake includes a check. */
+    /** Creates the context for one connection. Its handshake must apply the given check. */
     abstract SSLContext newContext(Origin origin, CertificateCheck ofHost);
 
     @Override
@@ -42,7 +43,7 @@ abstract class AnyHostTls extends SslContextFactory.Client implements SslClientC
         customize(engine);
         if (isHostReplaced || !isCheckedByJdk(host)) {
             SSLParameters parameters = engine.getSSLParameters();
-            // Null would keep the algorithm that is set.
+            // Passing null would leave the current algorithm unchanged.
             parameters.setEndpointIdentificationAlgorithm("");
             engine.setSSLParameters(parameters);
         }

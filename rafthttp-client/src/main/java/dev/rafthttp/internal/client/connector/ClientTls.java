@@ -25,24 +25,24 @@ import org.eclipse.jetty.util.ssl.SslContextFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sets Jetty's TLS up for connections to peers. A peer's certificate must be of the trusted CA, and for the host or IP
- * address in the URL that is dialled. This member presents its own certificate if the peer asks for it.
+ * Configures Jetty's TLS for outbound peer connections. The peer's certificate must be issued by a trusted CA and match
+ * the host name or IP address in the dialed URL. This member presents its own certificate on request.
  */
 public final class ClientTls {
     private ClientTls() {}
 
     /**
-     * Makes the connections of a client that dials peers. Each request must be tagged with the ID of the member that it
-     * is for, which is compared with the certificate of whoever responds.
+     * Creates the HTTP transport for dialing peers. Each request must be tagged with the target member's ID, which is
+     * verified against the server certificate.
      *
-     * @param files for peers whose URLs are https; empty: the JVM's default
+     * @param files the TLS files for https peers, or empty to use the JVM defaults
      */
     public static HttpClientTransportOverHTTP transport(Optional<TlsReloader> files) {
         return files.<HttpClientTransportOverHTTP>map(tls -> new PeerTransport(tls, new ConcurrentHashMap<>()))
                 .orElseGet(() -> new HttpClientTransportOverHTTP(new PeerConnector((member, certificate) -> {})));
     }
 
-    /** Makes the connections of a client that dials peers with a user's own context. */
+    /** Creates the HTTP transport for dialing peers with a user-supplied context. */
     public static HttpClientTransportOverHTTP transport(SSLContext context) {
         SslContextFactory.Client tls = new SslContextFactory.Client();
         tls.setSslContext(context);
@@ -53,10 +53,10 @@ public final class ClientTls {
     }
 
     /**
-     * The certificates with which a new connection to a peer would begin: equal as long as they are the same, and as
-     * text for the log. Empty without TLS.
+     * Returns the certificates that a new connection to the peer would use, or null without TLS. The result supports
+     * {@code equals} for change detection and {@code toString} for logging.
      *
-     * @param client of connections that {@link #transport} has made
+     * @param client a client whose transport was created by {@link #transport}
      */
     public static Connector.@Nullable Certificates certificates(HttpClient client, URI url, MemberId peer) {
         Origin origin =
@@ -64,23 +64,23 @@ public final class ClientTls {
         return origin.getTag() instanceof Certificates certificates ? certificates : null;
     }
 
-    /** Begins no further request on a connection that is older than this. */
+    /** Prevents new requests on connections older than {@code age}. */
     public static void limitAge(HttpClientTransportOverHTTP transport, Duration age) {
         transport.setConnectionPoolFactory(destination -> {
             DuplexConnectionPool pool = new DuplexConnectionPool(
                     destination, destination.getHttpClient().getMaxConnectionsPerDestination());
-            // 0 would be for ever.
+            // Zero would disable the limit.
             pool.setMaxDuration(Math.max(1, age.toMillis()));
             return pool;
         });
     }
 
-    /** Makes a factory that uses the files as they are now, and again whenever they have changed. */
+    /** Creates a factory that reloads whenever the TLS files change. */
     private static SslContextFactory.Client following(TlsReloader files) {
         return ReloadingTls.follow(files, new MemberTls(files), "peers that are dialled");
     }
 
-    /** Fails the handshake unless the certificate is that of the member for which the connection's requests are tagged. */
+    /** Fails the handshake unless the certificate belongs to the member in the request tag. */
     private static final class MemberTls extends AnyHostTls {
         private final TlsReloader files;
 
@@ -103,8 +103,8 @@ public final class ClientTls {
     }
 
     /**
-     * The certificates with which new connections to a peer begin. They are a part of the tag by which Jetty keeps
-     * connections apart. So no request goes by a connection that began with other ones.
+     * The certificates used for new connections to a peer. Jetty pools connections by this tag, so a request never
+     * reuses a connection established with different certificates.
      */
     record Certificates(MemberId peer, List<String> names, TlsMaterial own, Shown shown)
             implements Connector.Certificates {
@@ -115,13 +115,16 @@ public final class ClientTls {
         }
     }
 
-    /** A certificate of a peer, from before its first handshake until the peer shows a newer one. */
+    /**
+     * Identifies one peer certificate. Empty until the first handshake, and replaced when the peer presents a newer
+     * one.
+     */
     private static final class Shown {
         private volatile @Nullable X509Certificate certificate;
 
         /**
-         * What counts after a peer has shown a certificate. An older one may come from another place behind the same
-         * URL.
+         * Returns the instance to use after the peer presents {@code newest}. Older certificates are ignored, because
+         * they may come from another server behind the same URL.
          */
         Shown next(X509Certificate newest) {
             X509Certificate before = certificate;
@@ -150,7 +153,7 @@ public final class ClientTls {
                 + certificate.getSerialNumber().toString(16) + ")";
     }
 
-    /** Connections with the certificates that the files have now. Any thread. */
+    /** A transport whose connections use the most recently loaded certificates. Thread-safe. */
     private static final class PeerTransport extends HttpClientTransportOverHTTP {
         private final TlsReloader files;
         private final Map<MemberId, Shown> shown;
@@ -159,7 +162,7 @@ public final class ClientTls {
             super(connector(files, shown));
             this.files = files;
             this.shown = shown;
-            // The next connection shows whether the peer's certificate has changed.
+            // Reconnect periodically to detect a change of the peer's certificate.
             limitAge(this, files.files().renewalStep());
         }
 

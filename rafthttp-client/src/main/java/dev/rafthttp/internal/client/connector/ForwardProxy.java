@@ -24,11 +24,11 @@ import org.eclipse.jetty.io.ClientConnectionFactory;
 import org.eclipse.jetty.util.Promise;
 
 /**
- * A forward proxy through which every connection is a {@code CONNECT} tunnel, also to an {@code http} URL. A proxy that saw the
- * requests could buffer the streams. Immutable.
+ * A forward proxy that tunnels every connection with {@code CONNECT}, even for {@code http} URLs, so that the proxy
+ * cannot buffer streams. Immutable.
  */
 public final class ForwardProxy extends HttpProxy {
-    /** The value of {@code Proxy-Authorization}; empty without credentials. */
+    /** The {@code Proxy-Authorization} value, or empty if there are no credentials. */
     private final Optional<String> authorization;
 
     private ForwardProxy(UrlHost host, Optional<String> authorization) {
@@ -36,7 +36,7 @@ public final class ForwardProxy extends HttpProxy {
         this.authorization = authorization;
     }
 
-    /** Makes a client use the proxy at {@code http://[user:password@]host:port} for all requests. */
+    /** Routes all of the client's requests through the proxy at {@code http://[user:password@]host:port}. */
     public static void use(HttpClient client, URI url) {
         ProxyUrl parts = ProxyUrl.of(url);
         ForwardProxy proxy = new ForwardProxy(parts.host(), parts.basicAuthorization());
@@ -44,7 +44,7 @@ public final class ForwardProxy extends HttpProxy {
         client.getRequestListeners().addBeginListener(proxy::authorize);
     }
 
-    /** Only on {@code CONNECT}, because all other requests pass through the tunnel and reach the peer. */
+    /** Adds credentials to {@code CONNECT} requests only. Other requests would leak them to the peer. */
     private void authorize(Request request) {
         if (HttpMethod.CONNECT.is(request.getMethod())) {
             authorization.ifPresent(
@@ -52,7 +52,7 @@ public final class ForwardProxy extends HttpProxy {
         }
     }
 
-    /** Says why there is no tunnel to a server. */
+    /** Returns an exception that describes why the tunnel could not be established. */
     PeerUnreachableException explain(Origin.Address server, Throwable failure) {
         String proxy = "the forward proxy at " + getAddress().asString();
         if (failure instanceof HttpResponseException rejected
@@ -87,8 +87,8 @@ public final class ForwardProxy extends HttpProxy {
     }
 
     /**
-     * Jetty uses a tunnel as soon as the proxy has responded. If the thread that wrote the {@code CONNECT} has not returned by then, the
-     * first request fails with a {@code WritePendingException}. So the tunnel is handed over only after both.
+     * Delays the use of a tunnel until the {@code CONNECT} write has returned. Jetty uses the tunnel as soon as the
+     * proxy responds, so the first request could otherwise fail with {@code WritePendingException}.
      */
     @Override
     public ClientConnectionFactory newClientConnectionFactory(ClientConnectionFactory http) {
@@ -102,7 +102,10 @@ public final class ForwardProxy extends HttpProxy {
         };
     }
 
-    /** Jetty writes the {@code CONNECT} within the promise of the first connection, that to the proxy. The second is the tunnel. */
+    /**
+     * Completes {@code written} once the {@code CONNECT} is written. Jetty writes it while completing the promise for
+     * the first connection, which goes to the proxy. The second connection is the tunnel.
+     */
     private static ClientConnectionFactory telling(CompletableFuture<Void> written, ClientConnectionFactory http) {
         AtomicBoolean isTunnel = new AtomicBoolean();
         return (endPoint, context) -> {
@@ -129,7 +132,7 @@ public final class ForwardProxy extends HttpProxy {
         written.thenRun(then);
     }
 
-    @SuppressWarnings("unchecked") // Jetty's context has no types
+    @SuppressWarnings("unchecked") // Jetty's context map is untyped.
     private static Promise<Connection> promiseIn(Map<String, Object> context) {
         return (Promise<Connection>) Objects.requireNonNull(context.get(Connection.PROMISE_CONTEXT_KEY));
     }

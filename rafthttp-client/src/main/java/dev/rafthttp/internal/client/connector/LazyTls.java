@@ -6,9 +6,8 @@ import javax.net.ssl.SSLContext;
 import org.eclipse.jetty.client.Origin;
 
 /**
- * The JVM's default TLS, loaded when the first peer at an {@code https} URL is dialled. Jetty would load it when the
- * client starts. The JVM then reads all certificates that it trusts, which takes a tenth of the start of a relay, and a
- * relay has no peer at such a URL. Any thread.
+ * The JVM's default TLS configuration, loaded on the first {@code https} dial instead of at client startup. Reading the
+ * default trust store accounts for a tenth of a relay's startup time, and relays do not need it. Thread-safe.
  */
 final class LazyTls extends AnyHostTls {
     private boolean ready;
@@ -22,11 +21,11 @@ final class LazyTls extends AnyHostTls {
         return JvmTrust.newContext(ofHost);
     }
 
-    /** Loads nothing yet; {@link #makeReady} does. */
+    /** Defers initialization to {@link #makeReady}. */
     @Override
     protected void doStart() {}
 
-    /** Loads it. Call before the first use; later calls do nothing. */
+    /** Initializes the factory. Must be called before first use; idempotent. */
     synchronized void makeReady() {
         if (!ready) {
             try {

@@ -22,37 +22,35 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds a peer's addresses. An IP literal needs no lookup and resolves on the calling thread. Lookups of names run on
- * the pool, because the JDK blocks; at most one per name at a time. Any thread.
+ * Resolves peer addresses. IP literals resolve on the calling thread. Host names resolve on the executor, because JDK
+ * lookups block, with at most one lookup in flight per name. Thread-safe.
  *
- * <p>A cluster must not come apart because of its name server. A name that has had a response therefore keeps its last
- * addresses until the name server says that the name does not exist. A dial uses them while the name server is silent
- * or fails.
+ * <p>A DNS outage must not partition the cluster. The last resolved addresses of a name are therefore cached until the
+ * name server reports that the name does not exist. Dials fall back to them when a lookup is slow or fails.
  *
- * <h2>How Java reports the failures of a name server</h2>
+ * <h2>How Java reports DNS failures</h2>
  *
- * Java passes on only the words of the C library, after the host and a colon. With Java 17 and 25 on glibc 2.36:
+ * Java exposes only the C library's error text, prefixed with the host. With Java 17 and 25 on glibc 2.36:
  *
  * <pre>
  *   NXDOMAIN                                       Name or service not known
- *   SERVFAIL, REFUSED, silence, a closed port      Temporary failure in name resolution
+ *   SERVFAIL, REFUSED, timeout, closed port        Temporary failure in name resolution
  *   NODATA, or SERVFAIL for one address family     No address associated with hostname
- *   any of them again, from Java's own cache       no words, only the host
+ *   any of these, from Java's negative cache       (the host only)
  * </pre>
  *
- * Other words, for example in the system's language, do not mean that the name no longer exists. Dialling a wrong
- * address does less harm than not dialling a right one.
+ * Unrecognized text, such as a localized message, is treated as a temporary failure. Dialing a stale address is less
+ * harmful than not dialing a valid one.
  */
 public final class PeerAddresses implements SocketAddressResolver {
     private static final Logger LOG = LoggerFactory.getLogger(PeerAddresses.class);
 
     /**
-     * How long a dial waits for the name server if there are last addresses. A working name server responds in
-     * milliseconds.
+     * How long a dial waits before falling back to cached addresses. A healthy name server responds in milliseconds.
      */
     static final Duration SILENCE = Duration.ofMillis(200);
 
-    /** The words of glibc and musl for a name that does not exist, EAI_NONAME. */
+    /** The glibc and musl messages for EAI_NONAME (the name does not exist). */
     private static final List<String> NO_SUCH_NAME = List.of(": Name or service not known", ": Name does not resolve");
 
     private final Lookup lookup;
@@ -61,29 +59,29 @@ public final class PeerAddresses implements SocketAddressResolver {
     private final Duration patience;
     private final Duration silence;
 
-    /** By host: every host that a peer has ever had. */
+    /** Lookup state by host name. Entries are never removed. */
     private final Map<String, Name> names = new ConcurrentHashMap<>();
 
-    /** Asks the name server; blocks. */
+    /** A blocking DNS lookup. */
     @FunctionalInterface
     interface Lookup {
         InetAddress[] addressesOf(String host) throws UnknownHostException;
     }
 
     /**
-     * Asks the name server as Java does.
+     * Creates a resolver that uses the JDK's lookup.
      *
-     * @param executor lookups block its threads
-     * @param patience how long a dial waits for the address of a name that never had one
+     * @param executor runs the blocking lookups
+     * @param patience how long a dial waits for a name with no cached addresses
      */
     public PeerAddresses(Executor executor, Scheduler scheduler, Duration patience) {
         this(InetAddress::getAllByName, executor, scheduler, patience, SILENCE);
     }
 
     /**
-     * @param lookup called on the executor's threads
-     * @param patience how long a dial waits for the address of a name that never had one
-     * @param silence how long a dial waits for the name server before it uses the last addresses
+     * @param lookup called on the executor
+     * @param patience how long a dial waits for a name with no cached addresses
+     * @param silence how long a dial waits before falling back to cached addresses
      */
     PeerAddresses(Lookup lookup, Executor executor, Scheduler scheduler, Duration patience, Duration silence) {
         this.lookup = lookup;
@@ -105,10 +103,7 @@ public final class PeerAddresses implements SocketAddressResolver {
         names.computeIfAbsent(host, Name::new).resolve(port, promise);
     }
 
-    /**
-     * One host: its last known addresses, and the dials that wait for the lookup that is under way. Guarded by its own
-     * monitor.
-     */
+    /** The cached addresses of one host, and the dials waiting for its current lookup. Guarded by its own monitor. */
     private final class Name {
         private final String host;
         private List<InetAddress> known = List.of();
@@ -135,7 +130,8 @@ public final class PeerAddresses implements SocketAddressResolver {
                     executor.execute(this::lookUp);
                 }
             } catch (RuntimeException | Error e) {
-                // The pool has stopped, or there is no memory. Without a response, nobody would look the name up again.
+                // The pool is stopped or memory is exhausted. Complete the lookup, or the name would never be resolved
+                // again.
                 resolved(List.of(), e);
             }
         }
@@ -148,7 +144,7 @@ public final class PeerAddresses implements SocketAddressResolver {
             }
         }
 
-        /** @param failure null if the lookup found the addresses */
+        /** @param failure the lookup error, or null on success */
         private void resolved(List<InetAddress> addresses, @Nullable Throwable failure) {
             List<InetAddress> last;
             List<Waiting> told;
@@ -197,14 +193,11 @@ public final class PeerAddresses implements SocketAddressResolver {
         }
     }
 
-    /** A dial that waits for an address. */
+    /** A dial waiting for a lookup result. */
     private static final class Waiting {
         private final int port;
         private final Promise<List<InetSocketAddress>> promise;
-        /**
-         * Until it is set there is nothing to cancel. A timer that runs nevertheless finds that the dial no longer
-         * waits.
-         */
+        /** A no-op until the timeout is scheduled. A timeout that fires after the dial has completed is ignored. */
         private volatile Scheduler.Task timer = () -> false;
 
         Waiting(int port, Promise<List<InetSocketAddress>> promise) {

@@ -33,8 +33,8 @@ import org.eclipse.jetty.util.ssl.SslContextFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Jetty's connector, changed to close every socket when it stops. Jetty forgets a socket that is being connected at
- * that moment: the socket is queued for a selector that has ended, and stays open until the garbage collector finds it.
+ * A connector that closes all of its sockets when it stops. Jetty leaks sockets that are still connecting: they are
+ * queued for a stopped selector and remain open until garbage collected.
  */
 final class PeerConnector extends ClientConnector {
 
@@ -44,7 +44,7 @@ final class PeerConnector extends ClientConnector {
     private final BiConsumer<MemberId, X509Certificate> shown;
     private volatile boolean stopped;
 
-    /** @param shown told which certificate a member has shown, at each handshake */
+    /** @param shown receives the member's certificate after each handshake */
     PeerConnector(BiConsumer<MemberId, X509Certificate> shown) {
 
         this.shown = shown;
@@ -82,7 +82,7 @@ final class PeerConnector extends ClientConnector {
         };
     }
 
-    /** Notes which certificate the dialled member has shown. */
+    /** Records the certificate presented by the dialed member. */
     private final class DialledMember implements SslHandshakeListener {
         private final Origin origin;
 
@@ -100,18 +100,16 @@ final class PeerConnector extends ClientConnector {
     }
 
     /**
-     * Begins the handshake of a connection that no request has taken. Jetty opens one for each request that waits, but
-     * such a request goes by another connection if that becomes free first. The new connection is kept for the next
-     * request.
+     * Starts the TLS handshake on a connection that has no request. Jetty opens a connection for each queued request,
+     * but the request may use another one that becomes available first, leaving the new one idle in the pool.
      *
-     * <p>WIRE: an etcd member waits for the handshake of every connection, and logs a warning if the connection is
-     * closed before.
+     * <p>WIRE: etcd logs a warning for every connection that is closed before its handshake.
      */
     private static void handshakeUnlessBegun(SslConnection tls) {
         if (tls.getBytesOut() == 0) {
             EndPoint endPoint = tls.getSslEndPoint();
             try {
-                // Writes nothing of its own. The response is read as that to a request is.
+                // An empty flush only triggers the handshake, which Jetty's normal read path then completes.
                 endPoint.flush(BufferUtil.EMPTY_BUFFER);
             } catch (IOException e) {
                 endPoint.close(e);
@@ -120,10 +118,10 @@ final class PeerConnector extends ClientConnector {
     }
 
     /**
-     * A socket could not be connected. Without a route, the system says so before a selector has the socket. So only
-     * this method learns of every failure.
+     * Stops tracking a socket that failed to connect. This is the only hook that sees every failure, because a connect
+     * without a route fails before the socket reaches a selector.
      *
-     * @param channel null if there was not even a socket
+     * @param channel the socket, or null if it could not be created
      */
     @Override
     protected void connectFailed(
@@ -137,12 +135,12 @@ final class PeerConnector extends ClientConnector {
         super.connectFailed(channel, address, failure, context);
     }
 
-    /** How many sockets are open or being connected. */
+    /** Returns the number of open or connecting sockets. */
     int sockets() {
         return open.size();
     }
 
-    /** The connections that are open. */
+    /** Returns the open connections. */
     Collection<EndPoint> connections() {
         return connections;
     }
@@ -172,7 +170,7 @@ final class PeerConnector extends ClientConnector {
 
             @Override
             public void connectionOpened(Connection connection, @Nullable Object context) {
-                // Jetty gives the connection to a request that waits, if there is one.
+                // Jetty assigns the connection to a queued request, if there is one.
                 super.connectionOpened(connection, context);
                 if (connection instanceof SslConnection tls) {
                     handshakeUnlessBegun(tls);

@@ -8,19 +8,19 @@ import javax.net.ssl.SSLEngine;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
 import org.jspecify.annotations.Nullable;
 
-/** Names the dialled host in the TLS handshake (SNI), by which a proxy chooses its certificate. The JDK omits a name without a dot. */
+/** Sends SNI for host names without a dot, which the JDK omits. Proxies need SNI to select a certificate. */
 final class ServerNames implements SslContextFactory.Client.SniProvider {
     @Override
     public @Nullable List<SNIServerName> apply(SSLEngine engine, @Nullable List<SNIServerName> ofJdk) {
         String host = engine.getPeerHost();
-        // WIRE: RFC 6066 allows no IP address.
+        // WIRE: RFC 6066 forbids IP addresses in SNI.
         if (host == null || host.contains(".") || UrlHost.isLiteral(host)) {
             return ofJdk;
         }
         try {
             return List.of(new SNIHostName(host));
         } catch (IllegalArgumentException notAHostName) {
-            // Such as a_b, for which a server in Java may end the handshake.
+            // For an invalid name such as a_b, a Java server may abort the handshake.
             return ofJdk;
         }
     }

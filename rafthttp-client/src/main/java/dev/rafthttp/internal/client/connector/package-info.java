@@ -1,4 +1,4 @@
-/** How a member connects to peers: sockets, addresses and TLS. */
+/** Sockets, address resolution and TLS for outbound peer connections. */
 @NullMarked
 package dev.rafthttp.internal.client.connector;
 

@@ -38,7 +38,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Hosts that etcd accepts and RFC 2396 forbids. All of them lead to a server on loopback. */
+/** Tests host names that etcd accepts but RFC 2396 forbids. All names resolve to a loopback server. */
 class AnyHostClientTest {
     private static final byte[] LOOPBACK = {127, 0, 0, 1};
 
@@ -136,7 +136,7 @@ class AnyHostClientTest {
         assertThatThrownBy(() -> http.GET("https://" + host + ":" + port + "/"))
                 .isInstanceOf(ExecutionException.class)
                 .cause()
-                // The end of the connection, if the request hears of that before it hears of the handshake's failure.
+                // The request may observe the connection close before the handshake failure.
                 .isInstanceOfAny(SSLHandshakeException.class, SSLPeerUnverifiedException.class, EOFException.class);
         assertThat(asked).isEmpty();
     }

@@ -10,7 +10,9 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@link PeerAddresses} with the lookups of this JDK and C library, and a name server that fails. Needs root. */
+/**
+ * Tests {@link PeerAddresses} with the real JDK and C library resolvers against a failing name server. Requires root.
+ */
 class NameServerIT {
     @TempDir
     private Path folder;

@@ -16,16 +16,15 @@ import org.eclipse.jetty.util.Promise;
 import org.eclipse.jetty.util.thread.ScheduledExecutorScheduler;
 
 /**
- * Looks one name up while its name server, a script of this process, responds in one way after the other, and prints
- * what a dial then gets. Runs in a process of its own, where {@code /etc/resolv.conf} names loopback: see {@link
- * NameServerIT}.
+ * Resolves one name against an in-process name server in several failure modes, and prints each result. {@link
+ * NameServerIT} runs it in a separate process whose {@code /etc/resolv.conf} points to loopback.
  */
 final class NameServerLookups {
     private static final int PORT = 53;
     private static final byte[] RECORD_HEADER = {(byte) 0xC0, 0x0C, 0, 1, 0, 1, 0, 0, 0, 0, 0, 4};
     private static final byte[] ADDRESS = {10, 0, 0, 1};
 
-    /** DNS's RCODE. */
+    /** The DNS response code (RCODE) to return. */
     private static volatile int code;
 
     private NameServerLookups() {}
@@ -35,7 +34,7 @@ final class NameServerLookups {
         Security.setProperty("networkaddress.cache.negative.ttl", "0");
         ScheduledExecutorScheduler time = new ScheduledExecutorScheduler("time", true);
         time.start();
-        // However slow this machine is, each lookup is heard to its end before the next one begins.
+        // Long enough that each lookup completes before the next one starts, even on a slow machine.
         Duration patience = Duration.ofSeconds(25);
         PeerAddresses addresses = new PeerAddresses(
                 InetAddress::getAllByName, task -> new Thread(task).start(), time, patience, patience);
@@ -81,11 +80,11 @@ final class NameServerLookups {
                 socket.send(new DatagramPacket(response, response.length, query.getSocketAddress()));
             }
         } catch (IOException closed) {
-            // The script has closed the socket.
+            // main() closed the socket.
         }
     }
 
-    /** To a query with one question: its address, if the code is 0 and that is asked for. */
+    /** Builds the response to a single-question query. It includes an address only for an A query with RCODE 0. */
     private static byte[] respond(ByteBuffer query) {
         short id = query.getShort(0);
         int end = 12;

@@ -26,14 +26,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PeerAddressesTest {
     private static final Duration PATIENCE = Duration.ofSeconds(1);
 
-    /** What the name server knows. */
+    /** The name server's records. */
     private final Map<String, String> records = new HashMap<>();
 
-    /** What Java says of its failure; empty while there is none. */
+    /** The message of the simulated lookup failure, or empty if lookups succeed. */
     private String failure = "";
 
     private final List<String> lookedUp = new ArrayList<>();
-    /** Lookups that have not got their thread yet, or whose name server is silent. */
+    /** Pending lookups. Leaving one queued simulates a busy pool or an unresponsive name server. */
     private final Queue<Runnable> lookups = new ArrayDeque<>();
 
     private Executor pool = lookups::add;
@@ -142,10 +142,7 @@ class PeerAddressesTest {
         assertThat(dial.failure).isInstanceOf(UnknownHostException.class).hasMessage(failure);
     }
 
-    /**
-     * As Java words it on glibc: the port is closed, SERVFAIL or REFUSED; there is no address; one of these a moment
-     * ago.
-     */
+    /** Java's messages on glibc for a temporary failure, a missing address, a cached failure and a German locale. */
     @ParameterizedTest
     @ValueSource(
             strings = {
@@ -213,7 +210,7 @@ class PeerAddressesTest {
         failure = "etcd-0: Name or service not known";
         dial("etcd-0");
         response();
-        // What Java's cache says for a while.
+        // Java's negative cache reports only the host name.
         failure = "etcd-0";
         Dial dial = dial("etcd-0");
         response();
@@ -232,7 +229,7 @@ class PeerAddressesTest {
         return new InetAddress[] {InetAddress.getByName(records.get(host))};
     }
 
-    /** Lets the lookup under way end. */
+    /** Completes the oldest pending lookup. */
     private void response() {
         lookups.remove().run();
     }
@@ -264,7 +261,7 @@ class PeerAddressesTest {
         }
     }
 
-    /** Time that passes only when a test says so. */
+    /** A scheduler driven by virtual time. */
     private static final class ManualScheduler extends AbstractLifeCycle implements Scheduler {
         private record Timer(Runnable task, long dueMillis) {}
 

@@ -59,10 +59,10 @@ class PeerConnectorTest {
         }
     }
 
-    /** While its network is down, a member dials several times per second, perhaps for days. */
+    /** During a network outage, a member dials several times per second, possibly for days. */
     @Test
     void shouldForgetASocketWhenTheSystemRefusesToConnectItAtOnce() {
-        // TCP knows no route to a multicast address.
+        // A TCP connect to a multicast address fails immediately.
         assertThat(connect(new InetSocketAddress("224.0.0.1", 2380))).isCompletedExceptionally();
         assertThat(connector.sockets()).isZero();
     }
@@ -78,7 +78,7 @@ class PeerConnectorTest {
                 .isEqualTo("HTTPS");
     }
 
-    /** The system chooses the dialled port for one socket in some thousands. Here the test chooses it. */
+    /** The OS occasionally picks the destination port as the source port. This test forces that case. */
     @Test
     void shouldLeaveThePortToItsOwnerWhenASocketReachesItself() {
         InetSocketAddress peer = new InetSocketAddress(
