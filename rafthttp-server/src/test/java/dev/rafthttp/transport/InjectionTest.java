@@ -204,7 +204,7 @@ class InjectionTest {
                 .streamTimeout(Duration.ofSeconds(1))
                 .listen("127.0.0.1", 0)
                 .build(sender)) {
-            assertThatThrownBy(transport::start).hasMessageContaining("has started no task within 1000 ms");
+            assertThatThrownBy(transport::start).hasMessageContaining("did not run a task within 1000 ms");
         } finally {
             two.shutdownNow();
         }

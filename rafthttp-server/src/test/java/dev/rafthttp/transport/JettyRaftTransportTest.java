@@ -71,7 +71,7 @@ class JettyRaftTransportTest {
 
                 assertThatThrownBy(transport::start)
                         .isInstanceOf(IllegalStateException.class)
-                        .hasMessage("the transport of member 1 has been started before");
+                        .hasMessage("the transport of member 1 is already started");
 
                 assertThat(transport.urls()).isEqualTo(urls);
                 transport.addPeer(new MemberId(2), List.of(URI.create("http://127.0.0.1:1")));
@@ -108,7 +108,7 @@ class JettyRaftTransportTest {
 
         assertThat(transport.urls()).isEmpty();
         new ServerSocket(port, 1, InetAddress.getLoopbackAddress()).close();
-        assertThatThrownBy(transport::start).hasMessage("the transport of member 1 has been closed before");
+        assertThatThrownBy(transport::start).hasMessage("the transport of member 1 is already closed");
     }
 
     @Test

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class AbortableRequest {
     private final Request request;
-    private final AtomicReference<@Nullable Throwable> aborted = new AtomicReference<>();
+    private final AtomicReference<@Nullable Throwable> abortCause = new AtomicReference<>();
     private volatile boolean sent;
 
     AbortableRequest(Request request) {
@@ -21,14 +21,14 @@ final class AbortableRequest {
     /**
      * Sends the request. Must be called only once.
      *
-     * @param ended called once with the result, even if the request was already aborted
+     * @param listener called once with the result, even if the request was already aborted
      */
-    void send(Response.CompleteListener ended) {
-        request.send(ended);
+    void send(Response.CompleteListener listener) {
+        request.send(listener);
         // send() writes sent and then reads the cause; abort() writes the cause and then reads sent. At least one of
         // them therefore sees the other's write and aborts the request.
         sent = true;
-        Throwable cause = aborted.get();
+        Throwable cause = abortCause.get();
         if (cause != null) {
             request.abort(cause);
         }
@@ -36,7 +36,7 @@ final class AbortableRequest {
 
     /** Aborts the exchange if it is still active, and closes its connection. Thread-safe; the first cause wins. */
     void abort(Throwable cause) {
-        if (aborted.compareAndSet(null, cause) && sent) {
+        if (abortCause.compareAndSet(null, cause) && sent) {
             request.abort(cause);
         }
     }

@@ -50,7 +50,7 @@ final class HttpBatches implements BatchSender.Transport {
     private final String id = UUID.randomUUID().toString();
 
     /** The peer incarnation that accepted the stream, or null if the stream has not been accepted yet. */
-    private volatile @Nullable String receiver;
+    private volatile @Nullable String incarnation;
 
     HttpBatches(
             HttpClient http,
@@ -79,7 +79,7 @@ final class HttpBatches implements BatchSender.Transport {
                 .headers(fields -> {
                     fields.put(Protocol.RAFT_TO, peer.id().toString())
                             .put(Protocol.STREAM_ID, id)
-                            .put(Protocol.INCARNATION, receiver)
+                            .put(Protocol.INCARNATION, incarnation)
                             .put(Protocol.OFFSET, batch.offset());
                     if (batch.position() == Batch.Position.FIRST) {
                         fields.put(Protocol.DIAL, headers.nextDial());
@@ -104,8 +104,8 @@ final class HttpBatches implements BatchSender.Transport {
                         groups.writeBytes(BufferUtil.toArray(content));
                     }
                 }));
-        request.send(result -> ended(batch, result, text, ByteBuffer.wrap(groups.toByteArray()), outcome));
-        return () -> request.abort(new PeerUnreachableException("the stream has been closed"));
+        request.send(result -> onComplete(batch, result, text, ByteBuffer.wrap(groups.toByteArray()), outcome));
+        return () -> request.abort(new PeerUnreachableException("stream closed"));
     }
 
     private boolean isAccepted(Response response) {
@@ -115,31 +115,32 @@ final class HttpBatches implements BatchSender.Transport {
                 || ResponseErrors.isSuccess(headers.cluster(), response, HttpStatus.ACCEPTED_202);
     }
 
-    private void ended(Batch batch, Result result, ResponseText text, ByteBuffer body, BatchSender.Outcome outcome) {
+    private void onComplete(
+            Batch batch, Result result, ResponseText text, ByteBuffer body, BatchSender.Outcome outcome) {
         Response response = result.getResponse();
         if (result.isSucceeded() && isAccepted(response)) {
             if (batch.position() == Batch.Position.FIRST) {
                 Extensions agreed = offer.retain(token -> response.getHeaders().contains(Protocol.EXTENSIONS, token));
-                Optional<RaftTransportException> unprotected =
+                Optional<RaftTransportException> checksumError =
                         ResponseErrors.ofExtensions(checksums, peer.id(), url, agreed);
-                if (unprotected.isPresent()) {
-                    outcome.refused(unprotected.get());
+                if (checksumError.isPresent()) {
+                    outcome.refused(checksumError.get());
                     return;
                 }
                 ResponseErrors.announcedVersion(response).ifPresent(peer.stats()::versionAnnounced);
                 peer.limitsAnnounced(StreamLimits.parse(response.getHeaders()::get));
-                receiver = response.getHeaders().get(Protocol.INCARNATION);
+                incarnation = response.getHeaders().get(Protocol.INCARNATION);
 
                 outcome.negotiated(agreed);
             }
             try {
-                accepted(response, Acknowledgement.decodeGroups(body), outcome);
-            } catch (PeerUnreachableException impossible) {
-                outcome.refused(impossible);
+                onAccepted(response, Acknowledgement.decodeGroups(body), outcome);
+            } catch (PeerUnreachableException e) {
+                outcome.refused(e);
             }
         } else if (response.getStatus() == HttpStatus.PAYLOAD_TOO_LARGE_413) {
             outcome.failed(new FrameTooLargeException(
-                    url + " does not take a body of " + batch.body().remaining() + " bytes (413)"));
+                    url + " rejected a batch of " + batch.body().remaining() + " bytes as too large (413)"));
         } else if (response.getStatus() >= HttpStatus.BAD_REQUEST_400
                 && response.getHeaders().contains(Protocol.CLUSTER_ID)) {
             outcome.refused(ResponseErrors.ofStream(headers.cluster(), peer.id(), url, result, text));
@@ -148,7 +149,7 @@ final class HttpBatches implements BatchSender.Transport {
         }
     }
 
-    private void accepted(Response response, List<Long> groups, BatchSender.Outcome outcome) {
+    private void onAccepted(Response response, List<Long> groups, BatchSender.Outcome outcome) {
         String header = response.getHeaders().get(Protocol.ACK);
         Matcher ack = ACK.matcher(String.valueOf(header));
         if (ack.matches()) {
@@ -160,8 +161,8 @@ final class HttpBatches implements BatchSender.Transport {
                             groups),
                     response.getStatus() != HttpStatus.ACCEPTED_202));
         } else {
-            outcome.refused(new PeerUnreachableException("peer " + peer.id() + " at " + url + " responds with "
-                    + Protocol.ACK + " " + LogText.quoted(header) + ": expected three numbers"));
+            outcome.refused(new PeerUnreachableException("invalid " + Protocol.ACK + " header " + LogText.quoted(header)
+                    + " from peer " + peer.id() + " at " + url + ": expected three numbers"));
         }
     }
 }

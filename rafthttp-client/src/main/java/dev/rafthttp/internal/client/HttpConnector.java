@@ -28,10 +28,10 @@ record HttpConnector(PeerEnvironment environment, HttpClient http, RequestHeader
 
     @Override
     public DialledStream newStream(
-            StreamType type, URI url, DialledStream.Listener listener, CompletionStage<Void> turn) {
+            StreamType type, URI url, DialledStream.Listener listener, CompletionStage<Void> previousClosed) {
         return peer.dialect() == Dialect.PUSH
                 ? new PushStream(environment, http, headers, peer, type, url, offer(url), listener)
-                : new PullStream(http, headers, environment, peer, type, url, listener, turn);
+                : new PullStream(http, headers, environment, peer, type, url, listener, previousClosed);
     }
 
     @Override
@@ -62,7 +62,7 @@ record HttpConnector(PeerEnvironment environment, HttpClient http, RequestHeader
 
     @Override
     public void verifyCertificates(URI url, Consumer<Optional<RaftTransportException>> outcome) {
-        ResponseText refusal = new ResponseText();
+        ResponseText errorBody = new ResponseText();
         http.newRequest(url)
                 .tag(peer.id())
                 .path(Protocol.PROBING_PATH)
@@ -76,11 +76,11 @@ record HttpConnector(PeerEnvironment environment, HttpClient http, RequestHeader
                                         .dialTimeout()
                                         .toNanos()),
                         TimeUnit.NANOSECONDS)
-                .onResponseContent((response, content) -> refusal.add(content))
+                .onResponseContent((response, content) -> errorBody.add(content))
                 .send(result -> outcome.accept(
                         result.isSucceeded() && result.getResponse().getStatus() == HttpStatus.OK_200
                                 ? Optional.empty()
-                                : Optional.of(
-                                        ResponseErrors.ofStream(headers.cluster(), peer.id(), url, result, refusal))));
+                                : Optional.of(ResponseErrors.ofStream(
+                                        headers.cluster(), peer.id(), url, result, errorBody))));
     }
 }

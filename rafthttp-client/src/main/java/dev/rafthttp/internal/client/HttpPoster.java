@@ -30,26 +30,25 @@ final class HttpPoster implements Poster {
 
     private final HttpClient http;
     private final RequestHeaders headers;
-    private final Supplier<Peer> addressee;
-    private final long readNanos;
+    private final Supplier<Peer> peerSupplier;
+    private final long readTimeoutNanos;
 
     /**
-     * @param addressee supplies the peer, which is created after its poster
+     * @param peerSupplier supplies the peer, which is created after its poster
      * @param readTimeout the base idle timeout for a post, extended according to the round-trip time
      */
-    HttpPoster(HttpClient http, RequestHeaders headers, Supplier<Peer> addressee, Duration readTimeout) {
+    HttpPoster(HttpClient http, RequestHeaders headers, Supplier<Peer> peerSupplier, Duration readTimeout) {
         this.http = http;
         this.headers = headers;
-        this.addressee = addressee;
-        this.readNanos = readTimeout.toNanos();
+        this.peerSupplier = peerSupplier;
+        this.readTimeoutNanos = readTimeout.toNanos();
     }
 
     @Override
     public void post(URI base, Message message, Outcome outcome) {
-        Peer peer = addressee.get();
+        Peer peer = peerSupplier.get();
         if (!http.isRunning()) {
-            outcome.failed(new PeerUnreachableException("nothing is posted to peer " + peer.id() + " at " + base
-                    + " before the transport is started, or after it is closed"));
+            outcome.failed(new PeerUnreachableException("transport is not running"));
             return;
         }
         List<ByteBuffer> body = List.of(Buffers.split(ByteBuffer.wrap(message.toByteArray())));
@@ -62,7 +61,7 @@ final class HttpPoster implements Poster {
                         fields.put(UploadHeaders.CONTENT_DIGEST, UploadHeaders.crc32c(body));
                     }
                 })
-                .idleTimeout(peer.stats().detector().closeNanos(readNanos), TimeUnit.NANOSECONDS)
+                .idleTimeout(peer.stats().detector().closeNanos(readTimeoutNanos), TimeUnit.NANOSECONDS)
                 // Jetty fires this event once it has a connection, just before the first write.
                 .onRequestBegin(request -> outcome.begun())
                 .onResponseHeaders(response ->
@@ -72,13 +71,13 @@ final class HttpPoster implements Poster {
                     @Override
                     public void onComplete(Result result) {
                         Response response = result.getResponse();
-                        boolean taken =
+                        boolean accepted =
                                 ResponseErrors.isSuccess(headers.cluster(), response, HttpStatus.NO_CONTENT_204);
                         // If the peer rejects the request before reading the whole body, the write fails. Report the
                         // rejection instead of that failure.
-                        if (result.getResponseFailure() != null || taken && result.isFailed()) {
+                        if (result.getResponseFailure() != null || accepted && result.isFailed()) {
                             outcome.failed(result.getFailure());
-                        } else if (taken) {
+                        } else if (accepted) {
                             outcome.delivered();
                         } else {
                             outcome.refused(ResponseErrors.ofPost(

@@ -50,15 +50,15 @@ final class HttpSnapshots implements SnapshotClient {
     private final PeerEnvironment environment;
     private final HttpClient http;
     private final RequestHeaders headers;
-    private final Peer addressee;
-    private final MemberId peer;
+    private final Peer peer;
+    private final MemberId peerId;
 
-    HttpSnapshots(PeerEnvironment environment, HttpClient http, RequestHeaders headers, Peer addressee) {
+    HttpSnapshots(PeerEnvironment environment, HttpClient http, RequestHeaders headers, Peer peer) {
         this.environment = environment;
         this.http = http;
         this.headers = headers;
-        this.addressee = addressee;
-        this.peer = addressee.id();
+        this.peer = peer;
+        this.peerId = peer.id();
     }
 
     @Override
@@ -71,32 +71,35 @@ final class HttpSnapshots implements SnapshotClient {
             Message message, SourceReader data, SnapshotDelivery delivery, SnapshotScheduler.Share pacing) {
         // WIRE: omit "Expect: 100-continue". If Go's server rejects such a request partway through the body, it does
         // not drain the rest, and the resulting connection reset discards the response.
-        Request request = headers.preparePost(http.newRequest(delivery.url()), addressee)
+        Request request = headers.preparePost(http.newRequest(delivery.url()), peer)
                 .path(Protocol.SNAPSHOT_PATH)
                 .idleTimeout(environment.config().timers().snapshotTimeout().toMillis(), TimeUnit.MILLISECONDS);
-        return new OutboundSnapshot(environment, peer, message, data, delivery, pacing, request);
+        return new OutboundSnapshot(environment, peerId, message, data, delivery, pacing, request);
     }
 
     @Override
-    public Cancellable request(URI url, UploadRequest asked, Outcome outcome) {
+    public Cancellable request(URI url, UploadRequest uploadRequest, Outcome outcome) {
         ResponseText text = new ResponseText();
-        Request request = headers.prepare(http.newRequest(url), addressee)
-                .path(asked instanceof ToUpload upload ? UploadHeaders.location(upload.id()) : Protocol.UPLOADS_PATH)
+        Request request = headers.prepare(http.newRequest(url), peer)
+                .path(
+                        uploadRequest instanceof ToUpload upload
+                                ? UploadHeaders.location(upload.id())
+                                : Protocol.UPLOADS_PATH)
                 .method(
-                        asked instanceof Offer
+                        uploadRequest instanceof Offer
                                 ? HttpMethod.POST
-                                : asked instanceof Cancel ? HttpMethod.DELETE : HttpMethod.PATCH)
-                .headers(fields -> describe(asked, fields.put(Protocol.RAFT_TO, peer.toString())))
+                                : uploadRequest instanceof Cancel ? HttpMethod.DELETE : HttpMethod.PATCH)
+                .headers(fields -> addHeaders(uploadRequest, fields.put(Protocol.RAFT_TO, peerId.toString())))
                 // The upload has its own timeouts.
                 .idleTimeout(0, TimeUnit.MILLISECONDS)
                 .onResponseHeaders(response -> {
-                    if (!isSuccess(asked, response)) {
+                    if (!isSuccess(uploadRequest, response)) {
                         AnyHostClient.closeAfter(response);
                     }
                 })
                 .onResponseContent((response, content) -> text.add(content));
-        if (!(asked instanceof Cancel)) {
-            List<ByteBuffer> body = asked instanceof Part part ? part.body() : List.of();
+        if (!(uploadRequest instanceof Cancel)) {
+            List<ByteBuffer> body = uploadRequest instanceof Part part ? part.body() : List.of();
             request.body(new ByteBufferRequestContent(
                     UploadHeaders.PARTIAL_UPLOAD,
                     body.stream()
@@ -104,18 +107,18 @@ final class HttpSnapshots implements SnapshotClient {
                             .toList()));
         }
         AbortableRequest abortable = new AbortableRequest(request);
-        abortable.send(result -> ended(url, asked, result, text, outcome));
-        return () -> abortable.abort(new PeerUnreachableException("the request has been given up"));
+        abortable.send(result -> onComplete(url, uploadRequest, result, text, outcome));
+        return () -> abortable.abort(new PeerUnreachableException("upload request canceled"));
     }
 
-    private void describe(UploadRequest asked, HttpFields.Mutable fields) {
-        if (asked instanceof Offer offer) {
+    private void addHeaders(UploadRequest uploadRequest, HttpFields.Mutable fields) {
+        if (uploadRequest instanceof Offer offer) {
             fields.put(UploadHeaders.COMPLETE, UploadHeaders.FALSE)
                     .put(UploadHeaders.SNAPSHOT, UploadHeaders.snapshot(offer));
             if (offer.length() >= 0) {
                 fields.put(UploadHeaders.LENGTH, offer.length());
             }
-        } else if (asked instanceof Part part) {
+        } else if (uploadRequest instanceof Part part) {
             fields.put(UploadHeaders.COMPLETE, UploadHeaders.FALSE)
                     .put(UploadHeaders.OFFSET, part.offset())
                     .put(UploadHeaders.CONTENT_DIGEST, UploadHeaders.crc32c(part.crc32c()));
@@ -124,42 +127,42 @@ final class HttpSnapshots implements SnapshotClient {
                         UploadHeaders.CONTENT_ENCODING,
                         environment.config().compression().orElseThrow().name());
             }
-        } else if (asked instanceof Complete complete) {
+        } else if (uploadRequest instanceof Complete complete) {
             fields.put(UploadHeaders.COMPLETE, UploadHeaders.TRUE)
                     .put(UploadHeaders.OFFSET, complete.length())
                     .put(UploadHeaders.REPR_DIGEST, UploadHeaders.sha256(complete.sha256()));
         }
     }
 
-    private boolean isSuccess(UploadRequest asked, Response response) {
-        int done = asked instanceof Offer ? HttpStatus.CREATED_201 : HttpStatus.NO_CONTENT_204;
-        return ResponseErrors.isSuccess(headers.cluster(), response, done)
-                || (!(asked instanceof Part)
+    private boolean isSuccess(UploadRequest uploadRequest, Response response) {
+        int expectedStatus = uploadRequest instanceof Offer ? HttpStatus.CREATED_201 : HttpStatus.NO_CONTENT_204;
+        return ResponseErrors.isSuccess(headers.cluster(), response, expectedStatus)
+                || (!(uploadRequest instanceof Part)
                         && ResponseErrors.isSuccess(headers.cluster(), response, HttpStatus.ACCEPTED_202));
     }
 
-    private void ended(URI url, UploadRequest asked, Result result, ResponseText text, Outcome outcome) {
+    private void onComplete(URI url, UploadRequest uploadRequest, Result result, ResponseText text, Outcome outcome) {
         Response response = result.getResponse();
         int status = response.getStatus();
-        if (result.isSucceeded() && isSuccess(asked, response)) {
+        if (result.isSucceeded() && isSuccess(uploadRequest, response)) {
             succeeded(url, response, outcome);
             return;
         }
-        if (status < HttpStatus.OK_200 || isSuccess(asked, response)) {
+        if (status < HttpStatus.OK_200 || isSuccess(uploadRequest, response)) {
             outcome.failed(new PeerUnreachableException(
-                    "peer " + peer + " cannot be reached at " + url + ": " + Failures.brief(result.getFailure()),
+                    "peer " + peerId + " cannot be reached at " + url + ": " + Failures.brief(result.getFailure()),
                     result.getFailure()));
             return;
         }
-        RaftTransportException cause = ResponseErrors.ofPost(headers.cluster(), peer, url, response, text.toString());
-        Optional<Refusal> stated = Refusal.statedBy(status, text.toString().strip())
+        RaftTransportException cause = ResponseErrors.ofPost(headers.cluster(), peerId, url, response, text.toString());
+        Optional<Refusal> rejection = Refusal.statedBy(status, text.toString().strip())
                 .filter(refusal -> response.getHeaders().contains(Protocol.CLUSTER_ID)
                         && refusal != Refusal.NOT_FOUND
                         && refusal != Refusal.METHOD_NOT_ALLOWED);
         if (status == HttpStatus.PAYLOAD_TOO_LARGE_413) {
-            outcome.failed(new FrameTooLargeException(url + " does not take a body of this size (413)"));
-        } else if (stated.isPresent()) {
-            outcome.refused(stated.get(), cause);
+            outcome.failed(new FrameTooLargeException(url + " rejected the request body as too large (413)"));
+        } else if (rejection.isPresent()) {
+            outcome.refused(rejection.get(), cause);
         } else if (UNSUPPORTED.contains(status)) {
             outcome.unsupported(cause);
         } else {
@@ -177,7 +180,7 @@ final class HttpSnapshots implements SnapshotClient {
                     });
         } catch (IllegalArgumentException e) {
             outcome.failed(new PeerUnreachableException(
-                    "peer " + peer + " at " + url + " responds with " + e.getMessage(), e));
+                    "invalid upload response from peer " + peerId + " at " + url + ": " + e.getMessage(), e));
         }
     }
 }

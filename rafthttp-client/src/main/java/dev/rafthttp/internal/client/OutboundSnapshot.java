@@ -100,7 +100,7 @@ final class OutboundSnapshot extends BufferingResponseListener implements Snapsh
                 buffer.clear().limit(pacing.pieceBytes(BUFFER_BYTES, 0)),
                 this::onRead,
                 cause -> end(new PeerUnreachableException(
-                        "the snapshot to peer " + peer + " was not sent completely: " + cause.getMessage(), cause)));
+                        "failed to send snapshot to peer " + peer + ": " + cause.getMessage(), cause)));
     }
 
     private void onRead(int count) {
@@ -118,12 +118,12 @@ final class OutboundSnapshot extends BufferingResponseListener implements Snapsh
         }
     }
 
-    private void write(ByteBuffer piece, Runnable then) {
+    private void write(ByteBuffer piece, Runnable next) {
         int bytes = piece.remaining();
         Runnable written = () -> {
             delivery.wrote(bytes);
             delivery.meter().add(bytes);
-            then.run();
+            next.run();
         };
         // A failed write fails the exchange, and onComplete() reports it.
         body.write(false, piece, Callback.from(Callback.InvocationType.NON_BLOCKING, written, cause -> {}));
@@ -137,7 +137,7 @@ final class OutboundSnapshot extends BufferingResponseListener implements Snapsh
             message.writeTo(out);
             out.flush();
         } catch (IOException e) {
-            throw new UncheckedIOException("writing to memory failed", e);
+            throw new UncheckedIOException("failed to serialize the snapshot message", e);
         }
         return prefix.flip();
     }
@@ -159,8 +159,8 @@ final class OutboundSnapshot extends BufferingResponseListener implements Snapsh
     /** Aborts the request body if the peer rejected it. A success counts only once the whole body has been sent. */
     @Override
     public void onSuccess(Response response) {
-        if (isRefusal(response)) {
-            end(refusalOf(response));
+        if (isRejection(response)) {
+            end(rejectionError(response));
         }
     }
 
@@ -171,7 +171,7 @@ final class OutboundSnapshot extends BufferingResponseListener implements Snapsh
             delivery.delivered();
             outcome.complete(null);
         } else {
-            if (isRefusal(result.getResponse())) {
+            if (isRejection(result.getResponse())) {
                 delivery.refused(failure);
             } else {
                 delivery.failed(failure);
@@ -181,7 +181,7 @@ final class OutboundSnapshot extends BufferingResponseListener implements Snapsh
     }
 
     /** Returns whether the headers of an unsuccessful final response have been received. */
-    private boolean isRefusal(@Nullable Response response) {
+    private boolean isRejection(@Nullable Response response) {
         return response != null
                 && response.getStatus() >= HttpStatus.OK_200
                 && !ResponseErrors.isSuccess(cluster, response, HttpStatus.NO_CONTENT_204);
@@ -189,24 +189,23 @@ final class OutboundSnapshot extends BufferingResponseListener implements Snapsh
 
     private @Nullable RaftTransportException failureOf(Result result) {
         Response response = result.getResponse();
-        if (result.isSucceeded() && !isRefusal(response)) {
+        if (result.isSucceeded() && !isRejection(response)) {
             return null;
         }
-        RaftTransportException ours = endCause.get();
-        if (ours != null) {
-            return ours;
+        RaftTransportException abortCause = endCause.get();
+        if (abortCause != null) {
+            return abortCause;
         }
-        if (response != null && isRefusal(response)) {
-            return refusalOf(response);
+        if (response != null && isRejection(response)) {
+            return rejectionError(response);
         }
         Throwable cause = result.getFailure();
         return new PeerUnreachableException(
-                "the snapshot to peer " + peer + " at " + delivery.url() + " was not sent completely: "
-                        + Failures.brief(cause),
+                "failed to send snapshot to peer " + peer + " at " + delivery.url() + ": " + Failures.brief(cause),
                 cause);
     }
 
-    private RaftTransportException refusalOf(Response response) {
+    private RaftTransportException rejectionError(Response response) {
         return ResponseErrors.ofPost(
                 cluster, peer, delivery.url(), response, getContentAsString(StandardCharsets.UTF_8));
     }

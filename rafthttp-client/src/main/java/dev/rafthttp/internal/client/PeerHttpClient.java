@@ -36,15 +36,15 @@ final class PeerHttpClient {
     private static final int RESPONSE_BUFFER_BYTES = 64 << 10;
 
     /** Minimum idle timeout for pooled connections. Under load, a request can start this long after the connect. */
-    private static final Duration MIN_IDLE = Duration.ofSeconds(2);
+    private static final Duration MIN_IDLE_TIMEOUT = Duration.ofSeconds(2);
 
     /** WIRE: etcd closes connections that are idle for 5 s, which would fail a request sent at that moment. */
-    private static final Duration MAX_IDLE = Duration.ofSeconds(4);
+    private static final Duration MAX_IDLE_TIMEOUT = Duration.ofSeconds(4);
 
     /**
      * The connect timeout as a multiple of the dial timeout. By default it covers two lost SYNs or a congested router.
      */
-    private static final int CONNECT_TIMEOUTS = 5;
+    private static final int CONNECT_TIMEOUT_MULTIPLIER = 5;
 
     private final HttpClient http;
 
@@ -56,7 +56,7 @@ final class PeerHttpClient {
                 .map(given -> ClientTls.transport(given.context()))
                 .orElseGet(() -> ClientTls.transport(runtime.tls()));
         // Dials have their own adaptive timeout. A connection established after it expires is used by the next dial.
-        Duration connectTimeout = config.timers().dialTimeout().multipliedBy(CONNECT_TIMEOUTS);
+        Duration connectTimeout = config.timers().dialTimeout().multipliedBy(CONNECT_TIMEOUT_MULTIPLIER);
         ClientConnector connector = transport.getClientConnector();
         connector.setSelectors(1);
         connector.setByteBufferPool(SharedBufferPool.INSTANCE);
@@ -102,7 +102,7 @@ final class PeerHttpClient {
     /** Returns the timeout after which idle connections and the cached destinations of removed peers expire. */
     private static Duration idleTimeout(Duration probeInterval) {
         Duration twoProbes = probeInterval.multipliedBy(2);
-        Duration atLeast = twoProbes.compareTo(MIN_IDLE) < 0 ? MIN_IDLE : twoProbes;
-        return atLeast.compareTo(MAX_IDLE) > 0 ? MAX_IDLE : atLeast;
+        Duration atLeast = twoProbes.compareTo(MIN_IDLE_TIMEOUT) < 0 ? MIN_IDLE_TIMEOUT : twoProbes;
+        return atLeast.compareTo(MAX_IDLE_TIMEOUT) > 0 ? MAX_IDLE_TIMEOUT : atLeast;
     }
 }

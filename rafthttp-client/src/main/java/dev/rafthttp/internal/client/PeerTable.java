@@ -89,7 +89,8 @@ public final class PeerTable implements PeerRegistry {
 
     private synchronized List<PeerConnections> startClient() {
         if (state != State.NEW) {
-            throw new IllegalStateException("the transport of member " + config.memberId() + " is " + state);
+            throw new IllegalStateException(
+                    "cannot start the transport of member " + config.memberId() + ": it is " + state);
         }
         try {
             http.start();
@@ -160,10 +161,10 @@ public final class PeerTable implements PeerRegistry {
      * replaces an introduced remote.
      */
     private synchronized boolean isKept(MemberId id, boolean remote) {
-        PeerConnections present = peers.get(id);
-        return present != null
+        PeerConnections existing = peers.get(id);
+        return existing != null
                 && !introduced.contains(id)
-                && (remote || !present.peer().isRemote());
+                && (remote || !existing.peer().isRemote());
     }
 
     private record Insertion(
@@ -219,14 +220,14 @@ public final class PeerTable implements PeerRegistry {
     }
 
     void remove(MemberId id) {
-        PeerConnections present;
+        PeerConnections existing;
         synchronized (this) {
             removed.add(id);
             introduced.remove(id);
-            present = peers.remove(id);
+            existing = peers.remove(id);
         }
-        if (present != null) {
-            present.close();
+        if (existing != null) {
+            existing.close();
             LOG.info("removed peer {}", id);
         }
     }
@@ -353,7 +354,7 @@ public final class PeerTable implements PeerRegistry {
         }
         int limit = config.capacities().maxRemotes();
         if (introduced.size() >= limit && remoteLog.acquire() >= 0) {
-            LOG.warn("cannot accept member {} as a remote: the limit of {} is reached; add it as a peer", id, limit);
+            LOG.warn("cannot accept member {} as a remote: limit of {} remotes reached; add it as a peer", id, limit);
         }
         return introduced.size() < limit;
     }

@@ -59,14 +59,14 @@ final class Prober {
     private final BooleanSupplier isMisdirected;
 
     /** The value of {@code peer.activeSince()} at the last probe, or empty if that probe failed. */
-    private volatile Optional<Instant> provedSince = Optional.empty();
+    private volatile Optional<Instant> activeSinceAtLastProbe = Optional.empty();
 
     /** Accessed only by the timer thread. */
     private int skipped;
 
     private boolean hasLoggedClock;
     private long loggedNanos;
-    private volatile boolean underWay;
+    private volatile boolean inFlight;
     private volatile Cancellable probes = Cancellable.NONE;
     private volatile boolean closed;
 
@@ -94,26 +94,28 @@ final class Prober {
     }
 
     private void probe() {
-        if (underWay || (isKnownFromStreams() && ++skipped <= MAX_SKIPPED)) {
+        if (inFlight || (isMonitoredByStreams() && ++skipped <= MAX_SKIPPED)) {
             return;
         }
         skipped = 0;
         URI url = peer.urls().pick();
         long interval = environment.config().timers().probeInterval().toNanos();
         try {
-            underWay = true;
-            ask(url, interval);
+            inFlight = true;
+            sendProbe(url, interval);
         } catch (RuntimeException | Error e) {
-            underWay = false;
-            LOG.error("peer {} at {} could not be probed", peer.id(), url, e);
+            inFlight = false;
+            LOG.error("failed to probe peer {} at {}", peer.id(), url, e);
         }
     }
 
-    private boolean isKnownFromStreams() {
-        return peer.stats().hasStreamRoundTrips() && provedSince.isPresent() && provedSince.equals(peer.activeSince());
+    private boolean isMonitoredByStreams() {
+        return peer.stats().hasStreamRoundTrips()
+                && activeSinceAtLastProbe.isPresent()
+                && activeSinceAtLastProbe.equals(peer.activeSince());
     }
 
-    private void ask(URI url, long interval) {
+    private void sendProbe(URI url, long interval) {
         AtomicLong start = new AtomicLong(environment.scheduler().nanoTime());
         http.newRequest(url)
                 .tag(peer.id())
@@ -137,18 +139,18 @@ final class Prober {
                     public void onComplete(Result result) {
                         long roundTrip = Math.max(1, environment.scheduler().nanoTime() - start.get());
                         try {
-                            Optional<Instant> theirs = isPeer && result.isSucceeded()
-                                    ? timeIn(getContentAsString(StandardCharsets.UTF_8))
+                            Optional<Instant> peerTime = isPeer && result.isSucceeded()
+                                    ? parseTime(getContentAsString(StandardCharsets.UTF_8))
                                     : Optional.empty();
-                            if (theirs.isPresent()) {
+                            if (peerTime.isPresent()) {
                                 peer.duplicates()
                                         .probed(result.getResponse()
                                                 .getHeaders()
                                                 .get(Protocol.INSTANCE_DIGEST));
                             }
-                            probed(url, roundTrip, theirs);
+                            recordResult(roundTrip, peerTime);
                         } finally {
-                            underWay = false;
+                            inFlight = false;
                         }
                     }
                 });
@@ -170,19 +172,19 @@ final class Prober {
                         && Refusal.isFromMember(environment.config().clusterId(), headers::get);
     }
 
-    /** @param theirs the peer's time, or empty if the probe failed */
-    private void probed(URI url, long roundTripNanos, Optional<Instant> theirs) {
+    /** @param peerTime the peer's time, or empty if the probe failed */
+    private void recordResult(long roundTripNanos, Optional<Instant> peerTime) {
         if (closed) {
             return;
         }
-        boolean healthy = theirs.isPresent();
-        provedSince = healthy ? peer.activeSince() : Optional.empty();
+        boolean healthy = peerTime.isPresent();
+        activeSinceAtLastProbe = healthy ? peer.activeSince() : Optional.empty();
         if (!healthy) {
             peer.stats().probed(new ProbeStatus(false, 0, 0));
             return;
         }
-        Duration difference = clockDifference(theirs.orElseThrow(), roundTripNanos);
-        logIfNews(difference);
+        Duration difference = clockDifference(peerTime.orElseThrow(), roundTripNanos);
+        logClockDifference(difference);
         // TimeUnit saturates instead of overflowing for differences above 292 years, such as to Go's zero time.
         peer.stats().probed(new ProbeStatus(true, roundTripNanos, TimeUnit.NANOSECONDS.convert(difference)));
     }
@@ -191,29 +193,29 @@ final class Prober {
      * Returns the smallest possible clock difference, given that the peer may have read its clock at any point during
      * the round trip.
      */
-    private Duration clockDifference(Instant theirs, long roundTripNanos) {
+    private Duration clockDifference(Instant peerTime, long roundTripNanos) {
         Instant received = environment.scheduler().now();
         Instant sent = received.minusNanos(roundTripNanos);
-        if (theirs.isAfter(received)) {
-            return Duration.between(received, theirs);
+        if (peerTime.isAfter(received)) {
+            return Duration.between(received, peerTime);
         }
-        return theirs.isBefore(sent) ? Duration.between(sent, theirs) : Duration.ZERO;
+        return peerTime.isBefore(sent) ? Duration.between(sent, peerTime) : Duration.ZERO;
     }
 
-    private void logIfNews(Duration difference) {
+    private void logClockDifference(Duration difference) {
         long now = environment.scheduler().nanoTime();
         if (difference.abs().compareTo(MAX_CLOCK_DIFFERENCE) > 0
                 && (!hasLoggedClock || now - loggedNanos >= CLOCK_LOG_NANOS)) {
             hasLoggedClock = true;
             loggedNanos = now;
             LOG.warn(
-                    "the clock of peer {} differs from ours by {} ms",
+                    "clock of peer {} differs from the local clock by {} ms",
                     peer.id(),
                     TimeUnit.MILLISECONDS.convert(difference));
         }
     }
 
-    private Optional<Instant> timeIn(String body) {
+    private Optional<Instant> parseTime(String body) {
         Matcher matcher = NOW.matcher(body);
         if (!matcher.find()) {
             return Optional.empty();
@@ -221,7 +223,10 @@ final class Prober {
         try {
             return Optional.of(OffsetDateTime.parse(matcher.group(1)).toInstant());
         } catch (DateTimeParseException e) {
-            LOG.debug("peer {} gives its time as \"{}\", which is not RFC 3339", peer.id(), matcher.group(1));
+            LOG.debug(
+                    "probe response from peer {} has an invalid RFC 3339 timestamp: \"{}\"",
+                    peer.id(),
+                    matcher.group(1));
             return Optional.empty();
         }
     }

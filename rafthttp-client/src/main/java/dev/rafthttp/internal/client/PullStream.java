@@ -50,14 +50,14 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
     private final StreamType type;
     private final URI url;
     private final Listener listener;
-    private final CompletionStage<Void> turn;
-    private final ResponseText refusal = new ResponseText();
+    private final CompletionStage<Void> previousClosed;
+    private final ResponseText errorBody = new ResponseText();
     private final AtomicBoolean ended = new AtomicBoolean();
     private final AtomicReference<@Nullable Throwable> closeCause = new AtomicReference<>();
     private final AbortableRequest request;
     private volatile @Nullable StreamReceiver accepted;
     private volatile @Nullable ContentReader reader;
-    private Content.@Nullable Source reply;
+    private Content.@Nullable Source responseBody;
 
     /** Accessed only by the reading thread. */
     private long bytesUntilRenewal;
@@ -66,10 +66,10 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
     private volatile boolean granted;
 
     /** Whether the response is complete. If so, Jetty owns the connection again and may reuse it. */
-    private volatile boolean whole;
+    private volatile boolean responseComplete;
 
     /**
-     * @param turn completes when the previous stream has closed; reading starts only then. The peer closes the previous
+     * @param previousClosed completes when the previous stream has closed; reading starts only then. The peer closes the previous
      *     stream once it has accepted this one
      */
     PullStream(
@@ -80,13 +80,13 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
             StreamType type,
             URI url,
             Listener listener,
-            CompletionStage<Void> turn) {
+            CompletionStage<Void> previousClosed) {
         this.environment = environment;
         this.peer = peer;
         this.type = type;
         this.url = url;
         this.listener = listener;
-        this.turn = turn;
+        this.previousClosed = previousClosed;
         this.bytesUntilRenewal = HttpScheme.HTTPS.is(url.getScheme()) ? KeyLimit.BYTES / 4 : Long.MAX_VALUE;
         request = new AbortableRequest(http.newRequest(url)
                 .tag(peer.id())
@@ -105,11 +105,11 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
         // This stream carries inbound messages, so it needs the same authentication as requests to our server.
         if (environment.config().requiresCertificates() && !HttpScheme.HTTPS.is(url.getScheme())) {
             ended.set(true);
-            listener.refused(new PeerUnreachableException("peer " + peer.id() + " at " + url
-                    + " cannot present a certificate: expected an https URL, because certificates are required"));
+            listener.refused(new PeerUnreachableException(
+                    "peer " + peer.id() + " at " + url + " cannot present a certificate: an https URL is required"));
             return;
         }
-        request.send(this::ended);
+        request.send(this::onComplete);
     }
 
     @Override
@@ -159,58 +159,53 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
             close(e);
         } catch (RuntimeException | Error e) {
             // Jetty would swallow the exception and leave the stream open.
-            LOG.error(
-                    "the {} stream from peer {} at {} failed with an unexpected error",
-                    type.label(),
-                    peer.id(),
-                    url,
-                    e);
+            LOG.error("unexpected error on the {} stream from peer {} at {}", type.label(), peer.id(), url, e);
             close(e);
         }
     }
 
-    private ServerVersion checkedVersion(HttpFields reply) {
-        String text = reply.get(Protocol.SERVER_VERSION);
-        ServerVersion theirs;
+    private ServerVersion checkedVersion(HttpFields headers) {
+        String text = headers.get(Protocol.SERVER_VERSION);
+        ServerVersion peerVersion;
         try {
-            theirs = ServerVersion.ofHeader(text);
+            peerVersion = ServerVersion.ofHeader(text);
         } catch (IllegalArgumentException e) {
-            throw new IncompatibleVersionException("peer " + peer.id() + " at " + url + " responds with version \""
-                    + text + "\", which is not major.minor.patch");
+            throw new IncompatibleVersionException("peer " + peer.id() + " at " + url + " sent an invalid version \""
+                    + text + "\": expected major.minor.patch");
         }
         ServerVersion minimum = ServerVersion.MIN_CLUSTER;
-        if (theirs.isBefore(minimum)) {
-            throw new IncompatibleVersionException("peer " + peer.id() + " at " + url + " has version " + theirs
-                    + ", below this member's minimum " + minimum);
+        if (peerVersion.isBefore(minimum)) {
+            throw new IncompatibleVersionException("peer " + peer.id() + " at " + url + " has version " + peerVersion
+                    + ", below the minimum supported version " + minimum);
         }
-        return theirs;
+        return peerVersion;
     }
 
     private void read(Response response, Content.Source content) {
-        reply = content;
-        ContentReader begun = ContentReader.ofResponse(content, environment.executor(), this);
-        reader = begun;
-        turn.whenComplete((ended, failure) -> {
+        responseBody = content;
+        ContentReader contentReader = ContentReader.ofResponse(content, environment.executor(), this);
+        reader = contentReader;
+        previousClosed.whenComplete((ignored, failure) -> {
             accept();
-            begun.start();
+            contentReader.start();
         });
     }
 
     @Override
-    public boolean bytes(ByteBuffer arrived) {
+    public boolean bytes(ByteBuffer buffer) {
         StreamReceiver receiver = accepted;
         if (receiver == null) {
             // The peer rejected the stream, or the dial was aborted before the response arrived.
-            refusal.add(arrived);
+            errorBody.add(buffer);
             return true;
         }
         try {
-            int before = arrived.remaining();
-            boolean goesOn = receiver.receive(arrived);
-            count(before - arrived.remaining());
-            return goesOn;
+            int before = buffer.remaining();
+            boolean proceed = receiver.receive(buffer);
+            count(before - buffer.remaining());
+            return proceed;
         } catch (RuntimeException | Error e) {
-            closeBy(e);
+            closeOnError(e);
             throw e;
         }
     }
@@ -226,33 +221,28 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
 
     @Override
     public void end() {
-        whole = true;
+        responseComplete = true;
         StreamReceiver receiver = accepted;
         try {
             if (receiver != null) {
                 receiver.end();
             }
         } catch (RuntimeException | Error e) {
-            closeBy(e);
+            closeOnError(e);
             throw e;
         }
     }
 
-    private void closeBy(Throwable cause) {
+    private void closeOnError(Throwable cause) {
         if (!(cause instanceof RaftTransportException)) {
-            LOG.error(
-                    "the {} stream from peer {} at {} failed with an unexpected error",
-                    type.label(),
-                    peer.id(),
-                    url,
-                    cause);
+            LOG.error("unexpected error on the {} stream from peer {} at {}", type.label(), peer.id(), url, cause);
         }
         close(cause);
     }
 
     @Override
     public void failed(Throwable cause) {
-        Content.Source content = reply;
+        Content.Source content = responseBody;
         if (content != null) {
             content.fail(cause);
         }
@@ -260,13 +250,13 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
 
     @Override
     public void resume() {
-        ContentReader begun = reader;
-        if (begun != null) {
-            begun.resume();
+        ContentReader contentReader = reader;
+        if (contentReader != null) {
+            contentReader.resume();
         }
     }
 
-    private void ended(Result result) {
+    private void onComplete(Result result) {
         if (!ended.compareAndSet(false, true)) {
             return;
         }
@@ -274,13 +264,13 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
         StreamReceiver receiver = accepted;
         if (receiver == null) {
             listener.refused(
-                    cause instanceof RaftTransportException ours
-                            ? ours
+                    cause instanceof RaftTransportException transportError
+                            ? transportError
                             : ResponseErrors.ofStream(
-                                    environment.config().clusterId(), peer.id(), url, result, refusal));
+                                    environment.config().clusterId(), peer.id(), url, result, errorBody));
             return;
         }
-        Throwable end = cause == null ? endOf(result) : cause;
+        Throwable end = cause == null ? terminationCause(result) : cause;
         if (cause == null && result.isSucceeded()) {
             peer.stats().closedGracefully();
             environment.coupler().closedGracefully(peer.id());
@@ -295,14 +285,14 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
         }
     }
 
-    private Throwable endOf(Result result) {
+    private Throwable terminationCause(Result result) {
         if (listener.hasSuccessor()) {
             return new Reopening();
         }
         Throwable failure = result.getFailure();
         return failure == null
-                ? new PeerUnreachableException("the peer ended the stream")
-                : new PeerUnreachableException("the connection was lost: " + Failures.brief(failure), failure);
+                ? new PeerUnreachableException("stream closed by the peer")
+                : new PeerUnreachableException("stream interrupted: " + Failures.brief(failure), failure);
     }
 
     @Override
@@ -320,7 +310,7 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
     /** Closes the connection directly, because an abort waits for the current read to finish; see docs/adr/0002. */
     private void closeConnection() {
         Connection connection = request.request().getConnection();
-        if (connection != null && !whole) {
+        if (connection != null && !responseComplete) {
             connection.close();
         }
     }

@@ -55,7 +55,7 @@ final class PushStream implements DialledStream, StreamSink {
     private final Checksums checksums;
     private final Listener listener;
     private final LongFunction<StreamTrial> trial;
-    private final ResponseText refusal = new ResponseText();
+    private final ResponseText errorBody = new ResponseText();
     private final AsyncRequestContent body = new AsyncRequestContent(Protocol.OCTETS);
     private final AtomicBoolean ended = new AtomicBoolean();
     private final AtomicReference<@Nullable Throwable> closeCause = new AtomicReference<>();
@@ -67,7 +67,7 @@ final class PushStream implements DialledStream, StreamSink {
     private volatile boolean hasMemberResponded;
 
     /** Whether the dial timed out with no evidence of a buffering proxy. */
-    private volatile boolean isOnlySlow;
+    private volatile boolean timedOutWithoutProxy;
 
     private volatile boolean isProxied;
 
@@ -112,7 +112,7 @@ final class PushStream implements DialledStream, StreamSink {
                     if (acknowledgements != null) {
                         read(acknowledgements, content);
                     } else {
-                        refusal.add(content);
+                        errorBody.add(content);
                     }
                 })
                 .onResponseSuccess(this::responseEnded));
@@ -123,14 +123,14 @@ final class PushStream implements DialledStream, StreamSink {
             if (closeCause.get() == null) {
                 reader.read(content);
             }
-        } catch (PeerUnreachableException impossible) {
-            close(impossible);
+        } catch (PeerUnreachableException e) {
+            close(e);
         }
     }
 
     @Override
     public void open() {
-        request.send(this::ended);
+        request.send(this::onComplete);
     }
 
     /** Fails the dial, after running a trial if needed to distinguish a buffering proxy from a slow peer. */
@@ -144,9 +144,9 @@ final class PushStream implements DialledStream, StreamSink {
                 : CompletableFuture.completedStage(Passage.UNKNOWN);
         passage.thenAccept(found -> {
             if (attached == null && !ended.get()) {
-                isOnlySlow = found != Passage.BLOCKED;
-                close(new PeerUnreachableException(
-                        "peer " + peer.id() + " at " + url + " did not accept within " + timeoutMillis + " ms"));
+                timedOutWithoutProxy = found != Passage.BLOCKED;
+                close(new PeerUnreachableException("peer " + peer.id() + " at " + url
+                        + " did not accept the stream within " + timeoutMillis + " ms"));
             }
         });
     }
@@ -158,7 +158,7 @@ final class PushStream implements DialledStream, StreamSink {
 
     @Override
     public boolean mayBeBlockedByProxy() {
-        return isSent && !hasMemberResponded && !isOnlySlow;
+        return isSent && !hasMemberResponded && !timedOutWithoutProxy;
     }
 
     private void onHeaders(Response response) {
@@ -185,9 +185,9 @@ final class PushStream implements DialledStream, StreamSink {
         isProxied = response.getHeaders().contains(Protocol.PROXIED, "true");
         InterimResponses.proceed(response.getRequest());
         Extensions agreed = offer.retain(token -> response.getHeaders().contains(Protocol.EXTENSIONS, token));
-        Optional<RaftTransportException> unprotected = ResponseErrors.ofExtensions(checksums, peer.id(), url, agreed);
-        if (unprotected.isPresent()) {
-            close(unprotected.get());
+        Optional<RaftTransportException> checksumError = ResponseErrors.ofExtensions(checksums, peer.id(), url, agreed);
+        if (checksumError.isPresent()) {
+            close(checksumError.get());
             return;
         }
         peer.limitsAnnounced(StreamLimits.parse(response.getHeaders()::get));
@@ -209,7 +209,7 @@ final class PushStream implements DialledStream, StreamSink {
     private void responseEnded(Response response) {
         if (response.getStatus() == HttpStatus.OK_200) {
             OutboundStream stream = attached;
-            Throwable unexpected = new PeerUnreachableException("peer " + peer.id() + " ended the stream");
+            Throwable unexpected = new PeerUnreachableException("stream closed by peer " + peer.id());
             if (stream == null) {
                 close(unexpected);
             } else {
@@ -218,10 +218,10 @@ final class PushStream implements DialledStream, StreamSink {
             return;
         }
         // Abort explicitly. After a 100 Continue, the exchange would otherwise wait forever for the request body.
-        close(ResponseErrors.ofStream(cluster, peer.id(), url, response, refusal.toString()));
+        close(ResponseErrors.ofStream(cluster, peer.id(), url, response, errorBody.toString()));
     }
 
-    private void ended(Result result) {
+    private void onComplete(Result result) {
         if (!ended.compareAndSet(false, true)) {
             return;
         }
@@ -229,22 +229,22 @@ final class PushStream implements DialledStream, StreamSink {
         if (stream != null) {
             Throwable failure = result.getFailure();
             try {
-                stream.close(
-                        new PeerUnreachableException("the connection was lost: " + Failures.brief(failure), failure));
+                stream.close(new PeerUnreachableException("stream interrupted: " + Failures.brief(failure), failure));
             } finally {
                 listener.lost();
             }
             return;
         }
         listener.refused(
-                closeCause.get() instanceof RaftTransportException ours
-                        ? ours
-                        : ResponseErrors.ofStream(cluster, peer.id(), url, result, refusal));
+                closeCause.get() instanceof RaftTransportException transportError
+                        ? transportError
+                        : ResponseErrors.ofStream(cluster, peer.id(), url, result, errorBody));
     }
 
     @Override
-    public void write(ByteBuffer piece, WriteCompletion completion) {
-        body.write(false, piece, Callback.from(InvocationType.NON_BLOCKING, completion::succeeded, completion::failed));
+    public void write(ByteBuffer buffer, WriteCompletion completion) {
+        body.write(
+                false, buffer, Callback.from(InvocationType.NON_BLOCKING, completion::succeeded, completion::failed));
     }
 
     @Override

@@ -35,10 +35,10 @@ import org.eclipse.jetty.http.HttpStatus;
 
 /** Converts a peer's error responses to exceptions. */
 final class ResponseErrors {
-    private static final int SHOWN_CHARACTERS = 200;
+    private static final int MAX_QUOTED_CHARACTERS = 200;
 
     /** Hop-by-hop and framing headers, which describe the connection rather than the peer's response. */
-    private static final Set<HttpHeader> OF_ONE_HOP = EnumSet.of(
+    private static final Set<HttpHeader> HOP_BY_HOP_HEADERS = EnumSet.of(
             HttpHeader.CONNECTION,
             HttpHeader.KEEP_ALIVE,
             HttpHeader.PROXY_AUTHENTICATE,
@@ -50,47 +50,48 @@ final class ResponseErrors {
     private ResponseErrors() {}
 
     /**
-     * @param ours the local cluster ID
+     * @param cluster the local cluster ID
      * @param body the response body, possibly empty
      */
     static RaftTransportException of(
-            Asked asked, ClusterId ours, MemberId peer, URI url, int status, HttpFields headers, String body) {
-        String who = "peer " + peer + " at " + url;
+            Asked asked, ClusterId cluster, MemberId peer, URI url, int status, HttpFields headers, String body) {
+        String subject = "peer " + peer + " at " + url;
         String text = body.strip();
-        return switch (Refusal.meaning(asked, ours, headers::get, status, text)) {
+        return switch (Refusal.meaning(asked, cluster, headers::get, status, text)) {
             case REMOVED ->
                 new RemovedMemberException(
-                        peer, who + " says that this member has been removed from the cluster (" + status + ")");
+                        peer, subject + " reports that this member was removed from the cluster (" + status + ")");
             case INCOMPATIBLE_VERSION ->
-                new IncompatibleVersionException(who + " does not work with this member's version");
+                new IncompatibleVersionException(subject + " rejected this member's version as incompatible");
             case OTHER_CLUSTER ->
-                new ClusterMismatchException(who + " belongs to another cluster, "
-                        + LogText.shortened(headers.get(Protocol.CLUSTER_ID), SHOWN_CHARACTERS));
-            case OTHER_MEMBER -> new ClusterMismatchException(who + " is another member than the one that was dialled");
-            case OTHER_DIALECT ->
-                new IncompatibleVersionException(
-                        who + " has this member configured with the other dialect, and does not take its streams");
-            case TOO_LARGE -> new FrameTooLargeException(who + " does not take a message of this size (413)");
+                new ClusterMismatchException(subject + " belongs to another cluster (ID "
+                        + LogText.shortened(headers.get(Protocol.CLUSTER_ID), MAX_QUOTED_CHARACTERS) + ")");
+            case OTHER_MEMBER ->
+                new ClusterMismatchException(subject + " has a different member ID; check the peer URL");
+            case OTHER_DIALECT -> new IncompatibleVersionException(subject + " rejected the stream: dialect mismatch");
+            case TOO_LARGE -> new FrameTooLargeException(subject + " rejected the message as too large (413)");
             case UNREACHABLE ->
-                new PeerUnreachableException(who + " responded with " + status + " \""
-                        + LogText.shortened(text, SHOWN_CHARACTERS) + "\""
-                        + (Refusal.isFromMember(ours, headers::get) ? "" : " without the ID of cluster " + ours));
+                new PeerUnreachableException(subject + " responded with " + status + " \""
+                        + LogText.shortened(text, MAX_QUOTED_CHARACTERS) + "\""
+                        + (Refusal.isFromMember(cluster, headers::get)
+                                ? ""
+                                : " (response is not from cluster " + cluster + ")"));
         };
     }
 
-    static RaftTransportException ofPost(ClusterId ours, MemberId peer, URI url, Response response, String body) {
-        return of(Asked.POST, ours, peer, url, response, body);
+    static RaftTransportException ofPost(ClusterId cluster, MemberId peer, URI url, Response response, String body) {
+        return of(Asked.POST, cluster, peer, url, response, body);
     }
 
-    static RaftTransportException ofStream(ClusterId ours, MemberId peer, URI url, Response response, String body) {
-        return of(Asked.STREAM, ours, peer, url, response, body);
+    static RaftTransportException ofStream(ClusterId cluster, MemberId peer, URI url, Response response, String body) {
+        return of(Asked.STREAM, cluster, peer, url, response, body);
     }
 
     private static RaftTransportException of(
-            Asked asked, ClusterId ours, MemberId peer, URI url, Response response, String body) {
-        RaftTransportException refusal = of(asked, ours, peer, url, response.getStatus(), response.getHeaders(), body);
-        refusal.initCause(new RefusalResponse(response.getStatus(), headers(response), body));
-        return refusal;
+            Asked asked, ClusterId cluster, MemberId peer, URI url, Response response, String body) {
+        RaftTransportException error = of(asked, cluster, peer, url, response.getStatus(), response.getHeaders(), body);
+        error.initCause(new RefusalResponse(response.getStatus(), headers(response), body));
+        return error;
     }
 
     /** Returns an error if checksums are required but the stream was accepted without them. */
@@ -100,17 +101,17 @@ final class ResponseErrors {
             return Optional.empty();
         }
         return Optional.of(new IncompatibleVersionException(
-                "checksums are on, but peer " + peer + " at " + url + " accepted the stream without them"));
+                "checksums are required, but peer " + peer + " at " + url + " accepted the stream without them"));
     }
 
     /** Returns whether the response has the given status and comes from a member of the local cluster. */
-    static boolean isSuccess(ClusterId ours, Response response, int success) {
-        return response.getStatus() == success && Refusal.isFromMember(ours, response.getHeaders()::get);
+    static boolean isSuccess(ClusterId cluster, Response response, int success) {
+        return response.getStatus() == success && Refusal.isFromMember(cluster, response.getHeaders()::get);
     }
 
     /** Prevents connection reuse unless the response is successful. Must be called from the headers callback. */
-    static void closeUnlessSuccess(ClusterId ours, Response response, int success) {
-        if (!isSuccess(ours, response, success)) {
+    static void closeUnlessSuccess(ClusterId cluster, Response response, int success) {
+        if (!isSuccess(cluster, response, success)) {
             AnyHostClient.closeAfter(response);
         }
     }
@@ -124,7 +125,7 @@ final class ResponseErrors {
 
     private static Map<String, List<String>> headers(Response response) {
         return response.getHeaders().stream()
-                .filter(field -> field.getHeader() == null || !OF_ONE_HOP.contains(field.getHeader()))
+                .filter(field -> field.getHeader() == null || !HOP_BY_HOP_HEADERS.contains(field.getHeader()))
                 .filter(field -> !field.is(Protocol.INCARNATION))
                 .collect(Collectors.groupingBy(
                         HttpField::getName,
@@ -133,13 +134,14 @@ final class ResponseErrors {
     }
 
     /** Returns the error for a failed dial, whether or not a response was received. */
-    static RaftTransportException ofStream(ClusterId ours, MemberId peer, URI url, Result result, ResponseText body) {
+    static RaftTransportException ofStream(
+            ClusterId cluster, MemberId peer, URI url, Result result, ResponseText body) {
         Response response = result.getResponse();
         if (response != null
                 && response.getStatus() != 0
                 && !HttpStatus.isInterim(response.getStatus())
                 && response.getStatus() != HttpStatus.OK_200) {
-            return ofStream(ours, peer, url, response, body.toString());
+            return ofStream(cluster, peer, url, response, body.toString());
         }
         Throwable failure = result.getFailure();
         return new PeerUnreachableException(

@@ -36,7 +36,7 @@ final class StreamTrial {
     /**
      * Number of consecutive probes that must overtake the echo. A single one can do so when a paused process resumes.
      */
-    private static final int OVERTAKES = 4;
+    private static final int REQUIRED_OVERTAKES = 4;
 
     private final PeerEnvironment environment;
     private final HttpClient http;
@@ -101,28 +101,28 @@ final class StreamTrial {
                 .body(body)
                 .onRequestHeaders(sending -> {
                     isSent = true;
-                    expect(accepted);
+                    scheduleTimeout(accepted);
                 })
-                .onResponseHeaders(this::responded)
+                .onResponseHeaders(this::onHeaders)
                 .onResponseContent((response, echoed) -> arrival.complete(now())));
         result.thenAccept(passage -> {
             if (passage == Passage.CLEAR || passage == Passage.DELAYED) {
                 body.close();
             } else {
-                echo.abort(new PeerUnreachableException("the echo did not pass"));
+                echo.abort(new PeerUnreachableException("stream echo test failed"));
             }
         });
         echo.send(ended -> {
             if (isSent) {
-                blockedIfOvertaken(arrival, OVERTAKES);
+                blockedIfOvertaken(arrival, REQUIRED_OVERTAKES);
             } else {
                 result.complete(Passage.UNKNOWN);
             }
         });
     }
 
-    private void expect(CompletableFuture<Long> awaited) {
-        environment.scheduler().schedule(() -> blockedIfOvertaken(awaited, OVERTAKES), timeoutNanos);
+    private void scheduleTimeout(CompletableFuture<Long> awaited) {
+        environment.scheduler().schedule(() -> blockedIfOvertaken(awaited, REQUIRED_OVERTAKES), timeoutNanos);
     }
 
     private void blockedIfOvertaken(CompletableFuture<Long> awaited, int probes) {
@@ -136,7 +136,7 @@ final class StreamTrial {
         }
     }
 
-    private void responded(Response response) {
+    private void onHeaders(Response response) {
         if (HttpStatus.isInterim(response.getStatus())) {
             return;
         }
@@ -144,7 +144,7 @@ final class StreamTrial {
             arrival.complete(now());
             InterimResponses.proceed(response.getRequest());
             // Warm up first: a probe that needs a new connection is slow enough to mask a delayed echo.
-            probe(() -> race(OVERTAKES));
+            probe(() -> race(REQUIRED_OVERTAKES));
         } else {
             // A rejection from a member is inconclusive. Any other error response comes from a proxy.
             result.complete(response.getHeaders().contains(Protocol.CLUSTER_ID) ? Passage.UNKNOWN : Passage.BLOCKED);
@@ -155,7 +155,7 @@ final class StreamTrial {
     private void race(int rounds) {
         CompletableFuture<Long> echoed = new CompletableFuture<>();
         arrival = echoed;
-        expect(echoed);
+        scheduleTimeout(echoed);
         body.write(false, ByteBuffer.allocate(1), Callback.NOOP);
         probe(() -> {
             long probeNanos = now();

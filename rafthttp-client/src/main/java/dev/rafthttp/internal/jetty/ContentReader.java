@@ -38,12 +38,12 @@ public final class ContentReader {
     private final Yielder yielder = new Yielder();
 
     /** The chunk that the sink has not fully consumed. Owned by the reading thread. */
-    private Content.@Nullable Chunk left;
+    private Content.@Nullable Chunk pending;
 
     /**
      * The executor thread that is currently reading. Source callbacks on this thread are exempt from the turn limit.
      */
-    private volatile @Nullable Thread continuing;
+    private volatile @Nullable Thread executorThread;
 
     private enum State {
         READING,
@@ -52,7 +52,7 @@ public final class ContentReader {
         /** Reading is paused until {@link #resume} is called. */
         PARKED,
         /** The body has ended or failed. The sink receives no more calls. */
-        OVER
+        DONE
     }
 
     /** Consumes the body. Called on the reading thread; must not block. */
@@ -64,7 +64,7 @@ public final class ContentReader {
          *     offered again after {@link ContentReader#resume}
          * @throws Exception to stop reading; the exception is passed to {@link #failed}
          */
-        boolean bytes(ByteBuffer arrived) throws Exception;
+        boolean bytes(ByteBuffer buffer) throws Exception;
 
         /** Called when the body is complete. No further calls follow unless this method throws. */
         void end();
@@ -110,7 +110,7 @@ public final class ContentReader {
         State before = state.getAndUpdate(now -> switch (now) {
             case PARKED -> State.READING;
             case READING, RESUMED -> State.RESUMED;
-            case OVER -> State.OVER;
+            case DONE -> State.DONE;
         });
         if (before == State.PARKED) {
             executor.execute(rest);
@@ -118,15 +118,15 @@ public final class ContentReader {
     }
 
     private void readAvailable() {
-        read(Thread.currentThread().equals(continuing) ? Long.MAX_VALUE : TURN_BYTES, true);
+        read(Thread.currentThread().equals(executorThread) ? Long.MAX_VALUE : TURN_BYTES, true);
     }
 
     private void readRest() {
-        continuing = Thread.currentThread();
+        executorThread = Thread.currentThread();
         try {
             read(Long.MAX_VALUE, !readsOnlyInCallbacks);
         } finally {
-            continuing = null;
+            executorThread = null;
         }
     }
 
@@ -135,13 +135,13 @@ public final class ContentReader {
         try {
             long turn = turnBytes;
             // An executor may still run a task that it rejected. By then, the source may belong to another request.
-            while (turn > 0 && state.get() != State.OVER) {
-                Content.Chunk chunk = left == null && mayReadSource ? source.read() : left;
+            while (turn > 0 && state.get() != State.DONE) {
+                Content.Chunk chunk = pending == null && mayReadSource ? source.read() : pending;
                 if (chunk == null) {
                     source.demand(available);
                     return;
                 }
-                left = chunk;
+                pending = chunk;
                 if (Content.Chunk.isFailure(chunk)) {
                     fail(chunk.getFailure());
                     return;
@@ -153,7 +153,7 @@ public final class ContentReader {
                 }
                 turn -= CHUNK_BYTES + chunk.remaining();
                 if (!sink.bytes(chunk.getByteBuffer())) {
-                    if (isParked()) {
+                    if (tryPark()) {
                         return;
                     }
                     if (turnBytes == TURN_BYTES) {
@@ -161,16 +161,16 @@ public final class ContentReader {
                         break;
                     }
                 } else {
-                    left = null;
+                    pending = null;
                     chunk.release();
                     if (chunk.isLast()) {
-                        state.set(State.OVER);
+                        state.set(State.DONE);
                         sink.end();
                         return;
                     }
                 }
             }
-            if (state.get() != State.OVER) {
+            if (state.get() != State.DONE) {
                 executor.execute(rest);
             }
         } catch (Throwable e) {
@@ -180,7 +180,7 @@ public final class ContentReader {
     }
 
     /** Parks the reader and returns true, unless {@link #resume} was called concurrently. */
-    private boolean isParked() {
+    private boolean tryPark() {
         if (state.compareAndSet(State.READING, State.PARKED)) {
             return true;
         }
@@ -189,12 +189,12 @@ public final class ContentReader {
     }
 
     private void fail(Throwable cause) {
-        Content.Chunk chunk = left;
+        Content.Chunk chunk = pending;
         if (chunk != null) {
-            left = null;
+            pending = null;
             chunk.release();
         }
-        state.set(State.OVER);
+        state.set(State.DONE);
         sink.failed(cause);
     }
 }

@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 final class JettyVersion {
     private static final Logger LOG = LoggerFactory.getLogger(JettyVersion.class);
 
-    private static final String LINE = "12.1";
+    private static final String MINOR_VERSION = "12.1";
     private static final int OLDEST_PATCH = 4;
 
     /** Raise this together with the version in the POM, once {@code JettyAssumptionsTest} passes. */
@@ -39,12 +39,17 @@ final class JettyVersion {
     static void check(String version) {
         Support support = support(version);
         if (support == Support.UNSUPPORTED) {
-            throw new IllegalStateException("rafthttp needs Jetty " + LINE + "." + OLDEST_PATCH + " or a later " + LINE
+            throw new IllegalStateException("rafthttp needs Jetty " + MINOR_VERSION + "." + OLDEST_PATCH
+                    + " or a later " + MINOR_VERSION
                     + ".x, but found Jetty " + version + "; import jetty-bom and jetty-ee11-bom with a supported"
                     + " version, or set the jetty.version property in Spring Boot");
         }
         if (support == Support.UNTESTED && !WARNED.getAndSet(true)) {
-            LOG.warn("Jetty {} is newer than the latest tested version, {}.{}", version, LINE, NEWEST_TESTED_PATCH);
+            LOG.warn(
+                    "Jetty {} is newer than the latest tested version, {}.{}",
+                    version,
+                    MINOR_VERSION,
+                    NEWEST_TESTED_PATCH);
         }
     }
 
@@ -53,7 +58,7 @@ final class JettyVersion {
         if (!release.matches()) {
             return Support.UNKNOWN;
         }
-        if (!release.group(1).equals(LINE)) {
+        if (!release.group(1).equals(MINOR_VERSION)) {
             return Support.UNSUPPORTED;
         }
         if (release.group(2) == null) {

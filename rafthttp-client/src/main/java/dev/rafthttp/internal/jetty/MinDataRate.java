@@ -15,22 +15,22 @@ public final class MinDataRate {
     private static final long GRACE_NANOS = AccessLimits.BODY_GRACE_PERIOD.toNanos();
     private static final double SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private final int leastPerSecond;
+    private final int minBytesPerSecond;
     private final LongSupplier nanoTime;
-    private long waitsSince;
+    private long waitStartNanos;
     private long waitedNanos;
     private long bytes;
 
     /** Creates a monitor and starts timing the first wait. */
     public MinDataRate(AccessLimits limits, LongSupplier nanoTime) {
-        this.leastPerSecond = limits.bodyBytesPerSecond();
+        this.minBytesPerSecond = limits.bodyBytesPerSecond();
         this.nanoTime = nanoTime;
-        this.waitsSince = nanoTime.getAsLong();
+        this.waitStartNanos = nanoTime.getAsLong();
     }
 
     /** Restarts timing after a pause, which is excluded from the rate. */
     public void waits() {
-        waitsSince = nanoTime.getAsLong();
+        waitStartNanos = nanoTime.getAsLong();
     }
 
     /**
@@ -38,16 +38,16 @@ public final class MinDataRate {
      *
      * @throws IOException if the average rate is below the minimum
      */
-    public void arrived(int more) throws IOException {
+    public void arrived(int count) throws IOException {
         long now = nanoTime.getAsLong();
-        waitedNanos += now - waitsSince;
-        waitsSince = now;
-        bytes += more;
+        waitedNanos += now - waitStartNanos;
+        waitStartNanos = now;
+        bytes += count;
         double seconds = (waitedNanos - GRACE_NANOS) / SECOND_NANOS;
-        if (bytes < seconds * leastPerSecond) {
-            throw new IOException("the body brought " + bytes + " bytes in "
-                    + TimeUnit.NANOSECONDS.toSeconds(waitedNanos) + " s: expected at least " + leastPerSecond
-                    + " bytes per second after " + AccessLimits.BODY_GRACE_PERIOD.toSeconds() + " s");
+        if (bytes < seconds * minBytesPerSecond) {
+            throw new IOException("request body is too slow: " + bytes + " bytes in "
+                    + TimeUnit.NANOSECONDS.toSeconds(waitedNanos) + " s (minimum " + minBytesPerSecond
+                    + " bytes per second after " + AccessLimits.BODY_GRACE_PERIOD.toSeconds() + " s)");
         }
     }
 }

@@ -35,7 +35,7 @@ public final class ReloadingTls {
         try {
             tls.reload(same -> same.setSslContext(context));
         } catch (Exception e) {
-            LOG.error("the changed files of TLS cannot be used for {}", connections, e);
+            LOG.error("failed to apply the reloaded TLS files to {}", connections, e);
         }
     }
 }

@@ -65,7 +65,7 @@ public final class TransportRuntime implements AutoCloseable {
         this.config = config;
         String name = name();
         threads = config.executor()
-                .<ThreadPool>map(users -> new BorrowedPool(task -> users.execute(ownThreads.mark(task))))
+                .<ThreadPool>map(supplied -> new BorrowedPool(task -> supplied.execute(ownThreads.mark(task))))
                 .orElseGet(() -> threads(name));
         scheduler =
                 config.scheduler().map(SystemScheduler::new).orElseGet(() -> new SystemScheduler(name + "-scheduler"));
@@ -133,8 +133,8 @@ public final class TransportRuntime implements AutoCloseable {
      */
     public synchronized void start() {
         if (started || deadline != null) {
-            throw new IllegalStateException("the transport of member " + config.memberId() + " has been "
-                    + (deadline == null ? "started" : "closed") + " before");
+            throw new IllegalStateException("the transport of member " + config.memberId() + " is already "
+                    + (deadline == null ? "started" : "closed"));
         }
         started = true;
         try {
@@ -142,7 +142,7 @@ public final class TransportRuntime implements AutoCloseable {
                 own.start();
             }
         } catch (Exception e) {
-            throw new IllegalStateException("the threads of member " + config.memberId() + " cannot be started", e);
+            throw new IllegalStateException("failed to start the thread pool of member " + config.memberId(), e);
         }
         tls.ifPresent(TlsReloader::start);
         LOG.info(
@@ -161,9 +161,9 @@ public final class TransportRuntime implements AutoCloseable {
         if (config.executor().isPresent()
                 && !executor.hasFreeThread(config.timers().streamTimeout())) {
             throw new IllegalStateException(
-                    "the executor of member " + config.memberId() + " has started no task within "
+                    "the executor of member " + config.memberId() + " did not run a task within "
                             + config.timers().streamTimeout().toMillis()
-                            + " ms: the client and the server each keep one of its threads, so it needs more, as a cached pool has");
+                            + " ms: the client and server each occupy one thread; use a larger or cached thread pool");
         }
     }
 
@@ -188,13 +188,13 @@ public final class TransportRuntime implements AutoCloseable {
      * @return the same deadline on every call
      */
     public synchronized CloseDeadline closing() {
-        CloseDeadline begun = deadline;
-        if (begun == null) {
-            begun = new CloseDeadline(config.timers().closeTimeout().toMillis(), scheduler::nanoTime);
-            deadline = begun;
+        CloseDeadline current = deadline;
+        if (current == null) {
+            current = new CloseDeadline(config.timers().closeTimeout().toMillis(), scheduler::nanoTime);
+            deadline = current;
             tls.ifPresent(TlsReloader::close);
         }
-        return begun;
+        return current;
     }
 
     /**
@@ -214,9 +214,9 @@ public final class TransportRuntime implements AutoCloseable {
                 own.stop();
             }
         } catch (Exception e) {
-            LOG.warn("the threads of member {} did not stop cleanly", config.memberId(), e);
+            LOG.warn("thread pool of member {} did not stop cleanly", config.memberId(), e);
         }
-        executor.awaitLeft(left.leftMillis());
+        executor.awaitPending(left.leftMillis());
         scheduler.close();
     }
 }

@@ -23,7 +23,7 @@ final class TransportThreads implements Executor {
     private static final Logger LOG = LoggerFactory.getLogger(TransportThreads.class);
 
     /** Keep-alive time of the spare thread. */
-    private static final long KEPT_MILLIS = 100;
+    private static final long KEEP_ALIVE_MILLIS = 100;
 
     private final Executor pool;
     private final ThreadPoolExecutor spare;
@@ -31,11 +31,12 @@ final class TransportThreads implements Executor {
     /** @param threadName the name of the spare daemon thread */
     TransportThreads(Executor pool, String threadName, OwnThreads own) {
         this.pool = pool;
-        spare = new ThreadPoolExecutor(1, 1, KEPT_MILLIS, TimeUnit.MILLISECONDS, new LinkedBlockingQueue<>(), task -> {
-            Thread thread = new Thread(own.mark(task), threadName);
-            thread.setDaemon(true);
-            return thread;
-        });
+        spare = new ThreadPoolExecutor(
+                1, 1, KEEP_ALIVE_MILLIS, TimeUnit.MILLISECONDS, new LinkedBlockingQueue<>(), task -> {
+                    Thread thread = new Thread(own.mark(task), threadName);
+                    thread.setDaemon(true);
+                    return thread;
+                });
         spare.allowCoreThreadTimeOut(true);
     }
 
@@ -53,11 +54,11 @@ final class TransportThreads implements Executor {
     }
 
     /** Returns whether the pool starts a task within the given time. */
-    boolean hasFreeThread(Duration within) {
+    boolean hasFreeThread(Duration timeout) {
         CountDownLatch started = new CountDownLatch(1);
         pool.execute(started::countDown);
         try {
-            return started.await(within.toMillis(), TimeUnit.MILLISECONDS);
+            return started.await(timeout.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return true;
@@ -65,7 +66,7 @@ final class TransportThreads implements Executor {
     }
 
     /** Waits for the spare thread to finish its tasks. Must be called after the pool has stopped. */
-    void awaitLeft(long millis) {
+    void awaitPending(long millis) {
         if (spare.getTaskCount() == spare.getCompletedTaskCount()) {
             return;
         }
@@ -73,7 +74,7 @@ final class TransportThreads implements Executor {
         spare.execute(done::countDown);
         try {
             if (!done.await(millis, TimeUnit.MILLISECONDS)) {
-                LOG.warn("the time to close is over, but Raft has not taken every report; the reports go on");
+                LOG.warn("close timed out with callbacks still pending");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -102,7 +103,7 @@ final class TransportThreads implements Executor {
             try {
                 task.run();
             } catch (RuntimeException | Error e) {
-                LOG.error("a task of the transport failed", e);
+                LOG.error("transport task failed", e);
             }
         }
     }

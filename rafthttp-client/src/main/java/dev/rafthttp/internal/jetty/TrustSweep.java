@@ -28,54 +28,54 @@ public final class TrustSweep implements Consumer<TlsMaterial> {
     private static final int SWEEPS = 10;
 
     /** Minimum interval between sweeps, regardless of how often the files are checked. */
-    private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(2);
+    private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final Supplier<Collection<EndPoint>> connections;
-    private final boolean areDialled;
+    private final boolean outbound;
     private final Clock clock;
     private TlsMaterial last;
-    private int left;
+    private int remainingSweeps;
     private long dueNanos;
 
     /**
      * Creates a sweep with the current TLS material as its baseline.
      *
      * @param connections supplies the open connections
-     * @param areDialled true for outbound connections, false for inbound connections
+     * @param outbound true for outbound connections, false for inbound connections
      * @param files supplies the trust material
      */
-    public TrustSweep(Supplier<Collection<EndPoint>> connections, boolean areDialled, TlsReloader files) {
+    public TrustSweep(Supplier<Collection<EndPoint>> connections, boolean outbound, TlsReloader files) {
         this.connections = connections;
-        this.areDialled = areDialled;
+        this.outbound = outbound;
         this.clock = files.clock();
         this.last = files.material();
     }
 
     @Override
-    public void accept(TlsMaterial now) {
+    public void accept(TlsMaterial material) {
         long time = clock.nanoTime();
-        if (!now.equals(last)) {
-            last = now;
-            left = SWEEPS;
+        if (!material.equals(last)) {
+            last = material;
+            remainingSweeps = SWEEPS;
             dueNanos = time;
         }
-        if (left > 0 && time - dueNanos >= 0) {
-            left--;
-            dueNanos = time + PAUSE_NANOS;
-            connections.get().forEach(each -> closeUnlessTrusted(each, now));
+        if (remainingSweeps > 0 && time - dueNanos >= 0) {
+            remainingSweeps--;
+            dueNanos = time + INTERVAL_NANOS;
+            connections.get().forEach(each -> closeUnlessTrusted(each, material));
         }
     }
 
-    private void closeUnlessTrusted(EndPoint connection, TlsMaterial now) {
-        Optional<String> refusal = connection.getConnection() instanceof SslConnection tls
-                ? chainOf(tls).flatMap(chain -> now.refusal(chain, areDialled))
+    private void closeUnlessTrusted(EndPoint connection, TlsMaterial material) {
+        Optional<String> reason = connection.getConnection() instanceof SslConnection tls
+                ? chainOf(tls).flatMap(chain -> material.refusal(chain, outbound))
                 : Optional.empty();
-        if (refusal.isPresent()) {
+        if (reason.isPresent()) {
             LOG.warn(
-                    "closed a connection {} {}, because its certificate is no longer trusted: {}",
-                    areDialled ? "to" : "from",
+                    "closed connection {} {} because its certificate is no longer trusted: {}",
+                    outbound ? "to" : "from",
                     connection.getRemoteSocketAddress(),
-                    refusal.get());
+                    reason.get());
             connection.close();
         }
     }

@@ -33,7 +33,7 @@ class AbortableRequestTest {
     }
 
     @Test
-    void shouldAbortAtOnceWhenItHasBeenSent() {
+    void shouldAbortImmediatelyWhenAlreadySent() {
         request.send(result -> {});
 
         request.abort(FIRST);
@@ -42,7 +42,7 @@ class AbortableRequestTest {
     }
 
     @Test
-    void shouldAbortAfterItHasBeenSentWhenItIsAbortedMeanwhile() {
+    void shouldDeferAbortWhenSendIsInProgress() {
         whileSending = () -> request.abort(FIRST);
 
         request.send(result -> {});
@@ -51,7 +51,7 @@ class AbortableRequestTest {
     }
 
     @Test
-    void shouldStillEndTheExchangeWhenItWasAbortedBefore() {
+    void shouldCompleteExchangeWhenAbortedBeforeSend() {
         request.abort(FIRST);
 
         request.send(result -> {});
@@ -60,7 +60,7 @@ class AbortableRequestTest {
     }
 
     @Test
-    void shouldAbortOnceWhenItIsAbortedAgain() {
+    void shouldIgnoreSecondAbort() {
         request.send(result -> {});
 
         request.abort(FIRST);

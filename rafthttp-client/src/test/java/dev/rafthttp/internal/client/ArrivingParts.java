@@ -12,7 +12,7 @@ final class ArrivingParts implements SnapshotSource {
 
     // Guarded by this.
     private final Queue<byte[]> parts = new ArrayDeque<>();
-    private @Nullable Runnable arrived;
+    private @Nullable Runnable demandCallback;
     private boolean ended;
     private boolean closed;
 
@@ -25,7 +25,7 @@ final class ArrivingParts implements SnapshotSource {
         synchronized (this) {
             parts.add(part);
         }
-        tell();
+        notifyReader();
     }
 
     /** Signals the end of the data. */
@@ -33,14 +33,14 @@ final class ArrivingParts implements SnapshotSource {
         synchronized (this) {
             ended = true;
         }
-        tell();
+        notifyReader();
     }
 
-    private void tell() {
+    private void notifyReader() {
         Runnable waiting;
         synchronized (this) {
-            waiting = arrived;
-            arrived = null;
+            waiting = demandCallback;
+            demandCallback = null;
         }
         if (waiting != null) {
             waiting.run();
@@ -49,7 +49,7 @@ final class ArrivingParts implements SnapshotSource {
 
     /** Returns whether the sender is waiting for more data. */
     synchronized boolean isAwaited() {
-        return arrived != null;
+        return demandCallback != null;
     }
 
     synchronized boolean isClosed() {
@@ -65,7 +65,7 @@ final class ArrivingParts implements SnapshotSource {
     public void demand(Runnable readable) {
         synchronized (this) {
             if (parts.isEmpty() && !ended) {
-                arrived = readable;
+                demandCallback = readable;
                 return;
             }
         }

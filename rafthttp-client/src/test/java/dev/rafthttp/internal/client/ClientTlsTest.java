@@ -51,11 +51,11 @@ class ClientTlsTest {
     private final ManualRepeats repeats = new ManualRepeats();
     private final ExecutorService executor = Executors.newCachedThreadPool();
     private final TestCa ca = new TestCa("ca");
-    private final Queue<Certificate> shown = new ConcurrentLinkedQueue<>();
+    private final Queue<Certificate> presented = new ConcurrentLinkedQueue<>();
     private final LogLines reloads = LogLines.of(TlsReloader.class);
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private PeerTls files;
     private HttpsServer peer;
@@ -64,20 +64,20 @@ class ClientTlsTest {
 
     @BeforeEach
     void start() throws Exception {
-        files = ca.mutual(folder, "member", "127.0.0.1");
+        files = ca.mutual(directory, "member", "127.0.0.1");
         peer = HttpsServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
         peer.setHttpsConfigurator(
-                new HttpsConfigurator(
-                        TlsMaterial.load(ca.mutual(folder, "peer", "127.0.0.1")).newContext()) {
+                new HttpsConfigurator(TlsMaterial.load(ca.mutual(directory, "peer", "127.0.0.1"))
+                        .newContext()) {
                     @Override
                     public void configure(HttpsParameters parameters) {
-                        SSLParameters needing = getSSLContext().getDefaultSSLParameters();
-                        needing.setNeedClientAuth(true);
-                        parameters.setSSLParameters(needing);
+                        SSLParameters mutualTls = getSSLContext().getDefaultSSLParameters();
+                        mutualTls.setNeedClientAuth(true);
+                        parameters.setSSLParameters(mutualTls);
                     }
                 });
         peer.createContext("/", exchange -> {
-            shown.add(((HttpsExchange) exchange).getSSLSession().getPeerCertificates()[0]);
+            presented.add(((HttpsExchange) exchange).getSSLSession().getPeerCertificates()[0]);
             exchange.sendResponseHeaders(204, -1);
             exchange.close();
         });
@@ -103,7 +103,7 @@ class ClientTlsTest {
     }
 
     /** Sends a request on a new connection. */
-    private int ask(String host) throws Exception {
+    private int sendOnNewConnection(String host) throws Exception {
         return clients.jetty()
                 .newRequest("https://" + host + ":" + peer.getAddress().getPort())
                 .tag(Transports.REMOTE)
@@ -113,7 +113,7 @@ class ClientTlsTest {
     }
 
     /** Sends a request on a pooled connection, as the transport does. */
-    private int askOnAnyConnection() throws Exception {
+    private int sendOnPooledConnection() throws Exception {
         return clients.jetty()
                 .newRequest("https://127.0.0.1:" + peer.getAddress().getPort())
                 .tag(Transports.REMOTE)
@@ -126,39 +126,39 @@ class ClientTlsTest {
     }
 
     @Test
-    void shouldShowItsCertificateAndTheNewOneWhenThatHasChanged() throws Exception {
+    void shouldPresentNewCertificateAfterReload() throws Exception {
         Certificate first = own();
-        assertThat(ask("127.0.0.1")).isEqualTo(204);
+        assertThat(sendOnNewConnection("127.0.0.1")).isEqualTo(204);
 
-        ca.mutual(folder, "member", "127.0.0.1");
+        ca.mutual(directory, "member", "127.0.0.1");
         repeats.run();
 
-        assertThat(ask("127.0.0.1")).isEqualTo(204);
-        assertThat(shown).containsExactly(first, own());
+        assertThat(sendOnNewConnection("127.0.0.1")).isEqualTo(204);
+        assertThat(presented).containsExactly(first, own());
         assertThat(first).isNotEqualTo(own());
     }
 
     @Test
-    void shouldNotUseAnEarlierConnectionWhenTheCertificateHasChanged() throws Exception {
+    void shouldNotReuseConnectionWhenCertificateChanges() throws Exception {
         Certificate first = own();
-        assertThat(askOnAnyConnection()).isEqualTo(204);
-        assertThat(askOnAnyConnection()).isEqualTo(204);
+        assertThat(sendOnPooledConnection()).isEqualTo(204);
+        assertThat(sendOnPooledConnection()).isEqualTo(204);
 
-        ca.mutual(folder, "member", "127.0.0.1");
+        ca.mutual(directory, "member", "127.0.0.1");
         repeats.run();
 
-        assertThat(askOnAnyConnection()).isEqualTo(204);
-        assertThat(shown).containsExactly(first, first, own());
+        assertThat(sendOnPooledConnection()).isEqualTo(204);
+        assertThat(presented).containsExactly(first, first, own());
     }
 
     @Test
-    void shouldRefuseWhomItTrustedWhenTheTrustedCaIsAnother() throws Exception {
-        assertThat(ask("127.0.0.1")).isEqualTo(204);
+    void shouldRejectPeerWhenTrustedCaIsReplaced() throws Exception {
+        assertThat(sendOnNewConnection("127.0.0.1")).isEqualTo(204);
 
         Files.writeString(files.trustedCaFile().orElseThrow(), new TestCa("other").pem());
         repeats.run();
 
-        assertThatThrownBy(() -> ask("127.0.0.1"))
+        assertThatThrownBy(() -> sendOnNewConnection("127.0.0.1"))
                 .isInstanceOf(ExecutionException.class)
                 .cause()
                 .isInstanceOf(SSLHandshakeException.class)
@@ -166,8 +166,8 @@ class ClientTlsTest {
     }
 
     @Test
-    void shouldRefuseAPeerWhenItsCertificateIsForAnotherHost() {
-        assertThatThrownBy(() -> ask("localhost"))
+    void shouldRejectPeerWhenCertificateHostDiffers() {
+        assertThatThrownBy(() -> sendOnNewConnection("localhost"))
                 .isInstanceOf(ExecutionException.class)
                 .cause()
                 .isInstanceOf(SSLHandshakeException.class)
@@ -176,25 +176,25 @@ class ClientTlsTest {
 
     /** etcd offers only h2, and would abort a handshake that requests any other protocol. */
     @Test
-    void shouldAskForNoProtocolByAlpnWhenItDials() throws Exception {
+    void shouldNotOfferAlpnProtocols() throws Exception {
         try (SSLServerSocket server = (SSLServerSocket) TlsMaterial.load(files)
                 .newContext()
                 .getServerSocketFactory()
                 .createServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            CompletableFuture<List<String>> asked = new CompletableFuture<>();
+            CompletableFuture<List<String>> offeredProtocols = new CompletableFuture<>();
             SSLParameters parameters = server.getSSLParameters();
             parameters.setApplicationProtocols(new String[] {"h2"});
             server.setSSLParameters(parameters);
             executor.execute(() -> {
                 try (SSLSocket socket = (SSLSocket) server.accept()) {
                     socket.setHandshakeApplicationProtocolSelector((any, protocols) -> {
-                        asked.complete(protocols);
+                        offeredProtocols.complete(protocols);
                         return "";
                     });
                     socket.startHandshake();
-                    asked.complete(List.of());
+                    offeredProtocols.complete(List.of());
                 } catch (IOException e) {
-                    asked.completeExceptionally(e);
+                    offeredProtocols.completeExceptionally(e);
                 }
             });
 
@@ -204,13 +204,13 @@ class ClientTlsTest {
                             .send())
                     .isInstanceOf(ExecutionException.class);
 
-            assertThat(asked).succeedsWithin(Duration.ofSeconds(30)).isEqualTo(List.of());
+            assertThat(offeredProtocols).succeedsWithin(Duration.ofSeconds(30)).isEqualTo(List.of());
         }
     }
 
     /** etcd logs a warning if a connection is closed before its handshake. */
     @Test
-    void shouldEndTheHandshakeWhenNoRequestNeedsTheConnection() throws Exception {
+    void shouldCompleteHandshakeOnUnusedConnection() throws Exception {
         try (SSLServerSocket server = (SSLServerSocket) TlsMaterial.load(files)
                 .newContext()
                 .getServerSocketFactory()
@@ -224,11 +224,11 @@ class ClientTlsTest {
                     protocol.completeExceptionally(e);
                 }
             });
-            Request never = clients.jetty()
+            Request unsent = clients.jetty()
                     .newRequest("https://127.0.0.1:" + server.getLocalPort())
                     .tag(Transports.REMOTE);
 
-            clients.jetty().resolveDestination(never).newConnection(Promise.noop());
+            clients.jetty().resolveDestination(unsent).newConnection(Promise.noop());
 
             assertThat(protocol).succeedsWithin(Duration.ofSeconds(30)).isEqualTo("TLSv1.3");
         }
@@ -237,21 +237,22 @@ class ClientTlsTest {
     /** The second dial must not resume the first session, which would skip the check. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void shouldCompleteNoHandshakeWhenTheCertificateIsAnotherWorkloads(boolean hasSession) throws Exception {
-        PeerTls ofOther = ca.mutual(folder, "other", "127.0.0.1");
+    void shouldFailHandshakeWhenSpiffeIdDiffers(boolean hasSession) throws Exception {
+        PeerTls otherFiles = ca.mutual(directory, "other", "127.0.0.1");
         Issued workload = ca.issueForUri("spiffe://cluster/c3");
-        Files.writeString(ofOther.certFile(), workload.certificatePem());
-        Files.writeString(ofOther.keyFile(), workload.keyPem());
+        Files.writeString(otherFiles.certFile(), workload.certificatePem());
+        Files.writeString(otherFiles.keyFile(), workload.keyPem());
         clients.stop();
         PeerTls bound = files.withBinding(MemberBinding.byName("spiffe://cluster/{id}"));
         runtime.close();
         startClients(bound);
 
         try (ScriptedPeer other =
-                ScriptedPeer.listening(TlsMaterial.load(ofOther).newContext().getServerSocketFactory())) {
+                ScriptedPeer.listening(TlsMaterial.load(otherFiles).newContext().getServerSocketFactory())) {
             if (hasSession) {
-                Request rightful = clients.jetty().newRequest(other.url()).tag(MemberId.parse("c3"));
-                assertThat(rightful.headers(fields -> fields.put(HttpHeader.CONNECTION, "close"))
+                Request validRequest = clients.jetty().newRequest(other.url()).tag(MemberId.parse("c3"));
+                assertThat(validRequest
+                                .headers(fields -> fields.put(HttpHeader.CONNECTION, "close"))
                                 .send()
                                 .getStatus())
                         .isEqualTo(404);

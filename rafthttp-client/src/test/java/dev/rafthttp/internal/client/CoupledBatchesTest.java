@@ -58,7 +58,7 @@ class CoupledBatchesTest {
     }
 
     @Test
-    void shouldTellOnlyOfTheStreamWhenBatchesAreAccepted() {
+    void shouldNotReportDialFailureWhenBatchesAreAccepted() {
         peer.respond(
                 BATCH_MESSAGE, "HTTP/1.1 204 No Content\r\nX-Etcd-Cluster-ID: c1\r\nX-Rafthttp-Ack: 0 0 0\r\n\r\n");
         dial();
@@ -70,7 +70,7 @@ class CoupledBatchesTest {
     }
 
     @Test
-    void shouldTellThePeersRefusalOnceWhenBatchesAreRefusedForGood() {
+    void shouldReportFailureOnceWhenBatchesArePermanentlyRejected() {
         peer.respond(BATCH_MESSAGE, DialFixture.refusal("412 Precondition Failed", "cluster ID mismatch"));
 
         dial();
@@ -80,7 +80,7 @@ class CoupledBatchesTest {
     }
 
     @Test
-    void shouldTellOnceWhenTheDialIsGivenUpDuringItsFirstBatch() {
+    void shouldReportFailureOnceWhenAbortedDuringFirstBatch() {
         peer.on(BATCH_MESSAGE, (headers, in, out) -> in.transferTo(OutputStream.nullOutputStream()));
         dial();
 

@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests coupler-initiated dials in etcd's dialect and the resulting coupler events. */
 class CoupledDialTest {
-    private static final PeerUnreachableException BECAUSE = new PeerUnreachableException("the other half is gone");
+    private static final PeerUnreachableException CAUSE = new PeerUnreachableException("the other half is gone");
 
     private final RecordingCoupler coupler = new RecordingCoupler();
     private final RecordingCallback raft = new RecordingCallback();
@@ -65,14 +65,14 @@ class CoupledDialTest {
     }
 
     @Test
-    void shouldDialNothingByItself() {
+    void shouldNotDialAutomatically() {
         await().during(Duration.ofMillis(500)).until(() -> dials() == 0);
 
         assertThat(coupler.events()).isEmpty();
     }
 
     @Test
-    void shouldTellOfTheStreamBeforeItsFirstByteWhenItIsAccepted() throws IOException {
+    void shouldReportOpenedStreamBeforeFirstByte() throws IOException {
         manager.dial(REMOTE, StreamType.MESSAGE);
         ScriptedResponse response = peer.awaitResponse(Lane.MESSAGE);
 
@@ -84,7 +84,7 @@ class CoupledDialTest {
     }
 
     @Test
-    void shouldTellOnceAndDialNoMoreWhenThePeerEndsTheStream() throws IOException {
+    void shouldReportCloseWithoutRedialWhenPeerEndsStream() throws IOException {
         manager.dial(REMOTE, StreamType.MESSAGE);
         peer.awaitResponse(Lane.MESSAGE).end();
 
@@ -94,29 +94,29 @@ class CoupledDialTest {
     }
 
     @Test
-    void shouldTellOnceWithItsCauseWhenTheStreamIsClosed() {
+    void shouldReportCauseOnceWhenStreamIsClosed() {
         manager.dial(REMOTE, StreamType.MESSAGE);
         ScriptedResponse response = peer.awaitResponse(Lane.MESSAGE);
         awaitEvents("opened message INBOUND");
 
-        manager.closeStream(REMOTE, StreamType.MESSAGE, Direction.INBOUND, BECAUSE);
+        manager.closeStream(REMOTE, StreamType.MESSAGE, Direction.INBOUND, CAUSE);
 
         await().until(response::isClosed);
         awaitEvents("opened message INBOUND", "closed message INBOUND");
-        assertThat(coupler.causes()).containsExactly(BECAUSE);
+        assertThat(coupler.causes()).containsExactly(CAUSE);
         assertThat(dials()).isEqualTo(1);
     }
 
     @Test
-    void shouldLeaveTheOtherLaneWhenOneIsClosed() {
+    void shouldKeepOtherLaneOpenWhenOneIsClosed() {
         manager.dial(REMOTE, StreamType.MESSAGE);
         manager.dial(REMOTE, StreamType.MSGAPP);
         ScriptedResponse message = peer.awaitResponse(Lane.MESSAGE);
         ScriptedResponse msgApp = peer.awaitResponse(Lane.MSGAPP);
         await().until(() -> coupler.events().size() == 2);
 
-        manager.closeStream(REMOTE, StreamType.MESSAGE, Direction.INBOUND, BECAUSE);
-        manager.closeStream(REMOTE, StreamType.MSGAPP, Direction.OUTBOUND, BECAUSE);
+        manager.closeStream(REMOTE, StreamType.MESSAGE, Direction.INBOUND, CAUSE);
+        manager.closeStream(REMOTE, StreamType.MSGAPP, Direction.OUTBOUND, CAUSE);
 
         await().until(message::isClosed);
         await().during(Duration.ofMillis(200)).until(() -> !msgApp.isClosed());
@@ -124,7 +124,7 @@ class CoupledDialTest {
     }
 
     @Test
-    void shouldDialAfterTheEndWhenItIsAskedToWhileThereIsAStream() throws IOException {
+    void shouldDeferDialUntilCurrentStreamEnds() throws IOException {
         manager.dial(REMOTE, StreamType.MESSAGE);
         ScriptedResponse first = peer.awaitResponse(Lane.MESSAGE);
         awaitEvents("opened message INBOUND");
@@ -140,7 +140,7 @@ class CoupledDialTest {
     }
 
     @Test
-    void shouldDialAgainWhenItIsAskedToWhileTheStreamIsClosing() {
+    void shouldRedialWhenRequestedFromCloseCallback() {
         coupler.onClosed(() -> manager.dial(REMOTE, StreamType.MESSAGE));
         manager.dial(REMOTE, StreamType.MESSAGE);
         peer.awaitResponse(Lane.MESSAGE);
@@ -150,7 +150,7 @@ class CoupledDialTest {
             int opened = 2 * i - 1;
             await().pollInterval(Duration.ofMillis(1))
                     .until(() -> coupler.events().size() == opened);
-            manager.closeStream(REMOTE, StreamType.MESSAGE, Direction.INBOUND, BECAUSE);
+            manager.closeStream(REMOTE, StreamType.MESSAGE, Direction.INBOUND, CAUSE);
             peer.awaitResponse(Lane.MESSAGE);
         }
 
@@ -159,14 +159,14 @@ class CoupledDialTest {
     }
 
     @Test
-    void shouldTellThatTheDialIsGivenUpWhenItWaitsAndTheStreamIsClosed() {
+    void shouldFailDeferredDialWhenStreamIsClosed() {
         manager.dial(REMOTE, StreamType.MESSAGE);
         ScriptedResponse response = peer.awaitResponse(Lane.MESSAGE);
         awaitEvents("opened message INBOUND");
         manager.dial(REMOTE, StreamType.MESSAGE);
         await().during(Duration.ofMillis(200)).until(() -> dials() == 1);
 
-        manager.closeStream(REMOTE, StreamType.MESSAGE, Direction.INBOUND, BECAUSE);
+        manager.closeStream(REMOTE, StreamType.MESSAGE, Direction.INBOUND, CAUSE);
 
         await().until(response::isClosed);
         await().untilAsserted(() -> assertThat(coupler.events())
@@ -175,7 +175,7 @@ class CoupledDialTest {
     }
 
     @Test
-    void shouldTellOfTheRefusalOnceAndDialNoMoreWhenItIsRefused() {
+    void shouldReportFailureWithoutRedialWhenRejected() {
         respondToMessageStream(
                 "HTTP/1.1 412 Precondition Failed\r\nX-Etcd-Cluster-ID: dead\r\nContent-Length: 20\r\n\r\ncluster ID mismatch\n");
         manager.dial(REMOTE, StreamType.MESSAGE);
@@ -187,7 +187,7 @@ class CoupledDialTest {
     }
 
     @Test
-    void shouldTellOfTheRemovalWhenThePeerSaysSo() {
+    void shouldReportRemovalWhenPeerReturns410() {
         respondToMessageStream(
                 "HTTP/1.1 410 Gone\r\nX-Etcd-Cluster-ID: c1\r\nX-Server-Version: 3.6.0\r\nContent-Length: 15\r\n\r\nremoved member\n");
         manager.dial(REMOTE, StreamType.MESSAGE);
@@ -197,7 +197,7 @@ class CoupledDialTest {
     }
 
     @Test
-    void shouldDialAtOnceWhenItIsAskedToAfterARefusal() {
+    void shouldDialImmediatelyWhenRequestedAfterRejection() {
         respondToMessageStream("HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n");
         for (int i = 1; i <= 5; i++) {
             int dials = i;
@@ -210,21 +210,21 @@ class CoupledDialTest {
     }
 
     @Test
-    void shouldGiveUpTheDialWhenTheStreamIsClosedBeforeItsResponse() {
+    void shouldAbortDialWhenClosedBeforeResponse() {
         peer.on(PULL_MESSAGE, (headers, in, out) -> in.transferTo(OutputStream.nullOutputStream()));
         manager.dial(REMOTE, StreamType.MESSAGE);
         await().until(() -> dials() == 1);
 
-        manager.closeStream(REMOTE, StreamType.MESSAGE, Direction.INBOUND, BECAUSE);
+        manager.closeStream(REMOTE, StreamType.MESSAGE, Direction.INBOUND, CAUSE);
 
         awaitEvents("refused message");
-        assertThat(coupler.causes()).containsExactly(BECAUSE);
+        assertThat(coupler.causes()).containsExactly(CAUSE);
         await().until(() -> peer.open() == 0);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"dead", "b2"})
-    void shouldTellThatThereIsNoSuchPeer(String id) {
+    void shouldFailDialWhenPeerIsUnknown(String id) {
         manager.removePeer(REMOTE);
 
         manager.dial(MemberId.parse(id), StreamType.MESSAGE);
@@ -236,7 +236,7 @@ class CoupledDialTest {
     }
 
     @Test
-    void shouldTellOfTheEndWhenThePeerIsRemoved() {
+    void shouldReportCloseWhenPeerIsRemoved() {
         manager.dial(REMOTE, StreamType.MESSAGE);
         ScriptedResponse response = peer.awaitResponse(Lane.MESSAGE);
         awaitEvents("opened message INBOUND");

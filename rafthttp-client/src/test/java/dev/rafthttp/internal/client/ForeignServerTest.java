@@ -46,7 +46,7 @@ class ForeignServerTest extends DialFixture {
     }
 
     /** Returns a configuration that redials quickly, except after a permanent rejection. */
-    private static TestConfig impatient(Dialect dialect) {
+    private static TestConfig fastRedialConfig(Dialect dialect) {
         return pullConfig().peerDialect(dialect).redial(Duration.ofMillis(10), Duration.ofMillis(20), NEVER);
     }
 
@@ -73,19 +73,20 @@ class ForeignServerTest extends DialFixture {
         "ETCD, 412, '', to field mismatch",
         "ETCD, 413, '', ''",
     })
-    void shouldOnlyBeUnreachableWhenItRefusesAStream(Dialect dialect, int status, String cluster, String body) {
+    void shouldReportOnlyUnreachableWhenForeignServerRejectsStream(
+            Dialect dialect, int status, String cluster, String body) {
         STREAMS.forEach(request -> peer.respond(request, response(status, cluster, body)));
 
-        start(impatient(dialect), peer.url());
+        start(fastRedialConfig(dialect), peer.url());
 
         awaitDials(dialect, 3);
         assertOnlyUnreachable();
-        assertThat(log.texts()).anySatisfy(line -> assertThat(line).contains("without the ID of cluster c1"));
+        assertThat(log.texts()).anySatisfy(line -> assertThat(line).contains("response is not from cluster c1"));
     }
 
     @ParameterizedTest
     @CsvSource({"PUSH, ''", "PUSH, X-Etcd-Cluster-ID: dead", "ETCD, ''", "ETCD, X-Etcd-Cluster-ID: dead"})
-    void shouldNeitherWriteNorReadWhenItAcceptsAStream(Dialect dialect, String header) {
+    void shouldNotUseStreamAcceptedByForeignServer(Dialect dialect, String header) {
         String accepted = "HTTP/1.1 200 OK\r\nX-Server-Version: 3.6.0\r\nTransfer-Encoding: chunked\r\n"
                 + (header.isEmpty() ? "" : header + "\r\n") + "\r\n";
         AtomicInteger written = new AtomicInteger();
@@ -99,7 +100,7 @@ class ForeignServerTest extends DialFixture {
                     .send(ScriptedResponse.frames(Lane.MESSAGE, List.of(Transports.fromPeer(heartbeat(1)))));
             in.transferTo(OutputStream.nullOutputStream());
         });
-        start(impatient(dialect), peer.url());
+        start(fastRedialConfig(dialect), peer.url());
 
         manager.send(heartbeat(1));
 
@@ -118,7 +119,7 @@ class ForeignServerTest extends DialFixture {
         "412, '', cluster ID mismatch",
         "413, '', ''",
     })
-    void shouldFailPostsAndSnapshotsWhenItResponds(int status, String cluster, String body) {
+    void shouldFailPostsAndSnapshotsToForeignServer(int status, String cluster, String body) {
         String response = response(status, cluster, body);
         peer.respond(POST, response);
         peer.on(SNAPSHOT, (headers, in, out) -> {
@@ -150,7 +151,7 @@ class ForeignServerTest extends DialFixture {
     /** Only a new connection resolves the peer's host name again. */
     @ParameterizedTest
     @ValueSource(strings = {POST, SNAPSHOT, PROBE, STREAM_MESSAGE, PULL_MESSAGE})
-    void shouldCloseTheConnectionWhenARequestIsRefused(String request) {
+    void shouldCloseConnectionWhenRequestIsRejected(String request) {
         // With the streams open, only the rejected request uses the connection pool.
         peer.acceptStreams().writeStreams(Transports.LOCAL.toString());
         CompletableFuture<Integer> next = new CompletableFuture<>();
@@ -191,10 +192,12 @@ class ForeignServerTest extends DialFixture {
 
     @ParameterizedTest
     @EnumSource
-    void shouldRedialSoonWhenAHostNameLeadsToAnotherCluster(Dialect dialect) {
+    void shouldRedialQuicklyWhenHostResolvesToOtherCluster(Dialect dialect) {
         STREAMS.forEach(request -> peer.respond(request, response(412, "dead", "cluster ID mismatch")));
 
-        start(impatient(dialect), URI.create("http://localhost:" + peer.url().getPort()));
+        start(
+                fastRedialConfig(dialect),
+                URI.create("http://localhost:" + peer.url().getPort()));
 
         awaitDials(dialect, 3);
     }

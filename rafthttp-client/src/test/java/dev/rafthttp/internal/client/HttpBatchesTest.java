@@ -30,7 +30,7 @@ class HttpBatchesTest extends DialFixture {
     }
 
     @Test
-    void shouldNameTheStreamAndTheOffsetWhenItPostsBatches() {
+    void shouldSendStreamIdAndOffsetWithEachBatch() {
         peer.respond(BATCH_MESSAGE, accepted("0 0 0"));
 
         start(config(), peer.url());
@@ -51,7 +51,7 @@ class HttpBatchesTest extends DialFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "1 2", "-1 0 0", "99999999999999999999 0 0"})
-    void shouldNotAttachWhenTheAcknowledgementIsMalformed(String ack) {
+    void shouldNotAttachWhenAcknowledgementIsMalformed(String ack) {
         peer.respond(BATCH_MESSAGE, accepted(ack));
 
         start(config(), peer.url());
@@ -63,7 +63,7 @@ class HttpBatchesTest extends DialFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "X-Etcd-Cluster-ID: c1\r\n"})
-    void shouldGoOnWithStreamsWhenThePeerSpeaksOnlyTheBase(String header) {
+    void shouldRetryStreamsWhenPeerDoesNotSupportBatches(String header) {
         String notFound = "HTTP/1.1 404 Not Found\r\n" + header + "Content-Length: 0\r\n\r\n";
         peer.respond(BATCH_MESSAGE, notFound).respond(ECHO, notFound);
         start(config(), peer.url());

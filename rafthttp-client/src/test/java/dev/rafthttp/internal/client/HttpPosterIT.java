@@ -58,7 +58,7 @@ class HttpPosterIT {
     }
 
     @Test
-    void shouldPostTheMessageWhenNoStreamIsAttached() {
+    void shouldPostMessageWhenNoStreamIsAttached() {
         List<Message> bodies = new CopyOnWriteArrayList<>();
         peer.on(POST, (headers, in, out) -> {
             bodies.add(Message.parseFrom(headers.readBody(in)));
@@ -92,12 +92,12 @@ class HttpPosterIT {
     }
 
     @Test
-    void shouldPostFourAtATimeAndKeep64AndDropTheRestWhenThePeerIsSlow() {
+    void shouldBoundConcurrentAndQueuedPostsWhenPeerIsSlow() {
         Semaphore mayRespond = new Semaphore(0);
         AtomicInteger inFlight = new AtomicInteger();
-        AtomicInteger mostInFlight = new AtomicInteger();
+        AtomicInteger maxInFlight = new AtomicInteger();
         peer.on(POST, (headers, in, out) -> {
-            mostInFlight.accumulateAndGet(inFlight.incrementAndGet(), Math::max);
+            maxInFlight.accumulateAndGet(inFlight.incrementAndGet(), Math::max);
             headers.readBody(in);
             mayRespond.acquireUninterruptibly();
             inFlight.decrementAndGet();
@@ -115,12 +115,12 @@ class HttpPosterIT {
         assertThat(lane(manager, Lane.PIPELINE).dropped()).isEqualTo(Map.of(DropReason.NO_ROUTE, 10L));
         mayRespond.release(4 + 64);
         await().until(() -> lane(manager, Lane.PIPELINE).delivered() == 4 + 64);
-        assertThat(mostInFlight).hasValue(4);
+        assertThat(maxInFlight).hasValue(4);
         assertThat(reports.unreachable()).contains(REMOTE);
     }
 
     @Test
-    void shouldCountDroppedWhenThePeerRefuses() {
+    void shouldCountDroppedWhenPeerRejectsPost() {
         peer.respond(
                 POST, "HTTP/1.1 500 Internal Server Error\r\nX-Etcd-Cluster-ID: c1\r\nContent-Length: 5\r\n\r\nsorry");
         start(config(), peer.url());
@@ -134,7 +134,7 @@ class HttpPosterIT {
     }
 
     @Test
-    void shouldCountInDoubtWhenNoResponseComes() {
+    void shouldCountInDoubtWhenResponseIsLost() {
         peer.on(POST, (headers, in, out) -> {
             headers.readBody(in);
             throw new SocketException("crash");
@@ -148,7 +148,7 @@ class HttpPosterIT {
     }
 
     @Test
-    void shouldCountDroppedAndNotSentWhenThePeerRefusesTheConnection() {
+    void shouldCountDroppedWhenConnectionIsRefused() {
         manager = Transports.started(config(), reports, NOWHERE);
 
         manager.send(snapshot(1));
@@ -162,13 +162,13 @@ class HttpPosterIT {
 
     /** Waits for the 5 s idle timeout, because a close by the peer could discard the response in transit. */
     @Test
-    void shouldCountRefusedWhenThePeerDoesNotReadTheWholeBody() {
+    void shouldCountDroppedWhenPeerRejectsBeforeReadingBody() {
         Semaphore mayEnd = new Semaphore(0);
         peer.on(POST, (headers, in, out) -> {
             out.write(ReceivedHeaders.ascii(
                     "HTTP/1.1 413 Payload Too Large\r\nX-Etcd-Cluster-ID: c1\r\nContent-Length: 0\r\n\r\n"));
             mayEnd.acquireUninterruptibly();
-            throw new SocketException("enough");
+            throw new SocketException("test finished");
         });
         start(config(), peer.url());
 
@@ -189,7 +189,7 @@ class HttpPosterIT {
                 "HTTP/1.1 307 Temporary Redirect\r\nLocation: http://127.0.0.1:9/raft\r\nContent-Length: 0\r\n\r\n",
                 "HTTP/1.1 401 Unauthorized\r\nContent-Length: 0\r\n\r\n",
             })
-    void shouldGoOnPostingWhenResponsesAreOdd(String response) {
+    void shouldKeepPostingAfterUnexpectedResponses(String response) {
         peer.respond(POST, response);
         start(config(), peer.url());
 
@@ -201,7 +201,7 @@ class HttpPosterIT {
     }
 
     @Test
-    void shouldPostToTheNextUrlWhenOneFails() {
+    void shouldPostToNextUrlWhenFirstFails() {
         peer.respond(POST, NO_CONTENT);
         manager = Transports.started(config(), reports, NOWHERE, peer.url());
         await().until(() -> !peer.requests(ScriptedPeer.STREAM_MESSAGE).isEmpty());
@@ -213,7 +213,7 @@ class HttpPosterIT {
     }
 
     @Test
-    void shouldReportFinishOnceWhenASnapshotIsTaken() {
+    void shouldReportFinishOnceWhenSnapshotIsAccepted() {
         peer.respond(POST, NO_CONTENT);
         start(config(), peer.url());
 
@@ -225,7 +225,7 @@ class HttpPosterIT {
     }
 
     @Test
-    void shouldReportFailureOnceWhenASnapshotIsRefused() {
+    void shouldReportFailureOnceWhenSnapshotIsRejected() {
         peer.respond(POST, "HTTP/1.1 500 Internal Server Error\r\nContent-Length: 0\r\n\r\n");
         start(config(), peer.url());
 
@@ -235,7 +235,7 @@ class HttpPosterIT {
     }
 
     @Test
-    void shouldReportFailureOnceWhenASnapshotIsInDoubt() {
+    void shouldReportFailureOnceWhenSnapshotIsInDoubt() {
         peer.on(POST, (headers, in, out) -> {
             throw new SocketException("crash");
         });
@@ -248,7 +248,7 @@ class HttpPosterIT {
     }
 
     @Test
-    void shouldReportFailureOfEverySnapshotOnceWhenTheTransportCloses() {
+    void shouldFailEachSnapshotOnceWhenTransportCloses() {
         peer.on(POST, (headers, in, out) -> in.readAllBytes());
         start(config().pipeline(1, 64).closeTimeout(Duration.ofSeconds(5)), peer.url());
         manager.send(snapshot(1));

@@ -37,7 +37,7 @@ class InterimResponsesTest extends DialFixture {
 
     @ParameterizedTest
     @MethodSource("statuses")
-    void shouldSendTheBodyWhenTheStreamIsAccepted(List<Integer> statuses) {
+    void shouldSendBodyWhenStreamIsAccepted(List<Integer> statuses) {
         AtomicInteger chunks = new AtomicInteger();
         peer.on(STREAM_MESSAGE, (headers, in, out) -> {
             out.write(ReceivedHeaders.ascii(interim(statuses) + ScriptedStream.ACCEPTED));
@@ -55,7 +55,7 @@ class InterimResponsesTest extends DialFixture {
 
     @ParameterizedTest
     @MethodSource("statuses")
-    void shouldLogTheRefusalAndDialAgainWhenTheStreamIsRefused(List<Integer> statuses) {
+    void shouldLogAndRedialWhenStreamIsRejected(List<Integer> statuses) {
         peer.acceptStream(Lane.MSGAPP)
                 .respond(STREAM_MESSAGE, interim(statuses) + refusal("404 Not Found", "error sender not found"));
 
@@ -68,7 +68,7 @@ class InterimResponsesTest extends DialFixture {
 
     @ParameterizedTest
     @MethodSource("statuses")
-    void shouldDeliverAPostWhenItIsAccepted(List<Integer> statuses) {
+    void shouldDeliverPostAfterInterimResponses(List<Integer> statuses) {
         peer.respond(ScriptedPeer.POST, interim(statuses) + "HTTP/1.1 204 No Content\r\nX-Etcd-Cluster-ID: c1\r\n\r\n");
         start(config(), peer.url());
 
@@ -79,7 +79,7 @@ class InterimResponsesTest extends DialFixture {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void shouldEndTheDialAndDialAgainWhenNoFinalResponseComes(boolean hangsUp) {
+    void shouldRedialWhenFinalResponseIsMissing(boolean hangsUp) {
         peer.on(STREAM_MESSAGE, (headers, in, out) -> {
             out.write(ReceivedHeaders.ascii(interim(List.of(100, 100, 103))));
             if (hangsUp) {
@@ -94,6 +94,6 @@ class InterimResponsesTest extends DialFixture {
         await().untilAsserted(
                         () -> assertThat(Transports.lane(manager, Lane.MESSAGE).lastFailure())
                                 .hasValueSatisfying(failure -> assertThat(failure.reason())
-                                        .contains(hangsUp ? "cannot be reached" : "did not accept within")));
+                                        .contains(hangsUp ? "cannot be reached" : "did not accept the stream within")));
     }
 }

@@ -22,9 +22,9 @@ class KeyLimitIT {
     private static final int LIMIT = 4 << 20;
 
     @Test
-    void shouldRenewAPullStreamWithoutLossWhenItNearsTheKeyLimit(@TempDir Path folder) {
+    void shouldRenewPullStreamWithoutLossNearKeyLimit(@TempDir Path directory) {
         Command.Result result =
-                Jvm.main(Jvm.QUICK, Member.class, List.of(folder.toString())).run();
+                Jvm.main(Jvm.QUICK, Member.class, List.of(directory.toString())).run();
 
         assertThat(result.status()).as(result.output()).isZero();
     }

@@ -13,7 +13,7 @@ class KeyLimitTest {
         "AES/GCM/NoPadding KeyUpdate 2^64, 4611686018427387904",
         "'', 9223372036854775807"
     })
-    void shouldTakeTheLowestLimitWhenItReadsTheSecurityProperty(String property, long bytes) {
+    void shouldParseLowestLimitFromSecurityProperty(String property, long bytes) {
         assertThat(KeyLimit.parse(property)).isEqualTo(bytes);
     }
 }

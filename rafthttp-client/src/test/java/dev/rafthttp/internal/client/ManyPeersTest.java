@@ -37,7 +37,7 @@ class ManyPeersTest {
     }
 
     @Test
-    void shouldNeedNoMoreThreadsWhenManyPeersAreDialledAgainAndAgain() {
+    void shouldNotGrowThreadPoolWhenRedialingManyPeers() {
         for (int i = 1; i <= PEERS; i++) {
             manager.addPeer(new MemberId(0x1000 + i), List.of(Transports.NOWHERE));
         }

@@ -28,12 +28,12 @@ class PeerAwayIT {
     private final PeerFixture fixture = new PeerFixture();
     private final PeerEnvironment environment = fixture.environment(builder -> builder.redial(STEP, STEP, STEP));
 
-    private static boolean isDialling(HttpClient http) {
+    private static boolean isDialing(HttpClient http) {
         return http.getDestinations().stream().anyMatch(each -> ((HttpDestination) each).getQueuedRequestCount() > 0);
     }
 
     @Test
-    void shouldLogOneLineWhateverRaftSends() throws Exception {
+    void shouldLogOnceDuringLongOutage() throws Exception {
         HttpClient http = new HttpClient();
         http.start();
         try (LogLines log = LogLines.named("dev.rafthttp")) {
@@ -54,7 +54,7 @@ class PeerAwayIT {
                 fixture.executor.runAll();
                 await().pollDelay(Duration.ZERO)
                         .pollInterval(Duration.ofMillis(1))
-                        .until(() -> !isDialling(http));
+                        .until(() -> !isDialing(http));
             }
             peer.close();
 

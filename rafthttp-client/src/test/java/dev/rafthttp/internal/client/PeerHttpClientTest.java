@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class PeerHttpClientTest {
 
     @Test
-    void shouldKeepNothingOfAnAddressWhenItIsNoLongerAsked() throws Exception {
+    void shouldEvictIdleDestination() throws Exception {
         TransportRuntime runtime = Transports.runtime(
                 Transports.config().probeInterval(Duration.ofMillis(100)).build());
         PeerHttpClient clients = new PeerHttpClient(runtime);
@@ -42,7 +42,7 @@ class PeerHttpClientTest {
 
     /** Otherwise every probe would need TCP and TLS handshakes, which would inflate the round-trip time. */
     @Test
-    void shouldKeepAConnectionUntilTheNextProbeWhenTheIntervalIsTheDefault() {
+    void shouldKeepConnectionOpenBetweenProbesByDefault() {
         TransportConfig config =
                 TestConfig.of(new MemberId(1), new ClusterId(1)).build();
 

@@ -63,7 +63,7 @@ class PeerManagerLockTest {
 
     @ParameterizedTest
     @EnumSource
-    void shouldHoldNoLockWhileAPeerIsClosed(Change change) {
+    void shouldNotHoldLockWhileClosingPeer(Change change) {
         manager.addPeer(REMOTE, List.of(NOWHERE));
         manager.send(heartbeat(1));
 

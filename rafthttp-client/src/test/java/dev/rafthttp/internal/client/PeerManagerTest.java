@@ -94,7 +94,7 @@ class PeerManagerTest {
     }
 
     @Test
-    void shouldDropAndCountWhenTheMemberIsUnknown() {
+    void shouldDropAndCountWhenMemberIsUnknown() {
         manager.start();
 
         manager.send(heartbeat(1));
@@ -123,7 +123,7 @@ class PeerManagerTest {
     }
 
     @Test
-    void shouldLogOneLineWhenManyMessagesGoToUnknownMembers() {
+    void shouldRateLimitUnknownPeerWarnings() {
         manager.start();
         try (LogLines log = LogLines.of(PeerManager.class)) {
             for (int message = 0; message < 1000; message++) {
@@ -136,7 +136,7 @@ class PeerManagerTest {
     }
 
     @Test
-    void shouldDialNothingWhenItIsNotStarted() {
+    void shouldNotDialBeforeStart() {
         manager.addPeer(REMOTE, List.of(peer.url()));
         manager.addRemote(OTHER, List.of(peer.url()));
 
@@ -146,7 +146,7 @@ class PeerManagerTest {
     }
 
     @Test
-    void shouldDialWhenAPeerIsAddedAfterTheStart() {
+    void shouldDialPeerAddedAfterStart() {
         peer.acceptStreams();
         manager.start();
 
@@ -161,7 +161,7 @@ class PeerManagerTest {
     }
 
     @Test
-    void shouldKeepThePeerWhenItIsAddedAgain() {
+    void shouldKeepExistingPeerWhenAddedAgain() {
         startAttached();
 
         manager.addPeer(REMOTE, List.of(NOWHERE));
@@ -173,7 +173,7 @@ class PeerManagerTest {
     }
 
     @Test
-    void shouldRefuseToAddWhatCannotBeAPeer() {
+    void shouldRejectPeerWithLocalIdOrInvalidUrls() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> manager.addPeer(LOCAL, List.of(NOWHERE)))
                 .withMessageContaining("a1");
@@ -188,7 +188,7 @@ class PeerManagerTest {
     }
 
     @Test
-    void shouldRefuseToChangeAPeerWhenItIsUnknown() {
+    void shouldRejectChangesToUnknownPeer() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> manager.updatePeer(REMOTE, List.of(NOWHERE)))
                 .withMessageContaining("b2");
@@ -256,7 +256,7 @@ class PeerManagerTest {
     }
 
     @Test
-    void shouldKeepTheUrlsWhenTheNewOnesAreNone() {
+    void shouldKeepUrlsWhenUpdateIsEmpty() {
         manager.addPeer(REMOTE, List.of(peer.url()));
 
         assertThatIllegalArgumentException().isThrownBy(() -> manager.updatePeer(REMOTE, List.of()));
@@ -265,7 +265,7 @@ class PeerManagerTest {
     }
 
     @Test
-    void shouldCloseEveryConnectionWhenThePeerIsRemoved() {
+    void shouldCloseAllConnectionsWhenPeerIsRemoved() {
         peer.respond(POST, NO_CONTENT);
         peer.respond(ScriptedPeer.PROBE, "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n");
         configure(config().probeInterval(Duration.ofMillis(100)));
@@ -284,7 +284,7 @@ class PeerManagerTest {
     }
 
     @Test
-    void shouldDialNoMoreWhenThePeerIsRemoved() {
+    void shouldStopDialingWhenPeerIsRemoved() {
         startWithPeer();
         await().until(() -> peer.requests(ScriptedPeer.STREAM_MESSAGE).size() >= 3);
 
@@ -296,7 +296,7 @@ class PeerManagerTest {
     }
 
     @Test
-    void shouldAttachAgainWhenAPeerIsRemovedAndAdded() {
+    void shouldReattachWhenPeerIsRemovedAndAdded() {
         startAttached();
 
         for (int cycle = 0; cycle < 20; cycle++) {
@@ -309,7 +309,7 @@ class PeerManagerTest {
     }
 
     @Test
-    void shouldReachARemoteByThePipelineOnly() {
+    void shouldUseOnlyPipelineForRemote() {
         peer.respond(POST, NO_CONTENT);
         peer.acceptStreams();
         manager.start();
@@ -325,7 +325,7 @@ class PeerManagerTest {
     }
 
     @Test
-    void shouldReplaceARemoteWhenItBecomesAPeer() {
+    void shouldReplaceRemoteWhenAddedAsPeer() {
         peer.acceptStreams();
         manager.start();
         manager.addRemote(REMOTE, List.of(NOWHERE));
@@ -360,9 +360,9 @@ class PeerManagerTest {
     }
 
     @Test
-    void shouldIntroduceARemoteWhenThePolicyAllowsIt() {
-        List<Object> asked = new ArrayList<>();
-        configure(config().remotes((id, urls) -> asked.add(List.of(id, urls)) && id.equals(REMOTE), 16));
+    void shouldAddRemoteWhenPolicyAllows() {
+        List<Object> policyCalls = new ArrayList<>();
+        configure(config().remotes((id, urls) -> policyCalls.add(List.of(id, urls)) && id.equals(REMOTE), 16));
 
         manager.peers()
                 .introduced(
@@ -372,7 +372,7 @@ class PeerManagerTest {
         manager.peers().introduced(OTHER, List.of(URI.create("http://10.0.0.4:2380")), Dialect.PUSH);
 
         List<URI> urls = List.of(URI.create("http://10.0.0.2:2380"), URI.create("http://10.0.0.3:2380"));
-        assertThat(asked)
+        assertThat(policyCalls)
                 .containsExactly(List.of(REMOTE, urls), List.of(OTHER, List.of(URI.create("http://10.0.0.4:2380"))));
         assertThat(manager.status().peers()).singleElement().satisfies(status -> {
             assertThat(status.id()).isEqualTo(REMOTE);
@@ -382,20 +382,20 @@ class PeerManagerTest {
     }
 
     @Test
-    void shouldNotAskThePolicyWhenWhoIntroducesItselfIsKnown() {
-        List<MemberId> asked = new CopyOnWriteArrayList<>();
-        configure(config().remotes((id, urls) -> asked.add(id), 16));
+    void shouldSkipPolicyWhenSenderIsKnown() {
+        List<MemberId> policyCalls = new CopyOnWriteArrayList<>();
+        configure(config().remotes((id, urls) -> policyCalls.add(id), 16));
         manager.addPeer(REMOTE, List.of(NOWHERE));
 
         manager.peers().introduced(REMOTE, List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH);
         manager.peers().introduced(LOCAL, List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH);
 
-        assertThat(asked).isEmpty();
+        assertThat(policyCalls).isEmpty();
         assertThat(manager.status().peers()).hasSize(1);
     }
 
     @Test
-    void shouldBoundTheRemotesThatIntroduceThemselves() {
+    void shouldLimitNumberOfIntroducedRemotes() {
         configure(config().remotes((id, urls) -> true, 2));
         manager.addRemote(OTHER, List.of(NOWHERE));
 
@@ -407,7 +407,7 @@ class PeerManagerTest {
     }
 
     @Test
-    void shouldIntroduceOthersWhenRemotesHaveGone() {
+    void shouldFreeRemoteSlotWhenRemoteIsRemovedOrPromoted() {
         configure(config().remotes((id, urls) -> true, 2));
         manager.peers().introduced(new MemberId(1), List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH);
         manager.peers().introduced(new MemberId(2), List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH);
@@ -424,7 +424,7 @@ class PeerManagerTest {
     }
 
     @Test
-    void shouldHoldNoLockWhenItAsksThePolicy() {
+    void shouldNotHoldLockWhileCallingPolicy() {
         configure(config().remotes(
                         (id, urls) -> CompletableFuture.runAsync(() -> manager.removePeer(OTHER))
                                 .orTimeout(1, TimeUnit.MINUTES)
@@ -438,7 +438,7 @@ class PeerManagerTest {
     }
 
     @Test
-    void shouldDropWhatIsSentWhilePaused() {
+    void shouldDropMessagesWhilePaused() {
         peer.acceptStreams();
         startWithPeer();
         ScriptedStream messages = peer.awaitStream(Lane.MESSAGE);
@@ -461,18 +461,18 @@ class PeerManagerTest {
     }
 
     @Test
-    void shouldRefuseToStartWhenItWasStartedOrClosed() {
+    void shouldRejectStartWhenAlreadyStartedOrClosed() {
         manager.start();
-        assertThatIllegalStateException().isThrownBy(manager::start).withMessageContaining("started before");
+        assertThatIllegalStateException().isThrownBy(manager::start).withMessageContaining("already started");
         assertThat(manager.peers().isRunning()).isTrue();
 
         manager.close();
-        assertThatIllegalStateException().isThrownBy(manager::start).withMessageContaining("closed before");
+        assertThatIllegalStateException().isThrownBy(manager::start).withMessageContaining("already closed");
         assertThat(manager.peers().isRunning()).isFalse();
     }
 
     @Test
-    void shouldSendWhatWasSentBeforeTheStart() {
+    void shouldDeliverMessagesQueuedBeforeStart() {
         peer.acceptStreams();
         manager.addPeer(REMOTE, List.of(peer.url()));
         manager.send(heartbeat(1));
@@ -484,7 +484,7 @@ class PeerManagerTest {
     }
 
     @Test
-    void shouldDropASnapshotAndStartAsEverWhenItIsSentBeforeTheStart() {
+    void shouldStartNormallyAfterDroppingEarlySnapshot() {
         peer.acceptStreams();
         peer.respond(POST, NO_CONTENT);
         configure(config().probeInterval(Duration.ofMillis(100)));
@@ -505,7 +505,7 @@ class PeerManagerTest {
     }
 
     @Test
-    void shouldDropAndCountAndReportSnapshotsOnlyWhenItIsClosed() {
+    void shouldDropMessagesAndReportOnlySnapshotsAfterClose() {
         startAttached();
         manager.close();
         int unreachable = reports.unreachable().size();
@@ -526,7 +526,7 @@ class PeerManagerTest {
 
     /** Three snapshots are in flight and the rest are queued. */
     @Test
-    void shouldReportEverySnapshotOnceWhenItClosesWhileTheyWait() {
+    void shouldReportEachQueuedSnapshotOnceOnClose() {
         peer.acceptStreams().on(POST, (headers, in, out) -> in.transferTo(OutputStream.nullOutputStream()));
         startWithPeer();
         awaitAttached();
@@ -541,7 +541,7 @@ class PeerManagerTest {
     }
 
     @Test
-    void shouldTakeEveryCallWhenItIsClosed() {
+    void shouldTolerateMembershipChangesAfterClose() {
         startAttached();
         manager.close();
 
@@ -556,7 +556,7 @@ class PeerManagerTest {
     }
 
     @Test
-    void shouldCloseInTimeWhenThePeerIsMute() {
+    void shouldNotBlockCloseWhenPeerIsUnresponsive() {
         for (String request : List.of(ScriptedPeer.STREAM_MSGAPP, ScriptedPeer.STREAM_MESSAGE, POST)) {
             peer.on(request, (headers, in, out) -> in.transferTo(OutputStream.nullOutputStream()));
         }
@@ -570,7 +570,7 @@ class PeerManagerTest {
     }
 
     @Test
-    void shouldCloseInTimeWhenThePeerDoesNotRead() {
+    void shouldNotBlockCloseWhenPeerStopsReading() {
         peer.acceptStream(Lane.MSGAPP).on(ScriptedPeer.STREAM_MESSAGE, (headers, in, out) -> {
             out.write(ReceivedHeaders.ascii(ScriptedStream.CONTINUE + ScriptedStream.ACCEPTED));
             // Stop reading, and keep writing until the connection is reset.
@@ -593,7 +593,7 @@ class PeerManagerTest {
     }
 
     @Test
-    void shouldLeaveNoThreadAndNoConnectionWhenItIsClosed() {
+    void shouldReleaseThreadsAndConnectionsOnClose() {
         List<Thread> before = List.copyOf(Thread.getAllStackTraces().keySet());
         for (int cycle = 0; cycle < 10; cycle++) {
             configure(config());
@@ -610,7 +610,7 @@ class PeerManagerTest {
 
     @ParameterizedTest
     @EnumSource
-    void shouldCloseStreamsAndSnapshotsOnlyWhenTheirUrlIsNoLongerListed(Dialect dialect) throws Exception {
+    void shouldCloseStreamsAndSnapshotsOnlyWhenUrlIsRemoved(Dialect dialect) throws Exception {
         peer.acceptStreams().writeStreams(LOCAL.toString());
         peer.on(ScriptedPeer.SNAPSHOT, (headers, in, out) -> in.transferTo(OutputStream.nullOutputStream()));
         configure(Transports.pullConfig().peerDialect(dialect));

@@ -62,10 +62,10 @@ class ProberIT extends DialFixture {
     }
 
     @Test
-    void shouldMeasureTheRoundTripAndTheClockWhenThePeerResponds() {
+    void shouldMeasureRoundTripAndClockDifference() {
         peer.on(PROBE, (request, in, out) -> {
-            Instant theirs = Instant.now().plusSeconds(3600);
-            out.write(ReceivedHeaders.ascii(ok("application/json", "{\"OK\":true,\"Now\":\"" + theirs + "\"}\n")));
+            Instant peerTime = Instant.now().plusSeconds(3600);
+            out.write(ReceivedHeaders.ascii(ok("application/json", "{\"OK\":true,\"Now\":\"" + peerTime + "\"}\n")));
         });
         start();
 
@@ -75,16 +75,16 @@ class ProberIT extends DialFixture {
         assertThat(Duration.ofNanos(probe.clockDifferenceNanos()))
                 .isCloseTo(Duration.ofHours(1), Duration.ofMinutes(1));
         await().untilAsserted(() -> assertThat(log.texts())
-                .anySatisfy(line -> assertThat(line).startsWith("the clock of peer b2 differs from ours by 3")));
+                .anySatisfy(line -> assertThat(line).startsWith("clock of peer b2 differs from the local clock by 3")));
         awaitMoreProbes(3);
         assertThat(log.warnings()).hasSize(1);
     }
 
     @Test
-    void shouldReadTheTimeWhenItIsInAnotherZone() {
+    void shouldParseTimeWithZoneOffset() {
         peer.on(PROBE, (request, in, out) -> {
-            Instant theirs = Instant.now().plusSeconds(2 * 3600);
-            String wrongZone = theirs.toString().replace("Z", "+02:00");
+            Instant peerTime = Instant.now().plusSeconds(2 * 3600);
+            String wrongZone = peerTime.toString().replace("Z", "+02:00");
             out.write(ReceivedHeaders.ascii(ok("application/json", "{\"OK\": true, \"Now\": \"" + wrongZone + "\"}")));
         });
         start();
@@ -103,7 +103,7 @@ class ProberIT extends DialFixture {
                 "{\"OK\":true,\"Now\":\"yesterday\"}",
                 "{\"OK\":true,\"Now\":",
             })
-    void shouldCountAsUnhealthyWhenTheTimeCannotBeRead(String body) {
+    void shouldReportUnhealthyWhenTimeIsMalformed(String body) {
         respond(body);
         start();
 
@@ -114,7 +114,7 @@ class ProberIT extends DialFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"0001-01-01T00:00:00Z", "9999-12-31T23:59:59Z", "-999999999-01-01T00:00:00Z"})
-    void shouldGoOnProbingWhenTheirTimeIsBeyondWhatNanosecondsCanTell(String now) {
+    void shouldKeepProbingWhenClockDifferenceOverflows(String now) {
         respond("{\"OK\":true,\"Now\":\"" + now + "\"}");
         start();
 
@@ -124,7 +124,7 @@ class ProberIT extends DialFixture {
     }
 
     @Test
-    void shouldGoOnProbingWhenTheResponseNamesNoKnownCharset() {
+    void shouldKeepProbingWhenCharsetIsUnknown() {
         peer.respond(PROBE, ok("application/json; charset=no-such-charset", "{\"OK\":true}"));
         start();
 
@@ -133,7 +133,7 @@ class ProberIT extends DialFixture {
 
     @ParameterizedTest
     @ValueSource(ints = {404, 500, 503, 204, 307})
-    void shouldCountAsUnhealthyWhenTheStatusIsNot200(int status) {
+    void shouldReportUnhealthyWhenStatusIsNot200(int status) {
         peer.respond(PROBE, "HTTP/1.1 " + status + " No\r\n" + (status == 204 ? "" : "Content-Length: 0\r\n") + "\r\n");
         start();
 
@@ -141,7 +141,7 @@ class ProberIT extends DialFixture {
     }
 
     @Test
-    void shouldCountAsUnhealthyWhenThePeerHangsUpOrIsMute() {
+    void shouldReportUnhealthyWhenPeerDisconnectsOrTimesOut() {
         peer.on(PROBE, (request, in, out) -> {
             throw new SocketException("hang up");
         });
@@ -163,11 +163,11 @@ class ProberIT extends DialFixture {
         awaitHealthyProbe();
         awaitMoreProbes(2);
 
-        assertThat(log.texts()).as("outages have their own lines").isEmpty();
+        assertThat(log.texts()).as("outages are logged separately").isEmpty();
     }
 
     @Test
-    void shouldProbeNoMoreWhenThePeerIsRemoved() {
+    void shouldStopProbingWhenPeerIsRemoved() {
         peer.on(PROBE, (request, in, out) -> out.write(now("")));
         start();
         awaitMoreProbes(1);
@@ -191,7 +191,7 @@ class ProberIT extends DialFixture {
 
     @ParameterizedTest
     @CsvSource({"c3, c1", "b2, dead"})
-    void shouldCountAsUnhealthyWhenAnotherMemberResponds(String member, String cluster) {
+    void shouldReportUnhealthyWhenWrongMemberResponds(String member, String cluster) {
         respondAs(member, cluster);
         start();
 
@@ -204,9 +204,9 @@ class ProberIT extends DialFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"cluster ID mismatch", "to field mismatch"})
-    void shouldNotCountAnAnonymousResponseWhenDialsReachAnotherServer(String words) {
+    void shouldIgnoreAnonymousResponseWhenDialsReachWrongServer(String body) {
         for (String request : List.of(ScriptedPeer.STREAM_MSGAPP, ScriptedPeer.STREAM_MESSAGE)) {
-            peer.respond(request, refusal("412 Precondition Failed", words));
+            peer.respond(request, refusal("412 Precondition Failed", body));
         }
         start();
         await().until(() -> peer.requests(ScriptedPeer.STREAM_MESSAGE).size() >= 2);
@@ -220,27 +220,27 @@ class ProberIT extends DialFixture {
     }
 
     @Test
-    void shouldNotWarnOfTheClockWhenTheProbeIsSlow() throws Exception {
-        PeerFixture around = new PeerFixture();
+    void shouldNotWarnAboutClockWhenProbeIsSlow() throws Exception {
+        PeerFixture fixture = new PeerFixture();
         PeerEnvironment environment =
-                around.environment(builder -> builder.probeInterval(Duration.ofMinutes(1)), Runnable::run);
+                fixture.environment(builder -> builder.probeInterval(Duration.ofMinutes(1)), Runnable::run);
         Peer probed = new Peer(
                 environment, Transports.REMOTE, List.of(peer.url()), Dialect.PUSH, false, new ScriptedPoster());
-        CompletableFuture<Instant> theirs = new CompletableFuture<>();
+        CompletableFuture<Instant> peerTime = new CompletableFuture<>();
         peer.on(
                 PROBE,
                 (request, in, out) -> out.write(ReceivedHeaders.ascii(
-                        ok("application/json", "{\"OK\":true,\"Now\":\"" + theirs.join() + "\"}"))));
+                        ok("application/json", "{\"OK\":true,\"Now\":\"" + peerTime.join() + "\"}"))));
         HttpClient http = new HttpClient();
         http.start();
         try {
             new Prober(environment, http, probed, () -> false).start();
-            around.scheduler.advance(Duration.ofMinutes(1));
+            fixture.scheduler.advance(Duration.ofMinutes(1));
             await().until(() -> !peer.requests(PROBE).isEmpty());
 
             // Simulate a delay of the request only.
-            around.scheduler.advance(Duration.ofSeconds(10));
-            theirs.complete(around.scheduler.now());
+            fixture.scheduler.advance(Duration.ofSeconds(10));
+            peerTime.complete(fixture.scheduler.now());
 
             ProbeStatus probe = await().until(() -> probed.status().probe(), Optional::isPresent)
                     .orElseThrow();

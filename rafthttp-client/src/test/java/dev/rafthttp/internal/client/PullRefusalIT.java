@@ -31,7 +31,7 @@ class PullRefusalIT extends DialFixture {
     }
 
     /** Returns a configuration that redials quickly, except after a permanent rejection. */
-    private static TestConfig impatient() {
+    private static TestConfig fastRedialConfig() {
         return pullConfig()
                 .pullStreams(Duration.ofSeconds(20), Duration.ofMillis(1))
                 .redial(Duration.ofMillis(1), Duration.ofMillis(1), NEVER);
@@ -51,14 +51,14 @@ class PullRefusalIT extends DialFixture {
 
     @ParameterizedTest
     @CsvSource({
-        "410 Gone, removed member, this member has been removed from the cluster (410)",
-        "412 Precondition Failed, cluster ID mismatch, 'belongs to another cluster, dead'",
-        "412 Precondition Failed, incompatible version, does not work with this member's version",
-        "412 Precondition Failed, to field mismatch, is another member than the one that was dialled",
+        "410 Gone, removed member, this member was removed from the cluster (410)",
+        "412 Precondition Failed, cluster ID mismatch, 'belongs to another cluster (ID dead)'",
+        "412 Precondition Failed, incompatible version, rejected this member's version",
+        "412 Precondition Failed, to field mismatch, has a different member ID",
     })
-    void shouldDialSlowlyAndLogOnceWhenTheRefusalIsPermanent(String status, String body, String logged) {
+    void shouldBackOffAndLogOnceWhenRejectionIsPermanent(String status, String body, String logged) {
         respondToStreams(refusal(status, body));
-        start(impatient(), peer.url());
+        start(fastRedialConfig(), peer.url());
 
         await().untilAsserted(() -> assertThat(log.texts())
                 .hasSize(1)
@@ -67,7 +67,7 @@ class PullRefusalIT extends DialFixture {
     }
 
     @Test
-    void shouldReportTheRemovalOnceWhenBothStreamsAreTold() {
+    void shouldReportRemovalOnceWhenBothStreamsReturn410() {
         respondToStreams(refusal("410 Gone", "removed member"));
         start(pullConfig(), peer.url());
 
@@ -93,9 +93,9 @@ class PullRefusalIT extends DialFixture {
         "500 Internal Server Error, out of order",
         "503 Service Unavailable, ''",
     })
-    void shouldDialSoonAndLogOnceWhenTheRefusalMayPass(String status, String body) {
+    void shouldRedialAndLogOnceWhenRejectionIsTransient(String status, String body) {
         respondToStreams(refusal(status, body));
-        start(impatient(), peer.url());
+        start(fastRedialConfig(), peer.url());
 
         await().until(() -> peer.requests(PULL_MESSAGE).size() >= 5
                 && peer.requests(PULL_MSGAPP).size() >= 5);
@@ -114,14 +114,14 @@ class PullRefusalIT extends DialFixture {
                 "HTTP/9.9 200 OK\r\nX-Etcd-Cluster-ID: c1\r\n\r\n",
                 "HTTP/1.1 two\r\n\r\n"
             })
-    void shouldDialAgainWhenTheResponseIsNoHttp(String garbage) {
+    void shouldRedialWhenResponseIsNotHttp(String garbage) {
         for (String request : List.of(PULL_MSGAPP, PULL_MESSAGE)) {
             peer.on(request, (headers, in, out) -> {
                 out.write(ReceivedHeaders.ascii(garbage));
                 throw new java.net.SocketException("hang up");
             });
         }
-        start(impatient(), peer.url());
+        start(fastRedialConfig(), peer.url());
 
         await().until(() -> peer.requests(PULL_MESSAGE).size() >= 5
                 && peer.requests(PULL_MSGAPP).size() >= 5);
@@ -131,12 +131,12 @@ class PullRefusalIT extends DialFixture {
 
     @ParameterizedTest
     @CsvSource({
-        "'', 'has version 2.0.0, below this member''s minimum 3.0.0'",
-        "'X-Server-Version: 2.3.8\r\n', 'has version 2.3.8, below this member''s minimum 3.0.0'",
-        "'X-Server-Version: three\r\n', 'responds with version \"three\", which is not major.minor.patch'",
+        "'', 'has version 2.0.0, below the minimum supported version 3.0.0'",
+        "'X-Server-Version: 2.3.8\r\n', 'has version 2.3.8, below the minimum supported version 3.0.0'",
+        "'X-Server-Version: three\r\n', 'sent an invalid version \"three\": expected major.minor.patch'",
     })
-    void shouldReadNothingAndDialSlowlyWhenTheVersionOfTheResponseIsWrong(String field, String logged) {
-        AtomicInteger hungUp = new AtomicInteger();
+    void shouldCloseStreamAndBackOffWhenVersionIsIncompatible(String field, String logged) {
+        AtomicInteger disconnects = new AtomicInteger();
         for (Lane lane : List.of(Lane.MSGAPP, Lane.MESSAGE)) {
             peer.on(lane == Lane.MSGAPP ? PULL_MSGAPP : PULL_MESSAGE, (headers, in, out) -> {
                 out.write(ReceivedHeaders.ascii(
@@ -145,12 +145,12 @@ class PullRefusalIT extends DialFixture {
                 new ScriptedResponse(in, out)
                         .send(ScriptedResponse.frames(lane, List.of(Transports.fromPeer(heartbeat(1)))));
                 in.transferTo(OutputStream.nullOutputStream());
-                hungUp.incrementAndGet();
+                disconnects.incrementAndGet();
             });
         }
-        start(impatient(), peer.url());
+        start(fastRedialConfig(), peer.url());
 
-        await().until(() -> hungUp.get() == 2);
+        await().until(() -> disconnects.get() == 2);
         awaitOneDialOfEachLane();
         assertThat(log.texts())
                 .hasSize(1)
@@ -159,19 +159,19 @@ class PullRefusalIT extends DialFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"4.1.0-alpha.0", "v3.8.0"})
-    void shouldReadWhenTheVersionOfTheResponseIsNewer(String version) throws IOException {
+    void shouldAcceptStreamWhenPeerVersionIsNewer(String version) throws IOException {
         peer.on(PULL_MESSAGE, (headers, in, out) -> {
             out.write(ReceivedHeaders.ascii("HTTP/1.1 200 OK\r\nX-Etcd-Cluster-ID: c1\r\nX-Server-Version: " + version
                     + "\r\nTransfer-Encoding: chunked\r\n\r\n"));
             in.transferTo(OutputStream.nullOutputStream());
         });
-        start(impatient(), peer.url());
+        start(fastRedialConfig(), peer.url());
 
         await().until(() -> manager.activeSince(REMOTE).isPresent());
     }
 
     @Test
-    void shouldDialTheNextUrlWhenOneFails() {
+    void shouldDialNextUrlWhenConnectFails() {
         peer.writeStreams(LOCAL.toString());
         start(pullConfig(), NOWHERE, peer.url());
 
@@ -180,7 +180,7 @@ class PullRefusalIT extends DialFixture {
     }
 
     @Test
-    void shouldDialTheNextUrlWhenOneRefuses() throws IOException {
+    void shouldDialNextUrlWhenStreamIsRejected() throws IOException {
         respondToStreams(refusal("404 Not Found", "error sender not found"));
         try (ScriptedPeer other = ScriptedPeer.listening().writeStreams(LOCAL.toString())) {
             start(pullConfig(), peer.url(), other.url());
@@ -192,17 +192,17 @@ class PullRefusalIT extends DialFixture {
     }
 
     @Test
-    void shouldGiveUpTheDialWhenThePeerIsMute() {
-        AtomicInteger hungUp = new AtomicInteger();
+    void shouldTimeOutDialWhenPeerIsUnresponsive() {
+        AtomicInteger disconnects = new AtomicInteger();
         for (String request : List.of(PULL_MSGAPP, PULL_MESSAGE)) {
             peer.on(request, (headers, in, out) -> {
                 in.transferTo(OutputStream.nullOutputStream());
-                hungUp.incrementAndGet();
+                disconnects.incrementAndGet();
             });
         }
         start(pullConfig().dialTimeout(Duration.ofMillis(300)), peer.url());
 
-        await().until(() -> hungUp.get() >= 4);
+        await().until(() -> disconnects.get() >= 4);
         // Each timeout extends the next one, and the first dial may fail for a different reason.
         assertThat(log.texts())
                 .anySatisfy(line -> assertThat(line)
@@ -210,7 +210,7 @@ class PullRefusalIT extends DialFixture {
     }
 
     @Test
-    void shouldPostWhenThePeerDoesNotAskForOurMessages() {
+    void shouldUsePipelineWhenPeerHasNotDialed() {
         peer.writeStreams(LOCAL.toString());
         peer.respond(POST, "HTTP/1.1 204 No Content\r\nX-Etcd-Cluster-ID: c1\r\n\r\n");
         start(pullConfig(), peer.url());

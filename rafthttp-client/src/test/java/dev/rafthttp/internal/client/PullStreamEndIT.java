@@ -73,7 +73,7 @@ class PullStreamEndIT {
                         .toList());
     }
 
-    private void holdUpCommit(long commit) {
+    private void blockOnCommit(long commit) {
         raft.backpressure().holdWhen(message -> message.getCommit() == commit);
     }
 
@@ -83,7 +83,7 @@ class PullStreamEndIT {
 
     @ParameterizedTest
     @EnumSource(names = {"MSGAPP", "MESSAGE"})
-    void shouldCutAndDialAgainWhenNoByteComes(Lane lane) {
+    void shouldRedialWhenReadTimesOut(Lane lane) {
         start(pullConfig().pullStreams(TIMEOUT, Duration.ofMillis(10)));
         ScriptedResponse silent = peer.awaitResponse(lane);
 
@@ -96,18 +96,18 @@ class PullStreamEndIT {
     }
 
     @Test
-    void shouldCutTheStreamWhenThePeerFallsSilentWithinAFrame() {
+    void shouldCloseStreamWhenPeerStallsMidFrame() {
         byte[] frame = heartbeats(1);
-        Queue<byte[]> beginnings =
+        Queue<byte[]> initialPayloads =
                 new ConcurrentLinkedQueue<>(List.of(Arrays.copyOf(frame, frame.length - 1), heartbeats(2)));
         // Send the first bytes with the headers, so that the stream cannot time out before them.
         peer.on(PULL_MESSAGE, (headers, in, out) -> {
             ScriptedResponse response = new ScriptedResponse(in, out);
-            byte[] beginning = beginnings.poll();
-            if (beginning == null) {
+            byte[] payload = initialPayloads.poll();
+            if (payload == null) {
                 response.accept();
             } else {
-                response.acceptWith(beginning);
+                response.acceptWith(payload);
             }
             response.awaitEnd();
         });
@@ -118,8 +118,8 @@ class PullStreamEndIT {
     }
 
     @Test
-    void shouldKeepTheStreamForLongerThanTheTimeoutWhenRaftHoldsItUp() throws Exception {
-        holdUpCommit(1);
+    void shouldSuspendReadTimeoutDuringBackpressure() throws Exception {
+        blockOnCommit(1);
         start(pullConfig().pullStreams(TIMEOUT, Duration.ofMillis(10)));
         ScriptedResponse response = peer.awaitResponse(Lane.MESSAGE);
         response.send(heartbeats(1, 2));
@@ -134,7 +134,7 @@ class PullStreamEndIT {
     }
 
     @Test
-    void shouldDialAgainOnANewConnectionWhenThePeerEndsItsResponse() throws IOException {
+    void shouldRedialOnNewConnectionWhenResponseEnds() throws IOException {
         start(pullConfig());
         ScriptedResponse ended = peer.awaitResponse(Lane.MESSAGE);
         peer.awaitResponse(Lane.MSGAPP);
@@ -150,7 +150,7 @@ class PullStreamEndIT {
     }
 
     @Test
-    void shouldWarnAndDialAgainWhenTheResponseEndsWithinAFrame() throws IOException {
+    void shouldWarnAndRedialWhenResponseEndsMidFrame() throws IOException {
         start(pullConfig());
         ScriptedResponse ended = peer.awaitResponse(Lane.MESSAGE);
         ended.send(new byte[5]);
@@ -165,7 +165,7 @@ class PullStreamEndIT {
     }
 
     @Test
-    void shouldDialAgainWhenTheConnectionIsCut() throws IOException {
+    void shouldRedialWhenConnectionIsReset() throws IOException {
         start(pullConfig());
         byte[] frame = heartbeats(1);
         ScriptedResponse response = peer.awaitResponse(Lane.MESSAGE);
@@ -182,10 +182,10 @@ class PullStreamEndIT {
 
     @ParameterizedTest
     @EnumSource(names = {"MSGAPP", "MESSAGE"})
-    void shouldWarnWhereAndDialAgainWhenAFrameIsCorrupt(Lane lane) throws IOException {
+    void shouldLogOffsetAndRedialWhenFrameIsCorrupt(Lane lane) throws IOException {
         start(pullConfig());
         ScriptedResponse response = peer.awaitResponse(lane);
-        byte[] sound = frames(lane, fromPeer(lane == Lane.MSGAPP ? app(1) : heartbeat(1)));
+        byte[] valid = frames(lane, fromPeer(lane == Lane.MSGAPP ? app(1) : heartbeat(1)));
         byte[] corrupt = lane == Lane.MSGAPP
                 ? new byte[] {9}
                 : ByteBuffer.allocate(10)
@@ -193,7 +193,7 @@ class PullStreamEndIT {
                         .put((byte) 0x0f)
                         .put((byte) 0xff)
                         .array();
-        response.send(sound);
+        response.send(valid);
         response.send(corrupt);
 
         peer.awaitResponse(lane);
@@ -204,11 +204,11 @@ class PullStreamEndIT {
                 .singleElement()
                 .satisfies(line -> assertThat(line)
                         .contains(
-                                lane.label() + " stream", "peer b2", "offset " + (sound.length + corrupt.length - 1)));
+                                lane.label() + " stream", "peer b2", "offset " + (valid.length + corrupt.length - 1)));
     }
 
     @Test
-    void shouldWarnOfTheLimitAndDialAgainWhenAFrameIsAboveIt() throws IOException {
+    void shouldWarnAndRedialWhenFrameExceedsLimit() throws IOException {
         start(pullConfig().maxMessageBytes(1 << 10));
         ScriptedResponse response = peer.awaitResponse(Lane.MESSAGE);
         response.send(ByteBuffer.allocate(Long.BYTES).putLong(1 << 20).array());
@@ -222,7 +222,7 @@ class PullStreamEndIT {
     }
 
     @Test
-    void shouldDialAgainWhenTheChunkedCodingIsBroken() throws IOException {
+    void shouldRedialWhenChunkedEncodingIsMalformed() throws IOException {
         start(pullConfig());
         peer.awaitResponse(Lane.MESSAGE).sendRaw(ReceivedHeaders.ascii("no chunk\r\n"));
 
@@ -232,7 +232,7 @@ class PullStreamEndIT {
     }
 
     @Test
-    void shouldBeginAtZeroWhenItDialsAgain() throws IOException {
+    void shouldResetDecoderOnRedial() throws IOException {
         start(pullConfig());
         ScriptedResponse first = peer.awaitResponse(Lane.MSGAPP);
         first.send(frames(Lane.MSGAPP, fromPeer(app(1)), fromPeer(app(2))));
@@ -246,7 +246,7 @@ class PullStreamEndIT {
     }
 
     @Test
-    void shouldNeverDialSoonerThanThePauseWhenStreamsEnd() {
+    void shouldRateLimitRedialsWhenStreamsEnd() {
         Duration pause = Duration.ofMillis(150);
         ConcurrentLinkedQueue<Long> dials = new ConcurrentLinkedQueue<>();
         peer.on(PULL_MESSAGE, (headers, in, out) -> {
@@ -263,7 +263,7 @@ class PullStreamEndIT {
     }
 
     @Test
-    void shouldNeverDialSoonerThanThePauseWhenRefused() {
+    void shouldRateLimitRedialsWhenRejected() {
         Duration pause = Duration.ofMillis(150);
         ConcurrentLinkedQueue<Long> dials = new ConcurrentLinkedQueue<>();
         peer.on(PULL_MESSAGE, (headers, in, out) -> {
@@ -288,12 +288,12 @@ class PullStreamEndIT {
     }
 
     @Test
-    void shouldHangUpAndDialNoMoreWhenThePeerIsRemovedWhileItIsDialled() {
-        AtomicInteger hungUp = new AtomicInteger();
+    void shouldAbortDialWhenPeerIsRemoved() {
+        AtomicInteger disconnects = new AtomicInteger();
         for (String request : List.of(PULL_MSGAPP, PULL_MESSAGE)) {
             peer.on(request, (headers, in, out) -> {
                 in.transferTo(OutputStream.nullOutputStream());
-                hungUp.incrementAndGet();
+                disconnects.incrementAndGet();
             });
         }
         start(pullConfig());
@@ -302,7 +302,7 @@ class PullStreamEndIT {
 
         manager.removePeer(REMOTE);
 
-        await().until(() -> hungUp.get() == 2);
+        await().until(() -> disconnects.get() == 2);
         await().during(Duration.ofMillis(300))
                 .until(() -> peer.requests(PULL_MSGAPP).size()
                                 + peer.requests(PULL_MESSAGE).size()
@@ -310,8 +310,8 @@ class PullStreamEndIT {
     }
 
     @Test
-    void shouldCutTheStreamAtOnceWhenThePeerIsRemovedWhileRaftHoldsAMessage() throws Exception {
-        holdUpCommit(1);
+    void shouldCloseStreamWhenPeerIsRemovedDuringBackpressure() throws Exception {
+        blockOnCommit(1);
         start(pullConfig());
         ScriptedResponse response = peer.awaitResponse(Lane.MESSAGE);
         response.send(heartbeats(1, 2));
@@ -326,7 +326,7 @@ class PullStreamEndIT {
     }
 
     @Test
-    void shouldCloseInTimeWhenRaftHoldsAMessage() throws Exception {
+    void shouldNotBlockCloseDuringBackpressure() throws Exception {
         raft.backpressure().holdWhen(message -> true);
         start(pullConfig().closeTimeout(Duration.ofMillis(500)));
         ScriptedResponse response = peer.awaitResponse(Lane.MESSAGE);
@@ -339,7 +339,7 @@ class PullStreamEndIT {
     }
 
     @Test
-    void shouldLeaveNothingBehindWhenItDialsManyTimes() throws IOException {
+    void shouldNotLeakResourcesAcrossRedials() throws IOException {
         start(pullConfig().pullStreams(Duration.ofSeconds(20), Duration.ofMillis(1)));
         peer.awaitResponse(Lane.MSGAPP);
         redial(20);

@@ -81,7 +81,7 @@ class PullStreamTest {
 
     /** etcd's own request adds only Go's default {@code User-Agent} and {@code Accept-Encoding} headers. */
     @Test
-    void shouldAskAsEtcdDoesWhenItDials() {
+    void shouldSendEtcdHeadersWhenDialing() {
         start(pullConfig());
         peer.awaitResponse(Lane.MSGAPP);
         peer.awaitResponse(Lane.MESSAGE);
@@ -106,7 +106,7 @@ class PullStreamTest {
 
     @ParameterizedTest
     @MethodSource("dev.rafthttp.fixture.GoldenStream#all")
-    void shouldGiveRaftWhatEtcdWroteWhenItIsCutAnywhere(GoldenStream golden) throws IOException {
+    void shouldDecodeEtcdCaptureSplitAtRandomOffsets(GoldenStream golden) throws IOException {
         long seed = Seed.or(20261125);
         Random random = new Random(seed);
         MemberId reader = new MemberId(GoldenStream.READER);
@@ -122,9 +122,9 @@ class PullStreamTest {
         manager.start();
         ScriptedResponse response = peer.awaitResponse(golden.lane());
 
-        int most = Math.max(16, golden.bytes().length / 50);
+        int maxChunk = Math.max(16, golden.bytes().length / 50);
         for (int at = 0; at < golden.bytes().length; ) {
-            int to = Math.min(golden.bytes().length, at + 1 + random.nextInt(most));
+            int to = Math.min(golden.bytes().length, at + 1 + random.nextInt(maxChunk));
             response.send(Arrays.copyOfRange(golden.bytes(), at, to));
             at = to;
         }
@@ -132,13 +132,14 @@ class PullStreamTest {
         List<Message> forRaft = golden.messages().stream()
                 .filter(each -> !LOCAL_TYPES.contains(each.getType()))
                 .toList();
-        long refused = golden.messages().size() - forRaft.size();
+        long localMessages = golden.messages().size() - forRaft.size();
         await(Seed.howToRepeat(seed))
-                .until(() -> raft.processed().size() >= forRaft.size() && localTypesDropped(golden.lane()) >= refused);
+                .until(() ->
+                        raft.processed().size() >= forRaft.size() && localTypesDropped(golden.lane()) >= localMessages);
         // Proposals are queued separately, so that one waiting for a leader does not block other messages.
         assertThat(others(raft.processed())).isEqualTo(others(forRaft));
         assertThat(proposals(raft.processed())).isEqualTo(proposals(forRaft));
-        assertThat(localTypesDropped(golden.lane())).isEqualTo(refused);
+        assertThat(localTypesDropped(golden.lane())).isEqualTo(localMessages);
     }
 
     private long localTypesDropped(Lane lane) {
@@ -159,7 +160,7 @@ class PullStreamTest {
 
     @ParameterizedTest
     @EnumSource(names = {"MSGAPP", "MESSAGE"})
-    void shouldKeepLinkHeartbeatsFromRaft(Lane lane) throws IOException {
+    void shouldNotDeliverLinkHeartbeatsToRaft(Lane lane) throws IOException {
         start(pullConfig());
         ScriptedResponse response = peer.awaitResponse(lane);
 
@@ -173,7 +174,7 @@ class PullStreamTest {
     }
 
     @Test
-    void shouldKeepTheStreamWhenItsFirstFrameComesLongAfterTheDialTimeout() throws IOException {
+    void shouldKeepStreamWhenFirstFrameArrivesAfterDialTimeout() throws IOException {
         start(pullConfig().dialTimeout(Duration.ofSeconds(2)));
         ScriptedResponse response = peer.awaitResponse(Lane.MESSAGE);
 
@@ -184,7 +185,7 @@ class PullStreamTest {
     }
 
     @Test
-    void shouldGiveAMessageToRaftWholeWhenItIsLargerThanEveryBuffer() throws IOException {
+    void shouldDeliverMessageLargerThanBuffers() throws IOException {
         start(pullConfig());
         ScriptedResponse response = peer.awaitResponse(Lane.MSGAPP);
         Message large = fromPeer(app(7, 20 << 20));
@@ -197,7 +198,7 @@ class PullStreamTest {
     }
 
     @Test
-    void shouldKeepTheOrderOfALaneWhenManyMessagesComeAtOnce() throws IOException {
+    void shouldPreserveLaneOrderDuringBurst() throws IOException {
         start(pullConfig());
         ScriptedResponse response = peer.awaitResponse(Lane.MSGAPP);
         List<Message> sent = LongStream.range(0, 5_000)
@@ -211,7 +212,7 @@ class PullStreamTest {
     }
 
     @Test
-    void shouldReadTheOtherLaneWhenRaftHoldsOneUp() throws Exception {
+    void shouldReadOtherLaneDuringBackpressure() throws Exception {
         raft.backpressure().holdWhen(message -> message.getType() == MessageType.MsgApp);
         start(pullConfig());
         peer.awaitResponse(Lane.MSGAPP).send(frames(Lane.MSGAPP, messageOf(Lane.MSGAPP, 1)));
@@ -225,10 +226,10 @@ class PullStreamTest {
 
     @ParameterizedTest
     @EnumSource(names = {"MSGAPP", "MESSAGE"})
-    void shouldGoOnWithTheNextMessageWhenRaftFailsToTakeOne(Lane lane) throws IOException {
+    void shouldDeliverNextMessageWhenCallbackFails(Lane lane) throws IOException {
         raft.onProcess(message -> {
             if (message.equals(messageOf(lane, 1))) {
-                throw new IOException("a disk is full");
+                throw new IOException("disk full");
             }
         });
         start(pullConfig());
@@ -241,8 +242,8 @@ class PullStreamTest {
     }
 
     @Test
-    void shouldDialAgainWhenRaftFailsWithAFatalError() throws IOException {
-        List<Throwable> uncaught = failWithAFatalErrorAtCommit1();
+    void shouldRedialWhenCallbackThrowsFatalError() throws IOException {
+        List<Throwable> uncaught = throwFatalErrorOnCommit1();
         start(pullConfig());
         ScriptedResponse response = peer.awaitResponse(Lane.MESSAGE);
         await("the response's headers to be read")
@@ -256,8 +257,8 @@ class PullStreamTest {
     }
 
     @Test
-    void shouldDialAgainWhenRaftFailsWithAFatalErrorOnWhatComesWithTheResponseHeaders() throws IOException {
-        List<Throwable> uncaught = failWithAFatalErrorAtCommit1();
+    void shouldRedialAfterFatalErrorOnFrameReceivedWithHeaders() throws IOException {
+        List<Throwable> uncaught = throwFatalErrorOnCommit1();
         peer.on(PULL_MESSAGE, (headers, in, out) -> {
             peer.writeStreams(LOCAL.toString());
             ScriptedResponse response = new ScriptedResponse(in, out);
@@ -273,20 +274,20 @@ class PullStreamTest {
     }
 
     /** Returns the list that collects errors passed to the uncaught exception handler. */
-    private List<Throwable> failWithAFatalErrorAtCommit1() {
+    private List<Throwable> throwFatalErrorOnCommit1() {
         List<Throwable> uncaught = new CopyOnWriteArrayList<>();
         raft.onProcess(message -> {
             if (message.getCommit() == 1) {
                 // Replace Awaitility's handler, which would fail the test when the transport reports the error.
                 Thread.currentThread().setUncaughtExceptionHandler((thread, error) -> uncaught.add(error));
-                throw new InternalError("of this test");
+                throw new InternalError("simulated");
             }
         });
         return uncaught;
     }
 
     @Test
-    void shouldBeActiveWhileAStreamIsRead() throws IOException {
+    void shouldStayActiveWhileAnyStreamIsOpen() throws IOException {
         start(pullConfig().redial(Duration.ofMillis(10), Duration.ofMillis(10), Duration.ofMinutes(10)));
         ScriptedResponse message = peer.awaitResponse(Lane.MESSAGE);
         ScriptedResponse msgApp = peer.awaitResponse(Lane.MSGAPP);
@@ -297,7 +298,7 @@ class PullStreamTest {
 
         message.end();
         await().until(() -> peer.requests(PULL_MESSAGE).size() > 1);
-        assertThat(manager.activeSince(REMOTE)).as("one stream is left").isPresent();
+        assertThat(manager.activeSince(REMOTE)).as("one stream is still open").isPresent();
         msgApp.end();
 
         await().until(() -> manager.activeSince(REMOTE).isEmpty());

@@ -50,7 +50,7 @@ class PushStreamTest {
     }
 
     @Test
-    void shouldSayWhoDialsWhomWhenItDials() {
+    void shouldSendIdentityHeadersWhenDialing() {
         start(config());
         peer.awaitStream(Lane.MSGAPP);
         peer.awaitStream(Lane.MESSAGE);
@@ -86,19 +86,19 @@ class PushStreamTest {
     }
 
     @Test
-    void shouldSendNoByteAndNotBeAttachedWhenThePeerHasNotAccepted() throws Exception {
-        CountDownLatch dialled = new CountDownLatch(1);
-        CountDownLatch saidContinue = new CountDownLatch(1);
+    void shouldNotWriteOrAttachUntilPeerAccepts() throws Exception {
+        CountDownLatch dialed = new CountDownLatch(1);
+        CountDownLatch continueSent = new CountDownLatch(1);
         CountDownLatch mayContinue = new CountDownLatch(1);
         CountDownLatch mayAccept = new CountDownLatch(1);
         AtomicInteger early = new AtomicInteger(-2);
         peer.on(STREAM_MESSAGE, (headers, in, out) -> {
-            dialled.countDown();
-            passed(mayContinue);
+            dialed.countDown();
+            awaitLatch(mayContinue);
             early.set(in.available());
             out.write(ReceivedHeaders.ascii(ScriptedStream.CONTINUE));
-            saidContinue.countDown();
-            passed(mayAccept);
+            continueSent.countDown();
+            awaitLatch(mayAccept);
             early.addAndGet(in.available());
             out.write(ReceivedHeaders.ascii(ScriptedStream.ACCEPTED));
             in.transferTo(OutputStream.nullOutputStream());
@@ -106,11 +106,11 @@ class PushStreamTest {
         start(config());
         manager.send(heartbeat(1));
 
-        passed(dialled);
+        awaitLatch(dialed);
         assertThat(lane(manager, Lane.MESSAGE).attached()).isFalse();
         assertThat(lane(manager, Lane.MESSAGE).queuedMessages()).isEqualTo(1);
         mayContinue.countDown();
-        passed(saidContinue);
+        awaitLatch(continueSent);
         assertThat(lane(manager, Lane.MESSAGE).attached()).isFalse();
         mayAccept.countDown();
 
@@ -119,7 +119,7 @@ class PushStreamTest {
     }
 
     @Test
-    void shouldCarryEveryMessageInOrderWhenStreamsAreAttached() {
+    void shouldSendMessagesInOrderWhenStreamsAreAttached() {
         start(config());
         ScriptedStream apps = peer.awaitStream(Lane.MSGAPP);
         ScriptedStream messages = peer.awaitStream(Lane.MESSAGE);
@@ -137,7 +137,7 @@ class PushStreamTest {
     }
 
     @Test
-    void shouldCarryAMessageWholeWhenItIsLargerThanEveryBuffer() {
+    void shouldSendMessageLargerThanBuffers() {
         start(config());
         ScriptedStream apps = peer.awaitStream(Lane.MSGAPP);
         awaitAttached();
@@ -162,7 +162,7 @@ class PushStreamTest {
     }
 
     @Test
-    void shouldCountDeliveredAndMeasureRoundTripsWhenThePeerAgreesToFullAcks() {
+    void shouldCountDeliveredAndMeasureRoundTripsWithFullAcks() {
         peer.acceptStream(Lane.MESSAGE, true);
         start(config());
         peer.awaitStream(Lane.MSGAPP);
@@ -181,7 +181,7 @@ class PushStreamTest {
     }
 
     @Test
-    void shouldCountOnlyWhatIsAcknowledgedWhenAcknowledgementsComeInPieces() throws IOException {
+    void shouldReassembleFragmentedAcknowledgements() throws IOException {
         start(config());
         ScriptedStream messages = peer.awaitStream(Lane.MESSAGE);
         messages.beSilent();
@@ -200,7 +200,7 @@ class PushStreamTest {
     }
 
     @Test
-    void shouldCutAndReportAndRedialWhenAcknowledgementsStop() {
+    void shouldReportUnreachableAndRedialWhenAcknowledgementsStop() {
         start(config().streamTimeout(Duration.ofSeconds(1))
                 .acknowledgements(Duration.ofMillis(50), Duration.ofMillis(50)));
         ScriptedStream silent = peer.awaitStream(Lane.MESSAGE);
@@ -218,7 +218,7 @@ class PushStreamTest {
     }
 
     @Test
-    void shouldCloseTheConnectionWhenAcknowledgementsStop() {
+    void shouldCloseConnectionWhenAcknowledgementsStop() {
         AtomicBoolean ended = new AtomicBoolean();
         peer.on(STREAM_MESSAGE, (headers, in, out) -> {
             out.write(ReceivedHeaders.ascii(ScriptedStream.CONTINUE + ScriptedStream.ACCEPTED));
@@ -236,7 +236,7 @@ class PushStreamTest {
     }
 
     @Test
-    void shouldRedialWhenThePeerEndsItsResponse() throws IOException {
+    void shouldRedialWhenPeerEndsResponse() throws IOException {
         start(config());
         ScriptedStream ended = peer.awaitStream(Lane.MESSAGE);
         awaitAttached();
@@ -251,19 +251,19 @@ class PushStreamTest {
     }
 
     @Test
-    void shouldEndTheStreamWhenTheAcknowledgedNumberCannotBe() throws IOException {
+    void shouldCloseStreamWhenAcknowledgementExceedsSentCount() throws IOException {
         start(config());
-        ScriptedStream lying = peer.awaitStream(Lane.MESSAGE);
+        ScriptedStream invalid = peer.awaitStream(Lane.MESSAGE);
         awaitAttached();
 
-        lying.acknowledge(1_000_000);
+        invalid.acknowledge(1_000_000);
 
-        assertThat(peer.awaitStream(Lane.MESSAGE)).isNotSameAs(lying);
+        assertThat(peer.awaitStream(Lane.MESSAGE)).isNotSameAs(invalid);
         assertThat(lane(manager, Lane.MESSAGE).delivered()).isZero();
     }
 
     @Test
-    void shouldBeginWithAWholeMessageWhenItRedials() {
+    void shouldResetEncoderOnRedial() {
         start(config());
         ScriptedStream first = peer.awaitStream(Lane.MSGAPP);
         awaitAttached();
@@ -279,15 +279,15 @@ class PushStreamTest {
     }
 
     @Test
-    void shouldAccountForEveryMessageWhenStreamsAreCutUnderLoad() throws Exception {
+    void shouldAccountForEveryMessageWhenStreamsResetUnderLoad() throws Exception {
         long seed = new Random().nextLong();
         Random random = new Random(seed);
         start(config());
         awaitAttached();
-        AtomicBoolean enough = new AtomicBoolean();
+        AtomicBoolean stop = new AtomicBoolean();
         AtomicInteger sent = new AtomicInteger();
         Thread load = new Thread(() -> {
-            while (!enough.get()) {
+            while (!stop.get()) {
                 manager.send(app(sent.incrementAndGet(), 200));
                 if (sent.get() % 50 == 0) {
                     Thread.onSpinWait();
@@ -304,7 +304,7 @@ class PushStreamTest {
                 peer.cut();
             }
         } finally {
-            enough.set(true);
+            stop.set(true);
             load.join();
         }
 
@@ -323,7 +323,7 @@ class PushStreamTest {
     }
 
     @Test
-    void shouldMeasureNoRoundTripWhenThePeerDoesNotAgreeToFullAcks() {
+    void shouldNotMeasureRoundTripWithoutFullAcks() {
         start(config());
         ScriptedStream messages = peer.awaitStream(Lane.MESSAGE);
         await().until(() -> messages.linkHeartbeats() >= 2);
@@ -335,7 +335,7 @@ class PushStreamTest {
     }
 
     @Test
-    void shouldDialWhenTheSchemeIsInUpperCase() {
+    void shouldDialWhenSchemeIsUppercase() {
         manager = Transports.started(
                 config().peerUrls(List.of(URI.create("HTTP://10.0.0.1:2380"))),
                 reports,
@@ -351,7 +351,7 @@ class PushStreamTest {
                 && lane(manager, Lane.MESSAGE).attached());
     }
 
-    private static void passed(CountDownLatch latch) {
+    private static void awaitLatch(CountDownLatch latch) {
         try {
             assertThat(latch.await(20, TimeUnit.SECONDS)).isTrue();
         } catch (InterruptedException e) {

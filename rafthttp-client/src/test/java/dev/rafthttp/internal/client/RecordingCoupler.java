@@ -16,8 +16,8 @@ final class RecordingCoupler implements StreamCoupler, PeerListener {
     private volatile Runnable onClosed = () -> {};
 
     /** Sets an action to run on the notifying thread when a stream closes. */
-    void onClosed(Runnable what) {
-        onClosed = what;
+    void onClosed(Runnable action) {
+        onClosed = action;
     }
 
     @Override

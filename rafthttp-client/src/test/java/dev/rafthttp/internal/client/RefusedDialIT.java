@@ -27,13 +27,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests rejected and timed-out dials, and redialing, in the push dialect. */
 class RefusedDialIT extends DialFixture {
     /** Each timeout extends the next one, and the first dial may fail for a different reason. */
-    private static final String GIVEN_UP = " did not accept within (300|600|1200) ms; ";
+    private static final String TIMED_OUT = " did not accept the stream within (300|600|1200) ms; ";
 
     RefusedDialIT() throws IOException {
         super(OUTAGE_LOG);
     }
 
-    private void refuse(String status, String body) {
+    private void rejectStreams(String status, String body) {
         for (String request : List.of(STREAM_MSGAPP, STREAM_MESSAGE)) {
             peer.on(request, (headers, in, out) -> out.write(ReceivedHeaders.ascii(refusal(status, body))));
         }
@@ -41,13 +41,13 @@ class RefusedDialIT extends DialFixture {
 
     @ParameterizedTest
     @CsvSource({
-        "410 Gone, removed member, this member has been removed from the cluster (410)",
-        "412 Precondition Failed, cluster ID mismatch, 'belongs to another cluster, dead'",
-        "412 Precondition Failed, incompatible version, does not work with this member's version",
-        "412 Precondition Failed, to field mismatch, is another member than the one that was dialled",
+        "410 Gone, removed member, this member was removed from the cluster (410)",
+        "412 Precondition Failed, cluster ID mismatch, 'belongs to another cluster (ID dead)'",
+        "412 Precondition Failed, incompatible version, rejected this member's version",
+        "412 Precondition Failed, to field mismatch, has a different member ID",
     })
-    void shouldDialSlowlyWhenTheRefusalIsPermanent(String status, String body, String logged) {
-        refuse(status, body);
+    void shouldBackOffWhenRejectionIsPermanent(String status, String body, String logged) {
+        rejectStreams(status, body);
         start(config().redial(Duration.ofMillis(1), Duration.ofMillis(1), NEVER), peer.url());
 
         await().untilAsserted(() -> assertThat(log.texts())
@@ -69,8 +69,8 @@ class RefusedDialIT extends DialFixture {
         "500 Internal Server Error, error processing raft message",
         "503 Service Unavailable, ''",
     })
-    void shouldDialSoonAndLogOnceWhenTheRefusalMayPass(String status, String body) {
-        refuse(status, body);
+    void shouldRedialAndLogOnceWhenRejectionIsTransient(String status, String body) {
+        rejectStreams(status, body);
         start(config().redial(Duration.ofMillis(10), Duration.ofMillis(20), NEVER), peer.url());
 
         await().until(() -> peer.requests(STREAM_MESSAGE).size() >= 5
@@ -85,8 +85,8 @@ class RefusedDialIT extends DialFixture {
     }
 
     @Test
-    void shouldDialAgainWhenAPermanentRefusalIsNotSoPermanent() {
-        refuse("412 Precondition Failed", "cluster ID mismatch");
+    void shouldReconnectWhenPermanentRejectionIsResolved() {
+        rejectStreams("412 Precondition Failed", "cluster ID mismatch");
         start(config(), peer.url());
         await().until(() -> peer.requests(STREAM_MESSAGE).size() >= 2);
 
@@ -97,7 +97,7 @@ class RefusedDialIT extends DialFixture {
     }
 
     @Test
-    void shouldReadTheRefusalWhenItComesAfterTheContinue() {
+    void shouldReadRejectionAfter100Continue() {
         for (String request : List.of(STREAM_MSGAPP, STREAM_MESSAGE)) {
             peer.on(
                     request,
@@ -108,16 +108,16 @@ class RefusedDialIT extends DialFixture {
 
         await().untilAsserted(() -> assertThat(log.texts())
                 .hasSize(1)
-                .allSatisfy(line -> assertThat(line).contains("belongs to another cluster, dead")));
+                .allSatisfy(line -> assertThat(line).contains("belongs to another cluster (ID dead)")));
     }
 
     @Test
     void shouldLogNewRejectionWithoutSecondWarning() {
-        refuse("404 Not Found", "error sender not found");
+        rejectStreams("404 Not Found", "error sender not found");
         start(config().redial(Duration.ofMillis(10), Duration.ofMillis(20), NEVER), peer.url());
         await().until(() -> peer.requests(STREAM_MESSAGE).size() >= 3);
 
-        refuse("400 Bad Request", "invalid from");
+        rejectStreams("400 Bad Request", "invalid from");
 
         await().untilAsserted(() -> assertThat(log.texts())
                 .satisfiesExactly(
@@ -127,8 +127,8 @@ class RefusedDialIT extends DialFixture {
     }
 
     @Test
-    void shouldLogEachUrlOnceWhenSeveralRefuse() throws IOException {
-        refuse("404 Not Found", "error sender not found");
+    void shouldLogRejectionOncePerUrl() throws IOException {
+        rejectStreams("404 Not Found", "error sender not found");
         try (ScriptedPeer other = ScriptedPeer.listening()) {
             other.respond(STREAM_MESSAGE, refusal("404 Not Found", "error sender not found"));
             other.respond(STREAM_MSGAPP, refusal("404 Not Found", "error sender not found"));
@@ -143,7 +143,7 @@ class RefusedDialIT extends DialFixture {
     }
 
     @Test
-    void shouldLogOnceWhenThePeerHangsUpEachTime() {
+    void shouldLogOnceWhenPeerRepeatedlyDisconnects() {
         for (String request : List.of(STREAM_MSGAPP, STREAM_MESSAGE)) {
             peer.on(request, (headers, in, out) -> {
                 throw new SocketException("hang up");
@@ -157,7 +157,7 @@ class RefusedDialIT extends DialFixture {
     }
 
     @Test
-    void shouldLogOnceWhenNobodyListens() {
+    void shouldLogOnceWhenConnectionIsRefused() {
         start(config().redial(Duration.ofMillis(10), Duration.ofMillis(20), NEVER), NOWHERE);
 
         await().untilAsserted(() -> assertThat(log.texts()).hasSize(1));
@@ -169,8 +169,8 @@ class RefusedDialIT extends DialFixture {
     }
 
     @Test
-    void shouldReportTheRemovalOnceWhenBothStreamsAndPostsAreTold() {
-        refuse("410 Gone", "removed member");
+    void shouldReportRemovalOnceWhenStreamsAndPostsAreRejected() {
+        rejectStreams("410 Gone", "removed member");
         peer.respond(POST, refusal("403 Forbidden", "cannot process message from removed member"));
         start(config(), peer.url());
         await().until(() -> peer.requests(STREAM_MSGAPP).size() >= 2
@@ -193,8 +193,8 @@ class RefusedDialIT extends DialFixture {
         "403 Forbidden, cannot process message to mismatch member",
         "410 Gone, removed member",
     })
-    void shouldNotReportARemovalWhenAPostIsRefusedInOtherWords(String status, String body) {
-        refuse("404 Not Found", "error sender not found");
+    void shouldNotReportRemovalWhenPostIsRejectedForOtherReason(String status, String body) {
+        rejectStreams("404 Not Found", "error sender not found");
         peer.respond(POST, refusal(status, body));
         start(config(), peer.url());
         await().until(() -> !log.texts().isEmpty());
@@ -209,7 +209,7 @@ class RefusedDialIT extends DialFixture {
     }
 
     @Test
-    void shouldReportTheRemovalWhenOnlyAPostIsTold() {
+    void shouldReportRemovalFromPostResponse() {
         Instant started = Instant.now();
         peer.respond(POST, refusal("403 Forbidden", "cannot process message from removed member"));
         start(config(), peer.url());
@@ -226,7 +226,7 @@ class RefusedDialIT extends DialFixture {
     }
 
     @Test
-    void shouldDialTheNextUrlWhenOneFails() {
+    void shouldDialNextUrlWhenConnectFails() {
         peer.acceptStreams();
         start(config().redial(Duration.ofMillis(10), Duration.ofMillis(20), NEVER), NOWHERE, peer.url());
 
@@ -235,7 +235,7 @@ class RefusedDialIT extends DialFixture {
     }
 
     @Test
-    void shouldDialTheNewUrlWhenThePeerIsUpdated() {
+    void shouldDialNewUrlWhenPeerIsUpdated() {
         peer.acceptStreams();
         start(config().redial(Duration.ofMillis(10), Duration.ofMillis(20), NEVER), NOWHERE);
         await().until(() -> !log.texts().isEmpty());
@@ -247,19 +247,19 @@ class RefusedDialIT extends DialFixture {
     }
 
     @Test
-    void shouldGiveUpTheDialWhenThePeerIsMute() {
-        AtomicInteger hungUp = new AtomicInteger();
+    void shouldTimeOutDialWhenPeerIsUnresponsive() {
+        AtomicInteger disconnects = new AtomicInteger();
         for (String request : List.of(STREAM_MSGAPP, STREAM_MESSAGE)) {
             peer.on(request, (headers, in, out) -> {
                 in.transferTo(OutputStream.nullOutputStream());
-                hungUp.incrementAndGet();
+                disconnects.incrementAndGet();
             });
         }
         start(config().dialTimeout(Duration.ofMillis(300)), peer.url());
 
-        await().untilAsserted(() -> assertThat(hungUp).hasValueGreaterThanOrEqualTo(4));
+        await().untilAsserted(() -> assertThat(disconnects).hasValueGreaterThanOrEqualTo(4));
         assertThat(log.texts())
-                .anySatisfy(line -> assertThat(line).containsPattern("peer b2 at " + peer.url() + GIVEN_UP));
+                .anySatisfy(line -> assertThat(line).containsPattern("peer b2 at " + peer.url() + TIMED_OUT));
     }
 
     /** Returns the reason for the message lane's last failure. */
@@ -272,19 +272,19 @@ class RefusedDialIT extends DialFixture {
 
     /** Otherwise a peer that responds more slowly than the dial timeout would never be reached. */
     @Test
-    void shouldGiveTheNextDialMoreTimeWhenOneHasUsedItUp() {
+    void shouldIncreaseDialTimeoutAfterTimeout() {
         peer.on(STREAM_MESSAGE, (headers, in, out) -> in.transferTo(OutputStream.nullOutputStream()));
         start(config().dialTimeout(Duration.ofMillis(300)), peer.url());
 
-        await().until(() -> lastFailure().endsWith(" did not accept within 1200 ms"));
+        await().until(() -> lastFailure().endsWith(" did not accept the stream within 1200 ms"));
         int dials = peer.requests(STREAM_MESSAGE).size();
         await().until(() -> peer.requests(STREAM_MESSAGE).size() >= dials + 2);
-        await("four times as much, and no more").until(() -> lastFailure().endsWith(" 1200 ms"));
+        await("timeout capped at four times the base").until(() -> lastFailure().endsWith(" 1200 ms"));
         assertThat(log.texts()).hasSize(1);
     }
 
     @Test
-    void shouldGiveUpTheDialWhenThePeerContinuesButNeverAccepts() {
+    void shouldTimeOutDialWhenPeerSendsOnly100Continue() {
         peer.on(STREAM_MESSAGE, (headers, in, out) -> {
             out.write(ReceivedHeaders.ascii(ScriptedStream.CONTINUE));
             in.transferTo(OutputStream.nullOutputStream());
@@ -292,11 +292,11 @@ class RefusedDialIT extends DialFixture {
         start(config().dialTimeout(Duration.ofMillis(300)), peer.url());
 
         await().until(() -> peer.requests(STREAM_MESSAGE).size() >= 3);
-        assertThat(lastFailure() + "; ").containsPattern(GIVEN_UP);
+        assertThat(lastFailure() + "; ").containsPattern(TIMED_OUT);
     }
 
     @Test
-    void shouldGiveUpTheDialWhenTheHeadersOfItsResponseDoNotEnd() {
+    void shouldAbortDialWhenResponseHeadersExceedLimit() {
         peer.on(STREAM_MESSAGE, (headers, in, out) -> {
             out.write(ReceivedHeaders.ascii("HTTP/1.1 200 OK\r\nX-Endless: " + "a".repeat(16 << 10)));
             in.transferTo(OutputStream.nullOutputStream());

@@ -36,7 +36,7 @@ class RequestFailureTest {
             List.of(Transports.NOWHERE),
             Dialect.PUSH,
             false,
-            (url, message, outcome) -> outcome.failed(new IllegalStateException("nothing is posted")));
+            (url, message, outcome) -> outcome.failed(new IllegalStateException("unexpected post")));
 
     private Prober prober(HttpClient http) {
         return new Prober(environment, http, peer, () -> false);
@@ -69,7 +69,7 @@ class RequestFailureTest {
 
     @ParameterizedTest
     @FieldSource("FAILURES")
-    void shouldProbeAgainAfterEachIntervalWhenAProbeThrows(Throwable failure) {
+    void shouldKeepProbingWhenProbeThrows(Throwable failure) {
         try (LogLines log = LogLines.of(Prober.class)) {
             prober(throwing(failure)).start();
             fixture.scheduler.advance(INTERVAL);
@@ -80,13 +80,12 @@ class RequestFailureTest {
             assertThat(requests).hasValue(4);
             assertThat(log.texts())
                     .hasSize(4)
-                    .allSatisfy(line ->
-                            assertThat(line).isEqualTo("peer b2 at " + Transports.NOWHERE + " could not be probed"));
+                    .allSatisfy(line -> assertThat(line).isEqualTo("failed to probe peer b2 at " + Transports.NOWHERE));
         }
     }
 
     @Test
-    void shouldProbeNoMoreWhenItIsClosedAfterAProbeThrew() {
+    void shouldStopProbingWhenClosedAfterProbeThrows() {
         try (LogLines log = LogLines.of(Prober.class)) {
             Prober prober = prober(throwing(new IllegalStateException("broken")));
             prober.start();
@@ -102,7 +101,7 @@ class RequestFailureTest {
 
     @ParameterizedTest
     @FieldSource("FAILURES")
-    void shouldDialAgainWhenADialThrows(Throwable failure) {
+    void shouldRedialWhenDialThrows(Throwable failure) {
         RequestHeaders headers = new RequestHeaders(environment, UUID.randomUUID());
         try (LogLines log = LogLines.named("dev.rafthttp.internal.peer.StreamDialer")) {
             new Dialers(environment, new HttpConnector(environment, throwing(failure), headers, peer), peer).start();

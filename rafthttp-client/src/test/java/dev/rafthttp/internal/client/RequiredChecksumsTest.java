@@ -23,7 +23,7 @@ class RequiredChecksumsTest extends DialFixture {
     }
 
     @Test
-    void shouldRejectAPeerOfEtcdsDialect() {
+    void shouldRejectPeerWithEtcdDialect() {
         manager = new SendingTransport(config().checksums(Checksums.ON).build(), reports);
 
         assertThatThrownBy(() -> manager.addPeer(REMOTE, List.of(peer.url()), Dialect.ETCD))
@@ -33,14 +33,14 @@ class RequiredChecksumsTest extends DialFixture {
     }
 
     @Test
-    void shouldCloseAStreamThatIsAcceptedWithoutChecksums() {
+    void shouldCloseStreamAcceptedWithoutChecksums() {
         peer.acceptStream(Lane.MSGAPP).acceptStream(Lane.MESSAGE);
 
         assertNotAttached();
     }
 
     @Test
-    void shouldCloseBatchesThatAreAcceptedWithoutChecksums() {
+    void shouldCloseBatchStreamAcceptedWithoutChecksums() {
         peer.respond(STREAM_MESSAGE, "HTTP/1.1 411 Length Required\r\nContent-Length: 0\r\n\r\n");
         peer.respond(
                 BATCH_MESSAGE, "HTTP/1.1 204 No Content\r\nX-Etcd-Cluster-ID: c1\r\nX-Rafthttp-Ack: 0 0 0\r\n\r\n");

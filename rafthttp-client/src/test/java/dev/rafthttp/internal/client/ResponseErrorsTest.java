@@ -66,34 +66,34 @@ class ResponseErrorsTest {
 
     @ParameterizedTest
     @FieldSource("RESPONSES")
-    void shouldReadAResponseAsItsCauseWhenItIsNoSuccess(
+    void shouldMapErrorResponseToException(
             Asked asked, int status, String body, Class<? extends RaftTransportException> cause, boolean permanent) {
-        RaftTransportException refusal = ofMember(asked, status, body);
+        RaftTransportException error = ofMember(asked, status, body);
 
-        assertThat(refusal).isExactlyInstanceOf(cause).hasMessageContaining("peer b2 at http://10.0.0.2:2380");
-        assertThat(refusal.isPermanent()).isEqualTo(permanent);
+        assertThat(error).isExactlyInstanceOf(cause).hasMessageContaining("peer b2 at http://10.0.0.2:2380");
+        assertThat(error.isPermanent()).isEqualTo(permanent);
     }
 
     @Test
-    void shouldTellTheStatusAndBodyWhenTheyStandForNoCauseOfTheirOwn() {
+    void shouldIncludeStatusAndBodyForGenericError() {
         assertThat(ofMember(Asked.POST, 404, "error sender not found\n"))
                 .hasMessageEndingWith("responded with 404 \"error sender not found\"");
     }
 
     @Test
-    void shouldTellTheOtherClusterWhenItsIdCameWithTheRefusal() {
+    void shouldIncludeRemoteClusterIdOnMismatch() {
         assertThat(of(Asked.POST, 412, "cluster ID mismatch\n", headers("dead")))
-                .hasMessageEndingWith("belongs to another cluster, dead");
+                .hasMessageEndingWith("belongs to another cluster (ID dead)");
     }
 
     @Test
-    void shouldTellTheStatusAndBodyWhenAProxyForbids() {
+    void shouldIncludeStatusAndBodyWhenProxyReturns403() {
         assertThat(ofMember(Asked.STREAM, 403, "RBAC: access denied"))
                 .hasMessage("peer b2 at http://10.0.0.2:2380 responded with 403 \"RBAC: access denied\"");
     }
 
     @Test
-    void shouldTellWhoSaidSoWhenThisMemberIsRemoved() {
+    void shouldIdentifyReportingPeerOnRemoval() {
         assertThat(ofMember(Asked.STREAM, 410, "removed member\n"))
                 .isInstanceOfSatisfying(
                         RemovedMemberException.class,
@@ -101,7 +101,7 @@ class ResponseErrorsTest {
     }
 
     @Test
-    void shouldShortenTheBodyWhenItIsLong() {
+    void shouldTruncateLongBody() {
         String message =
                 String.valueOf(ofMember(Asked.POST, 503, "x".repeat(10_000)).getMessage());
 
@@ -110,10 +110,10 @@ class ResponseErrorsTest {
 
     @ParameterizedTest
     @FieldSource("RESPONSES")
-    void shouldMeanUnreachableWhenAResponseDoesNotNameOurCluster(Asked asked, int status, String body) {
+    void shouldMapToUnreachableWhenResponseLacksLocalClusterId(Asked asked, int status, String body) {
         assertThat(of(asked, status, body, HttpFields.build().put(Protocol.SERVER_VERSION, "3.6.0")))
                 .isExactlyInstanceOf(PeerUnreachableException.class)
-                .hasMessageEndingWith("without the ID of cluster c1");
+                .hasMessageEndingWith("(response is not from cluster c1)");
         assertThat(of(asked, status, body, headers("dead")))
                 .isExactlyInstanceOf(
                         body.startsWith("cluster ID")
@@ -122,7 +122,7 @@ class ResponseErrorsTest {
     }
 
     @Test
-    void shouldTakeARemovalWithoutAVersionOnlyWhenItRefusesAPost() {
+    void shouldAcceptRemovalWithoutVersionHeaderOnlyForPosts() {
         HttpFields headers = HttpFields.build().put(Protocol.CLUSTER_ID, "c1");
 
         assertThat(of(Asked.STREAM, 410, "removed member", headers)).isInstanceOf(PeerUnreachableException.class);

@@ -107,17 +107,17 @@ class SnapshotSenderIT {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        throw new SocketException("enough");
+        throw new SocketException("test finished");
     }
 
-    private static void expectTaken(CompletionStage<Void> outcome) throws Exception {
+    private static void awaitSuccess(CompletionStage<Void> outcome) throws Exception {
         outcome.toCompletableFuture().get(1, TimeUnit.MINUTES);
     }
 
     private static RaftTransportException failureOf(CompletionStage<Void> outcome) throws Exception {
         try {
             outcome.toCompletableFuture().get(1, TimeUnit.MINUTES);
-            throw new AssertionError("the snapshot was taken");
+            throw new AssertionError("expected the snapshot to fail");
         } catch (ExecutionException e) {
             return (RaftTransportException) e.getCause();
         }
@@ -134,10 +134,10 @@ class SnapshotSenderIT {
     }
 
     @Test
-    void shouldBeInThePipelinesAccountWhateverBecomesOfIt() throws Exception {
+    void shouldCountEveryOutcomeInPipelineStats() throws Exception {
         respond(NO_CONTENT);
         start(config());
-        expectTaken(send(snapshot(1), new ByteArrayInputStream(new byte[10]), 10));
+        awaitSuccess(send(snapshot(1), new ByteArrayInputStream(new byte[10]), 10));
         assertThat(lane(manager, Lane.PIPELINE).sent()).isEqualTo(1);
         assertThat(lane(manager, Lane.PIPELINE).delivered()).isEqualTo(1);
 
@@ -155,7 +155,7 @@ class SnapshotSenderIT {
     }
 
     @Test
-    void shouldReportTheSnapshotWhenThereIsNoMemoryToBeginIt() throws Exception {
+    void shouldReportFailureWhenStartRunsOutOfMemory() throws Exception {
         StreamCoupler coupler = new StreamCoupler() {
             @Override
             public boolean dialsByItself(MemberId id, StreamType type) {
@@ -164,7 +164,7 @@ class SnapshotSenderIT {
 
             @Override
             public Optional<ServerVersion> announcedVersion() {
-                throw new OutOfMemoryError("of this test");
+                throw new OutOfMemoryError("simulated");
             }
         };
         TestSnapshotData snapshotData = TestSnapshotData.of(10);
@@ -175,7 +175,7 @@ class SnapshotSenderIT {
             manager.start();
 
             assertThat(failureOf(send(snapshot(1), snapshotData, 10)))
-                    .hasMessageEndingWith("to peer b2: OutOfMemoryError: of this test");
+                    .hasMessageEndingWith("to peer b2: OutOfMemoryError: simulated");
 
             expectReported(SnapshotStatus.FAILURE);
         }
@@ -183,7 +183,7 @@ class SnapshotSenderIT {
     }
 
     @Test
-    void shouldReadOnlyWhatHasArrivedWhenSnapshotDataArrivesInParts() throws Exception {
+    void shouldStreamDataIncrementally() throws Exception {
         respond(NO_CONTENT);
         start(config());
         ArrivingParts snapshotData = new ArrivingParts(5);
@@ -196,7 +196,7 @@ class SnapshotSenderIT {
         await().until(snapshotData::isAwaited);
         snapshotData.end();
 
-        expectTaken(outcome);
+        awaitSuccess(outcome);
         assertThat(bodies).singleElement().satisfies(body -> {
             assertThat(body.isWhole()).isTrue();
             assertThat(body.bytes()).endsWith(1, 2, 3, 4, 5);
@@ -205,7 +205,7 @@ class SnapshotSenderIT {
     }
 
     @Test
-    void shouldEndAtOnceWhenThePeerRefusesWhileNothingArrives() throws Exception {
+    void shouldFailImmediatelyWhenRejectedWhileAwaitingData() throws Exception {
         respondEarly(1, "HTTP/1.1 500 Internal Server Error\r\nContent-Length: 0\r\n\r\n");
         start(config());
         ArrivingParts snapshotData = new ArrivingParts(5);
@@ -218,7 +218,7 @@ class SnapshotSenderIT {
     }
 
     @Test
-    void shouldCountDroppedAndNotSentWhenThePeerRefusesTheConnection() throws Exception {
+    void shouldCountDroppedWhenConnectionIsRefused() throws Exception {
         manager = Transports.started(config(), reports, NOWHERE);
 
         failureOf(send(snapshot(1), new ByteArrayInputStream(new byte[10]), 10));
@@ -229,7 +229,7 @@ class SnapshotSenderIT {
     }
 
     @Test
-    void shouldSendWhatEtcdSendsWhenGivenTheSame() throws Exception {
+    void shouldMatchEtcdWireFormat() throws Exception {
         byte[] golden;
         try (InputStream in = getClass().getResourceAsStream("/golden/raft-snapshot.bin")) {
             golden = Objects.requireNonNull(in).readAllBytes();
@@ -242,7 +242,7 @@ class SnapshotSenderIT {
         manager.addPeer(new MemberId(message.getTo()), List.of(peer.url()));
         manager.start();
 
-        expectTaken(send(message, new ByteArrayInputStream(golden, end, golden.length - end), golden.length - end));
+        awaitSuccess(send(message, new ByteArrayInputStream(golden, end, golden.length - end), golden.length - end));
 
         assertThat(bodies).singleElement().satisfies(body -> {
             assertThat(body.bytes()).isEqualTo(golden);
@@ -266,15 +266,15 @@ class SnapshotSenderIT {
 
     @ParameterizedTest
     @ValueSource(longs = {0, 1, 65_536, 3_000_001})
-    void shouldReportFinishAndCloseWhenAllIsTaken(long size) throws Exception {
+    void shouldReportFinishAndCloseSourceWhenAccepted(long size) throws Exception {
         respond(NO_CONTENT);
         start(config());
         TestSnapshotData known = TestSnapshotData.of(size);
         TestSnapshotData unknown = TestSnapshotData.of(size);
 
-        expectTaken(send(snapshot(1), known, size));
+        awaitSuccess(send(snapshot(1), known, size));
         assertThat(known.isClosed()).isTrue();
-        expectTaken(send(snapshot(1), unknown, -1));
+        awaitSuccess(send(snapshot(1), unknown, -1));
         assertThat(unknown.isClosed()).isTrue();
 
         assertThat(bodies)
@@ -287,13 +287,13 @@ class SnapshotSenderIT {
 
     /** etcd aborts a body that stalls for 5 s. */
     @Test
-    void shouldSendSmallPiecesAndNoOfferToEtcdWhenTheRateIsTheLowest() throws Exception {
+    void shouldSendSmallChunksToEtcdAtMinimumRate() throws Exception {
         int rate = RaftTransport.MIN_SNAPSHOT_RATE;
         respond(NO_CONTENT);
         start(pullConfig().snapshotRate(rate));
         long start = System.nanoTime();
 
-        expectTaken(send(snapshot(1), TestSnapshotData.of(rate / 2), rate / 2));
+        awaitSuccess(send(snapshot(1), TestSnapshotData.of(rate / 2), rate / 2));
 
         assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThan(Duration.ofMillis(300));
         assertThat(bodies)
@@ -302,7 +302,7 @@ class SnapshotSenderIT {
         assertThat(peer.requests("POST /raft/snapshot/uploads")).isEmpty();
     }
 
-    static Stream<Arguments> refusals() {
+    static Stream<Arguments> rejections() {
         return Stream.of(
                 Arguments.of(
                         "403 Forbidden", "cannot process message from removed member", RemovedMemberException.class),
@@ -317,9 +317,9 @@ class SnapshotSenderIT {
     }
 
     @ParameterizedTest
-    @MethodSource("refusals")
-    void shouldEndAtOnceWhenRefusedBeforeOrWithinTheBody(String status, String body, Class<RaftTransportException> type)
-            throws Exception {
+    @MethodSource("rejections")
+    void shouldFailImmediatelyWhenRejectedBeforeBodyCompletes(
+            String status, String body, Class<RaftTransportException> type) throws Exception {
         String response = "HTTP/1.1 " + status + "\r\nX-Etcd-Cluster-ID: c1\r\nContent-Length: " + body.length()
                 + "\r\n\r\n" + body;
         start(config());
@@ -337,7 +337,7 @@ class SnapshotSenderIT {
     }
 
     @Test
-    void shouldFailWhenRefusedAfterTheBody() throws Exception {
+    void shouldFailWhenRejectedAfterBodyCompletes() throws Exception {
         respond("HTTP/1.1 500 Internal Server Error\r\nX-Etcd-Cluster-ID: c1\r\nContent-Length: 4\r\n\r\nfull");
         start(config());
 
@@ -348,7 +348,7 @@ class SnapshotSenderIT {
     }
 
     @Test
-    void shouldNotBelieveASuccessThatComesBeforeTheEndOfTheBody() throws Exception {
+    void shouldFailWhenSuccessArrivesBeforeBodyCompletes() throws Exception {
         respondEarly(1000, NO_CONTENT);
         start(pullConfig().snapshotTimeout(Duration.ofMillis(500)));
         TestSnapshotData snapshotData = TestSnapshotData.endless();
@@ -361,7 +361,7 @@ class SnapshotSenderIT {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 7, 1 << 20})
-    void shouldFailWhenTheConnectionIsLost(int read) throws Exception {
+    void shouldFailWhenConnectionIsLost(int read) throws Exception {
         peer.on(SNAPSHOT, (headers, in, out) -> {
             in.readNBytes(read);
             throw new SocketException("crash");
@@ -371,14 +371,14 @@ class SnapshotSenderIT {
 
         assertThat(failureOf(send(snapshot(1), snapshotData, -1)))
                 .isInstanceOf(PeerUnreachableException.class)
-                .hasMessageStartingWith("the snapshot to peer b2 at " + peer.url() + " was not sent completely: ");
+                .hasMessageStartingWith("failed to send snapshot to peer b2 at " + peer.url() + ": ");
 
         assertThat(snapshotData.isClosed()).isTrue();
         expectReported(SnapshotStatus.FAILURE);
     }
 
     @Test
-    void shouldFailWhenNobodyListens() throws Exception {
+    void shouldFailWhenConnectionIsRefused() throws Exception {
         manager = Transports.started(config(), reports, NOWHERE);
         TestSnapshotData snapshotData = TestSnapshotData.endless();
 
@@ -408,14 +408,14 @@ class SnapshotSenderIT {
 
     @ParameterizedTest
     @MethodSource("badSnapshotData")
-    void shouldCutTheBodyWhenTheSnapshotDataIsNotWhatItShouldBe(TestSnapshotData snapshotData, long size, String why)
+    void shouldAbortBodyWhenSourceFailsOrHasWrongSize(TestSnapshotData snapshotData, long size, String reason)
             throws Exception {
         respond(NO_CONTENT);
         start(config());
 
         assertThat(failureOf(send(snapshot(1), snapshotData, size)))
                 .isInstanceOf(PeerUnreachableException.class)
-                .hasMessage("the snapshot to peer b2 was not sent completely: " + why);
+                .hasMessage("failed to send snapshot to peer b2: " + reason);
 
         assertThat(snapshotData.isClosed()).isTrue();
         // The failure may occur before the connection is established.
@@ -425,7 +425,7 @@ class SnapshotSenderIT {
     }
 
     @Test
-    void shouldFailWithoutBufferingMuchWhenThePeerStopsReading() throws Exception {
+    void shouldTimeOutWithBoundedBufferingWhenPeerStopsReading() throws Exception {
         peer.on(SNAPSHOT, (headers, in, out) -> awaitRelease());
         start(pullConfig().snapshotTimeout(Duration.ofMillis(500)));
         TestSnapshotData snapshotData = TestSnapshotData.endless();
@@ -441,7 +441,7 @@ class SnapshotSenderIT {
     }
 
     @Test
-    void shouldFailWhenThePeerTakesAllAndDoesNotRespond() throws Exception {
+    void shouldTimeOutWhenPeerNeverResponds() throws Exception {
         peer.on(SNAPSHOT, (headers, in, out) -> {
             bodies.add(ChunkedBody.read(in));
             awaitRelease();
@@ -456,7 +456,7 @@ class SnapshotSenderIT {
     }
 
     @Test
-    void shouldAbortWhenThePeerIsRemoved() throws Exception {
+    void shouldAbortWhenPeerIsRemoved() throws Exception {
         peer.on(SNAPSHOT, (headers, in, out) -> awaitRelease());
         start(config());
         TestSnapshotData snapshotData = TestSnapshotData.endless();
@@ -471,7 +471,7 @@ class SnapshotSenderIT {
     }
 
     @Test
-    void shouldAbortWhenTheTransportIsClosed() throws Exception {
+    void shouldAbortWhenTransportIsClosed() throws Exception {
         peer.on(SNAPSHOT, (headers, in, out) -> awaitRelease());
         start(config());
         TestSnapshotData snapshotData = TestSnapshotData.endless();
@@ -486,7 +486,7 @@ class SnapshotSenderIT {
     }
 
     @Test
-    void shouldCloseTheSnapshotDataUnderItsReaderWhenThePeerIsRemoved() throws Exception {
+    void shouldCloseBlockedSourceWhenPeerIsRemoved() throws Exception {
         respond(NO_CONTENT);
         start(config());
         TestSnapshotData snapshotData = TestSnapshotData.blocking(100_000);
@@ -503,7 +503,7 @@ class SnapshotSenderIT {
     /** Races the peer's removal against the completion of the snapshot. */
     @ParameterizedTest
     @EnumSource
-    void shouldReportEachOnceWhenPeersAreRemovedAtAnyMoment(Dialect dialect) throws Exception {
+    void shouldReportEachSnapshotOnceWhenRacingPeerRemoval(Dialect dialect) throws Exception {
         respond(NO_CONTENT);
         start(pullConfig().peerDialect(dialect));
         int snapshots = 200;
@@ -524,7 +524,7 @@ class SnapshotSenderIT {
     }
 
     @Test
-    void shouldLetOtherMessagesThroughWhenASnapshotStandsStill() {
+    void shouldSendMessagesWhileSnapshotIsStalled() {
         peer.acceptStreams().on(SNAPSHOT, (headers, in, out) -> awaitRelease());
         start(config());
         await().until(() -> lane(manager, Lane.MESSAGE).attached());
@@ -539,7 +539,7 @@ class SnapshotSenderIT {
     }
 
     @Test
-    void shouldFailTheNinthWhenEightAreUnderWay() throws Exception {
+    void shouldFailWhenConcurrentSnapshotLimitIsReached() throws Exception {
         peer.on(SNAPSHOT, (headers, in, out) -> awaitRelease());
         start(config());
         for (int i = 0; i < 8; i++) {
@@ -555,7 +555,7 @@ class SnapshotSenderIT {
     }
 
     @Test
-    void shouldNotWaitForTheDataToCloseWhenAQueuedSnapshotIsGivenUp() throws Exception {
+    void shouldNotBlockOnSourceCloseWhenQueuedSnapshotIsAborted() throws Exception {
         peer.on(SNAPSHOT, (headers, in, out) -> awaitRelease());
         start(pullConfig().concurrentSnapshots(1));
         send(snapshot(1), TestSnapshotData.endless(), -1);
@@ -575,7 +575,7 @@ class SnapshotSenderIT {
     }
 
     @Test
-    void shouldFailWhenTheMemberIsNoPeer() throws Exception {
+    void shouldFailWhenPeerIsUnknown() throws Exception {
         start(config());
         TestSnapshotData snapshotData = TestSnapshotData.endless();
 
@@ -587,7 +587,7 @@ class SnapshotSenderIT {
     }
 
     @Test
-    void shouldFailWhenTheTransportIsNotStartedOrClosed() throws Exception {
+    void shouldFailWhenTransportIsNotRunning() throws Exception {
         manager.addPeer(REMOTE, List.of(peer.url()));
         TestSnapshotData early = TestSnapshotData.endless();
         TestSnapshotData late = TestSnapshotData.endless();
@@ -605,7 +605,7 @@ class SnapshotSenderIT {
     }
 
     @Test
-    void shouldThrowAndLeaveTheSnapshotDataAloneWhenAnArgumentIsWrong() {
+    void shouldThrowWithoutClosingSourceWhenArgumentIsInvalid() {
         TestSnapshotData snapshotData = TestSnapshotData.endless();
 
         assertThatThrownBy(() -> send(heartbeat(1), snapshotData, -1))

@@ -27,15 +27,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ContentReaderTest {
     private final ManualExecutor pool = new ManualExecutor();
     private final ScriptedSource source = new ScriptedSource();
-    private final Taken taken = new Taken();
-    private final ContentReader reader = new ContentReader(source, pool, taken);
+    private final RecordingSink sink = new RecordingSink();
+    private final ContentReader reader = new ContentReader(source, pool, sink);
 
     /** A content source controlled by the test. */
     private static final class ScriptedSource implements Content.Source {
         private final Queue<Content.Chunk> arrived = new ArrayDeque<>();
         private final AtomicInteger held = new AtomicInteger();
         private @Nullable Runnable demand;
-        private boolean callsBackAtOnce;
+        private boolean callsBackImmediately;
 
         /** Adds a chunk without invoking the demand callback. */
         void add(int bytes, boolean last) {
@@ -60,28 +60,28 @@ class ContentReaderTest {
         public void demand(Runnable callback) {
             assertThat(demand).isNull();
             demand = callback;
-            if (callsBackAtOnce && !arrived.isEmpty()) {
+            if (callsBackImmediately && !arrived.isEmpty()) {
                 arrive();
             }
         }
 
         @Override
         public void fail(Throwable failure) {
-            throw new AssertionError("left to the sink", failure);
+            throw new AssertionError("only the sink may fail the source", failure);
         }
     }
 
-    private static final class Taken implements ContentReader.Sink {
+    private static final class RecordingSink implements ContentReader.Sink {
         private final List<Integer> pieces = new ArrayList<>();
         private final List<Throwable> failures = new ArrayList<>();
         private int ends;
 
         private volatile boolean isFull;
-        private Runnable whileTaking = () -> {};
+        private Runnable onBytes = () -> {};
 
         @Override
         public boolean bytes(ByteBuffer bytes) {
-            whileTaking.run();
+            onBytes.run();
             if (isFull) {
                 return false;
             }
@@ -102,7 +102,7 @@ class ContentReaderTest {
     }
 
     @Test
-    void shouldReadOnTheSelectorsThreadAndDemandMoreWhenThereIsNothing() {
+    void shouldReadOnSelectorAndDemandMoreWhenDrained() {
         reader.start();
         source.add(10, false);
         source.add(20, false);
@@ -110,110 +110,110 @@ class ContentReaderTest {
 
         source.arrive();
 
-        assertThat(taken.pieces).containsExactly(10, 20);
+        assertThat(sink.pieces).containsExactly(10, 20);
         assertThat(pool.pending()).isZero();
         assertThat(source.demand).isNotNull();
         assertThat(source.held).hasValue(0);
     }
 
     @Test
-    void shouldLeaveTheSelectorAfterItsTurnAndReadOnElsewhereUntilThereIsNothing() {
+    void shouldContinueOnExecutorWhenTurnLimitIsReached() {
         reader.start();
         for (int i = 0; i < 10; i++) {
             source.add(ContentReader.TURN_BYTES / 2, false);
         }
 
         source.arrive();
-        assertThat(taken.pieces).hasSize(2);
+        assertThat(sink.pieces).hasSize(2);
         assertThat(source.demand).isNull();
         pool.runNext();
 
-        assertThat(taken.pieces).hasSize(10);
+        assertThat(sink.pieces).hasSize(10);
         assertThat(pool.pending()).isZero();
         assertThat(source.demand).isNotNull();
     }
 
     @Test
-    void shouldOfferWhatWasLeftButReadOnlyInACallbackWhenAResponseIsResumed() {
-        ContentReader response = ContentReader.ofResponse(source, pool, taken);
-        taken.isFull = true;
+    void shouldReadResponseOnlyInCallbackAfterResume() {
+        ContentReader response = ContentReader.ofResponse(source, pool, sink);
+        sink.isFull = true;
         response.start();
         source.add(10, false);
         source.add(20, false);
         source.arrive();
 
-        taken.isFull = false;
+        sink.isFull = false;
         response.resume();
         pool.runAll();
-        assertThat(taken.pieces).containsExactly(10);
+        assertThat(sink.pieces).containsExactly(10);
 
         source.arrive();
-        assertThat(taken.pieces).containsExactly(10, 20);
+        assertThat(sink.pieces).containsExactly(10, 20);
     }
 
     @Test
-    void shouldNotHandAResponseOverAgainWhenTheCallbackComesOnTheExecutor() {
-        source.callsBackAtOnce = true;
+    void shouldNotRedispatchWhenCallbackRunsOnExecutor() {
+        source.callsBackImmediately = true;
         for (int i = 0; i < 10; i++) {
             source.add(ContentReader.TURN_BYTES / 2, false);
         }
-        ContentReader.ofResponse(source, pool, taken).start();
-        assertThat(taken.pieces).hasSize(2);
+        ContentReader.ofResponse(source, pool, sink).start();
+        assertThat(sink.pieces).hasSize(2);
 
         pool.runNext();
 
-        assertThat(taken.pieces).hasSize(10);
+        assertThat(sink.pieces).hasSize(10);
         assertThat(pool.pending()).isZero();
     }
 
     @Test
-    void shouldLeaveTheSelectorAfterItsTurnWhenThePiecesHaveOneByteEach() {
+    void shouldLimitTurnWhenChunksAreTiny() {
         reader.start();
         for (int i = 0; i < 1_000; i++) {
             source.add(1, false);
         }
 
         source.arrive();
-        assertThat(taken.pieces).hasSizeBetween(100, 999);
+        assertThat(sink.pieces).hasSizeBetween(100, 999);
         pool.runNext();
 
-        assertThat(taken.pieces).hasSize(1_000);
+        assertThat(sink.pieces).hasSize(1_000);
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void shouldContinueOnExecutorWhenSinkYields(boolean isResponse) {
-        ContentReader yielding = isResponse ? ContentReader.ofResponse(source, pool, taken) : reader;
+        ContentReader yielding = isResponse ? ContentReader.ofResponse(source, pool, sink) : reader;
         yielding.start();
-        taken.isFull = true;
-        taken.whileTaking = yielding::resume;
+        sink.isFull = true;
+        sink.onBytes = yielding::resume;
         source.add(1, false);
 
         source.arrive();
-        taken.isFull = false;
-        taken.whileTaking = () -> {};
+        sink.isFull = false;
+        sink.onBytes = () -> {};
         pool.runNext();
 
-        assertThat(taken.pieces).containsExactly(1);
+        assertThat(sink.pieces).containsExactly(1);
         assertThat(source.held).hasValue(0);
         assertThat(source.demand).isNotNull();
     }
 
     @Test
-    void shouldSayThatTheBodyIsOverOnceWhenTheLastPieceWasTaken() {
+    void shouldSignalEndOnceAfterLastChunk() {
         reader.start();
         source.add(10, true);
 
         source.arrive();
 
-        assertThat(taken.ends).isEqualTo(1);
+        assertThat(sink.ends).isEqualTo(1);
         assertThat(source.demand).isNull();
         assertThat(source.held).hasValue(0);
     }
 
     @Test
-    void shouldReadNothingAndOfferTheRestAgainWhenTheSinkIsFull() {
-        taken.isFull = true;
+    void shouldPauseAndRetryChunkWhenSinkIsFull() {
+        sink.isFull = true;
         reader.start();
         source.add(10, false);
         source.add(20, true);
@@ -223,18 +223,18 @@ class ContentReaderTest {
 
         reader.resume();
         pool.runAll();
-        assertThat(taken.pieces).isEmpty();
-        taken.isFull = false;
+        assertThat(sink.pieces).isEmpty();
+        sink.isFull = false;
         reader.resume();
         pool.runAll();
 
-        assertThat(taken.pieces).containsExactly(10, 20);
-        assertThat(taken.ends).isEqualTo(1);
+        assertThat(sink.pieces).containsExactly(10, 20);
+        assertThat(sink.ends).isEqualTo(1);
         assertThat(source.held).hasValue(0);
     }
 
     @Test
-    void shouldDoNothingWhenItIsResumedWithoutAReason() {
+    void shouldIgnoreResumeWhenNotPaused() {
         reader.start();
         reader.resume();
         reader.resume();
@@ -243,13 +243,13 @@ class ContentReaderTest {
 
         source.arrive();
 
-        assertThat(taken.pieces).containsExactly(10);
+        assertThat(sink.pieces).containsExactly(10);
     }
 
     @Test
-    void shouldLetGoOfWhatItHoldsAndSaySoOnceWhenTheSinkThrows() {
+    void shouldReleaseChunkAndFailOnceWhenSinkThrows() {
         IllegalStateException broken = new IllegalStateException("broken");
-        taken.whileTaking = () -> {
+        sink.onBytes = () -> {
             throw broken;
         };
         reader.start();
@@ -257,13 +257,13 @@ class ContentReaderTest {
 
         source.arrive();
 
-        assertThat(taken.failures).containsExactly(broken);
+        assertThat(sink.failures).containsExactly(broken);
         assertThat(source.held).hasValue(0);
         assertThat(source.demand).isNull();
     }
 
     @Test
-    void shouldTellTheSinkWhenTheBodyIsBroken() {
+    void shouldNotifySinkWhenSourceFails() {
         IOException lost = new EOFException("lost");
         reader.start();
         source.add(10, false);
@@ -271,21 +271,21 @@ class ContentReaderTest {
 
         source.arrive();
 
-        assertThat(taken.pieces).containsExactly(10);
-        assertThat(taken.failures).containsExactly(lost);
+        assertThat(sink.pieces).containsExactly(10);
+        assertThat(sink.failures).containsExactly(lost);
     }
 
     /** The sink first declines every chunk, and another thread immediately resumes the reader. */
     @Test
-    void shouldMissNoResumeWhenItComesWhileTheReaderGivesUp() {
+    void shouldNotLoseResumeWhenRacingPause() {
         ExecutorService threads = Executors.newFixedThreadPool(2);
         int pieces = 20_000;
-        CompletableFuture<Void> over = new CompletableFuture<>();
+        CompletableFuture<Void> done = new CompletableFuture<>();
         ScriptedSource racing = new ScriptedSource();
         for (int i = 0; i < pieces; i++) {
             racing.add(1, i == pieces - 1);
         }
-        class Reluctant implements ContentReader.Sink {
+        class PausingSink implements ContentReader.Sink {
             private @Nullable ContentReader read;
             private volatile boolean allowed;
             private int count;
@@ -306,24 +306,24 @@ class ContentReaderTest {
 
             @Override
             public void end() {
-                over.complete(null);
+                done.complete(null);
             }
 
             @Override
             public void failed(Throwable cause) {
-                over.completeExceptionally(cause);
+                done.completeExceptionally(cause);
             }
         }
-        Reluctant sink = new Reluctant();
-        sink.read = new ContentReader(racing, threads, sink);
-        sink.read.start();
+        PausingSink racingSink = new PausingSink();
+        racingSink.read = new ContentReader(racing, threads, racingSink);
+        racingSink.read.start();
         try {
             racing.arrive();
-            over.join();
+            done.join();
         } finally {
             threads.shutdownNow();
         }
 
-        assertThat(sink.count).isEqualTo(pieces);
+        assertThat(racingSink.count).isEqualTo(pieces);
     }
 }

@@ -20,7 +20,7 @@ class MinDataRateTest {
     }
 
     @Test
-    void shouldRefuseABodyThatDripsAfterTheGrace() throws IOException {
+    void shouldRejectSlowBodyAfterGracePeriod() throws IOException {
         for (int i = 0; i < 10; i++) {
             after(1);
             pace.arrived(1);
@@ -34,7 +34,7 @@ class MinDataRateTest {
     }
 
     @Test
-    void shouldTakeABodyThatIsAsFastAsItMustBe() throws IOException {
+    void shouldAcceptBodyAtMinimumRate() throws IOException {
         after(10);
         for (int i = 0; i < 1000; i++) {
             after(1);
@@ -43,7 +43,7 @@ class MinDataRateTest {
     }
 
     @Test
-    void shouldNotCountTheTimeInWhichNobodyReads() throws IOException {
+    void shouldExcludeTimeWhileReaderIsPaused() throws IOException {
         for (int i = 0; i < 100; i++) {
             after(60);
             pace.waits();

@@ -144,12 +144,12 @@ class SquidIT {
 
     @Test
     void shouldLogHintWhenCredentialsAreMissing() {
-        assertLogged("", PROXY, FOLLOWER, "407", "it needs credentials");
+        assertLogged("", PROXY, FOLLOWER, "407", "credentials required");
     }
 
     @Test
     void shouldLogAuthenticationFailureWhenPasswordIsWrong() {
-        assertLogged("raft:s3cret@", PROXY, FOLLOWER, "407", "it rejects the user or password");
+        assertLogged("raft:s3cret@", PROXY, FOLLOWER, "407", "wrong user or password");
     }
 
     @Test

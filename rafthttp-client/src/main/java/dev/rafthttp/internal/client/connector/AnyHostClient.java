@@ -21,7 +21,7 @@ import org.eclipse.jetty.util.component.LifeCycle;
  */
 public class AnyHostClient extends HttpClient {
     /** A placeholder host that passes Jetty's validation. It is replaced before the request is sent. */
-    private static final String PROXY = "host.invalid";
+    private static final String PLACEHOLDER_HOST = "host.invalid";
 
     /** The response header limit, equal to the request header limit. Jetty's default is unbounded. */
     private static final int MAX_HEADER_BYTES = 8 << 10;
@@ -42,10 +42,10 @@ public class AnyHostClient extends HttpClient {
         UrlHost host = UrlHost.of(url);
         String text = url.toString();
         int start = url.getScheme().length() + "://".length();
-        URI asJettyTakesIt = URI.create(text.substring(0, start)
-                + PROXY
+        URI placeholderUrl = URI.create(text.substring(0, start)
+                + PLACEHOLDER_HOST
                 + text.substring(start + url.getRawAuthority().length()));
-        Request request = super.newRequest(asJettyTakesIt).host(host.name());
+        Request request = super.newRequest(placeholderUrl).host(host.name());
         return request.port(host.port() < 0 ? request.getPort() : host.port());
     }
 
@@ -65,8 +65,8 @@ public class AnyHostClient extends HttpClient {
     public static void closeAfter(Response response) {
         // Other types are copies that Jetty forwards after a failed "Expect: 100-continue", which closes the connection
         // anyway.
-        if (response instanceof HttpResponse arriving) {
-            arriving.addHeader(HttpFields.CONNECTION_CLOSE);
+        if (response instanceof HttpResponse httpResponse) {
+            httpResponse.addHeader(HttpFields.CONNECTION_CLOSE);
         }
     }
 

@@ -23,25 +23,25 @@ import org.eclipse.jetty.util.ssl.SslContextFactory;
  * such names itself, following Go's rules.
  */
 abstract class AnyHostTls extends SslContextFactory.Client implements SslClientConnectionFactory.SslEngineFactory {
-    private final boolean isHostReplaced;
+    private final boolean skipHostCheck;
 
-    /** @param isHostReplaced whether the subclass's certificate check replaces host name verification */
-    AnyHostTls(boolean isHostReplaced) {
-        this.isHostReplaced = isHostReplaced;
+    /** @param skipHostCheck whether the subclass's certificate check replaces host name verification */
+    AnyHostTls(boolean skipHostCheck) {
+        this.skipHostCheck = skipHostCheck;
         setEndpointIdentificationAlgorithm("HTTPS");
         setSNIProvider(new ServerNames());
     }
 
     /** Creates the context for one connection. Its handshake must apply the given check. */
-    abstract SSLContext newContext(Origin origin, CertificateCheck ofHost);
+    abstract SSLContext newContext(Origin origin, CertificateCheck hostCheck);
 
     @Override
     public SSLEngine newSslEngine(String host, int port, Map<String, Object> context) {
         Destination destination = (Destination) Objects.requireNonNull(context.get(Destination.CONTEXT_KEY));
-        SSLEngine engine = newContext(destination.getOrigin(), certificate -> refusal(certificate, host))
+        SSLEngine engine = newContext(destination.getOrigin(), certificate -> verifyHost(certificate, host))
                 .createSSLEngine(host, port);
         customize(engine);
-        if (isHostReplaced || !isCheckedByJdk(host)) {
+        if (skipHostCheck || !isCheckedByJdk(host)) {
             SSLParameters parameters = engine.getSSLParameters();
             // Passing null would leave the current algorithm unchanged.
             parameters.setEndpointIdentificationAlgorithm("");
@@ -50,11 +50,11 @@ abstract class AnyHostTls extends SslContextFactory.Client implements SslClientC
         return engine;
     }
 
-    private Optional<String> refusal(X509Certificate certificate, String host) {
-        return isHostReplaced || isCheckedByJdk(host) || CertificateNames.cover(certificate, host)
+    private Optional<String> verifyHost(X509Certificate certificate, String host) {
+        return skipHostCheck || isCheckedByJdk(host) || CertificateNames.cover(certificate, host)
                 ? Optional.empty()
                 : Optional.of(
-                        "the certificate of " + certificate.getSubjectX500Principal() + " is not for the host " + host);
+                        "certificate " + certificate.getSubjectX500Principal() + " is not valid for host " + host);
     }
 
     private static boolean isCheckedByJdk(String host) {

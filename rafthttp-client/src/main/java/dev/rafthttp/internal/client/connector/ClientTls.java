@@ -76,8 +76,8 @@ public final class ClientTls {
     }
 
     /** Creates a factory that reloads whenever the TLS files change. */
-    private static SslContextFactory.Client following(TlsReloader files) {
-        return ReloadingTls.follow(files, new MemberTls(files), "peers that are dialled");
+    private static SslContextFactory.Client reloadingFactory(TlsReloader files) {
+        return ReloadingTls.follow(files, new MemberTls(files), "outbound connections");
     }
 
     /** Fails the handshake unless the certificate belongs to the member in the request tag. */
@@ -90,15 +90,19 @@ public final class ClientTls {
         }
 
         @Override
-        SSLContext newContext(Origin origin, CertificateCheck ofHost) {
-            if (!(origin.getTag() instanceof Certificates dialled)) {
+        SSLContext newContext(Origin origin, CertificateCheck hostCheck) {
+            if (!(origin.getTag() instanceof Certificates certificates)) {
                 throw new IllegalArgumentException(
-                        "the request to " + origin.asString() + " is not tagged with a member");
+                        "request to " + origin.asString() + " is not tagged with a member ID");
             }
             URI url = URI.create(origin.asString());
-            return dialled.own()
-                    .newContext(certificate -> ofHost.refusal(certificate)
-                            .or(() -> files.files().binding().serverRejectionReason(certificate, dialled.peer(), url)));
+            return certificates
+                    .own()
+                    .newContext(certificate -> hostCheck
+                            .refusal(certificate)
+                            .or(() -> files.files()
+                                    .binding()
+                                    .serverRejectionReason(certificate, certificates.peer(), url)));
         }
     }
 
@@ -106,12 +110,12 @@ public final class ClientTls {
      * The certificates used for new connections to a peer. Jetty pools connections by this tag, so a request never
      * reuses a connection established with different certificates.
      */
-    record Certificates(MemberId peer, List<String> names, TlsMaterial own, Shown shown)
+    record Certificates(MemberId peer, List<String> names, TlsMaterial own, PeerCertificate presented)
             implements Connector.Certificates {
         @Override
         public String toString() {
             return "this member's certificate " + (own.hasCertificate() ? nameOf(own.certificate()) : "(none)")
-                    + " and the peer's " + shown;
+                    + " and the peer's " + presented;
         }
     }
 
@@ -119,21 +123,21 @@ public final class ClientTls {
      * Identifies one peer certificate. Empty until the first handshake, and replaced when the peer presents a newer
      * one.
      */
-    private static final class Shown {
+    private static final class PeerCertificate {
         private volatile @Nullable X509Certificate certificate;
 
         /**
          * Returns the instance to use after the peer presents {@code newest}. Older certificates are ignored, because
          * they may come from another server behind the same URL.
          */
-        Shown next(X509Certificate newest) {
+        PeerCertificate next(X509Certificate newest) {
             X509Certificate before = certificate;
             if (before != null
                     && !before.equals(newest)
                     && !newest.getNotBefore()
                             .toInstant()
                             .isBefore(before.getNotBefore().toInstant())) {
-                return new Shown().next(newest);
+                return new PeerCertificate().next(newest);
             }
             if (before == null) {
                 certificate = newest;
@@ -156,20 +160,20 @@ public final class ClientTls {
     /** A transport whose connections use the most recently loaded certificates. Thread-safe. */
     private static final class PeerTransport extends HttpClientTransportOverHTTP {
         private final TlsReloader files;
-        private final Map<MemberId, Shown> shown;
+        private final Map<MemberId, PeerCertificate> presented;
 
-        PeerTransport(TlsReloader files, Map<MemberId, Shown> shown) {
-            super(connector(files, shown));
+        PeerTransport(TlsReloader files, Map<MemberId, PeerCertificate> presented) {
+            super(connector(files, presented));
             this.files = files;
-            this.shown = shown;
+            this.presented = presented;
             // Reconnect periodically to detect a change of the peer's certificate.
             limitAge(this, files.files().renewalStep());
         }
 
-        private static PeerConnector connector(TlsReloader files, Map<MemberId, Shown> shown) {
+        private static PeerConnector connector(TlsReloader files, Map<MemberId, PeerCertificate> presented) {
             PeerConnector connector = new PeerConnector((member, certificate) ->
-                    shown.computeIfPresent(member, (same, before) -> before.next(certificate)));
-            connector.setSslContextFactory(following(files));
+                    presented.computeIfPresent(member, (same, before) -> before.next(certificate)));
+            connector.setSslContextFactory(reloadingFactory(files));
             files.watch(new TrustSweep(connector::connections, true, files));
             return connector;
         }
@@ -185,7 +189,7 @@ public final class ClientTls {
                                     peer,
                                     files.files().binding().expectedNames(peer, List.of(URI.create(origin.asString()))),
                                     files.material(),
-                                    shown.computeIfAbsent(peer, first -> new Shown())),
+                                    presented.computeIfAbsent(peer, first -> new PeerCertificate())),
                             origin.getProtocol(),
                             origin.getTransport())
                     : origin;

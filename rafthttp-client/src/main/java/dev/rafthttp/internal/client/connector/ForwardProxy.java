@@ -63,14 +63,14 @@ public final class ForwardProxy extends HttpProxy {
                             + HttpStatus.getMessage(status) + ": " + likelyCause(status, server),
                     failure);
         }
-        return new PeerUnreachableException(proxy + " opened no tunnel: " + Failures.brief(failure), failure);
+        return new PeerUnreachableException(proxy + " failed to open a tunnel: " + Failures.brief(failure), failure);
     }
 
     private String likelyCause(int status, Origin.Address server) {
         if (status == HttpStatus.PROXY_AUTHENTICATION_REQUIRED_407 || status == HttpStatus.UNAUTHORIZED_401) {
             return authorization.isPresent()
-                    ? "it rejects the user or password, or needs another scheme than Basic"
-                    : "it needs credentials; put them into its URL, as in http://USER:PASSWORD@HOST:PORT";
+                    ? "wrong user or password, or Basic authentication is not supported"
+                    : "credentials required; add them to the proxy URL (http://USER:PASSWORD@HOST:PORT)";
         }
         if (status == HttpStatus.FORBIDDEN_403) {
             return "its rules must allow CONNECT to port " + server.getPort()
@@ -98,7 +98,8 @@ public final class ForwardProxy extends HttpProxy {
             context.put(
                     Connection.PROMISE_CONTEXT_KEY,
                     Promise.<Connection>from(open -> after(written, () -> tunnel.succeeded(open)), tunnel::failed));
-            return super.newClientConnectionFactory(telling(written, http)).newConnection(endPoint, context);
+            return super.newClientConnectionFactory(notifyingOnWrite(written, http))
+                    .newConnection(endPoint, context);
         };
     }
 
@@ -106,7 +107,8 @@ public final class ForwardProxy extends HttpProxy {
      * Completes {@code written} once the {@code CONNECT} is written. Jetty writes it while completing the promise for
      * the first connection, which goes to the proxy. The second connection is the tunnel.
      */
-    private static ClientConnectionFactory telling(CompletableFuture<Void> written, ClientConnectionFactory http) {
+    private static ClientConnectionFactory notifyingOnWrite(
+            CompletableFuture<Void> written, ClientConnectionFactory http) {
         AtomicBoolean isTunnel = new AtomicBoolean();
         return (endPoint, context) -> {
             if (isTunnel.getAndSet(true)) {

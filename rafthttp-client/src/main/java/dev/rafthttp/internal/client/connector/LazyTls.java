@@ -10,30 +10,30 @@ import org.eclipse.jetty.client.Origin;
  * default trust store accounts for a tenth of a relay's startup time, and relays do not need it. Thread-safe.
  */
 final class LazyTls extends AnyHostTls {
-    private boolean ready;
+    private boolean initialized;
 
     LazyTls() {
         super(false);
     }
 
     @Override
-    SSLContext newContext(Origin origin, CertificateCheck ofHost) {
-        return JvmTrust.newContext(ofHost);
+    SSLContext newContext(Origin origin, CertificateCheck hostCheck) {
+        return JvmTrust.newContext(hostCheck);
     }
 
-    /** Defers initialization to {@link #makeReady}. */
+    /** Defers initialization to {@link #initialize}. */
     @Override
     protected void doStart() {}
 
     /** Initializes the factory. Must be called before first use; idempotent. */
-    synchronized void makeReady() {
-        if (!ready) {
+    synchronized void initialize() {
+        if (!initialized) {
             try {
                 super.doStart();
             } catch (Exception e) {
-                throw new IllegalStateException("the JVM's TLS cannot be used", e);
+                throw new IllegalStateException("failed to initialize the default TLS context", e);
             }
-            ready = true;
+            initialized = true;
         }
     }
 }

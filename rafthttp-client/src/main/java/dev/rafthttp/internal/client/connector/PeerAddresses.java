@@ -48,7 +48,7 @@ public final class PeerAddresses implements SocketAddressResolver {
     /**
      * How long a dial waits before falling back to cached addresses. A healthy name server responds in milliseconds.
      */
-    static final Duration SILENCE = Duration.ofMillis(200);
+    static final Duration FALLBACK_DELAY = Duration.ofMillis(200);
 
     /** The glibc and musl messages for EAI_NONAME (the name does not exist). */
     private static final List<String> NO_SUCH_NAME = List.of(": Name or service not known", ": Name does not resolve");
@@ -56,8 +56,8 @@ public final class PeerAddresses implements SocketAddressResolver {
     private final Lookup lookup;
     private final Executor executor;
     private final Scheduler scheduler;
-    private final Duration patience;
-    private final Duration silence;
+    private final Duration lookupTimeout;
+    private final Duration fallbackDelay;
 
     /** Lookup state by host name. Entries are never removed. */
     private final Map<String, Name> names = new ConcurrentHashMap<>();
@@ -72,23 +72,24 @@ public final class PeerAddresses implements SocketAddressResolver {
      * Creates a resolver that uses the JDK's lookup.
      *
      * @param executor runs the blocking lookups
-     * @param patience how long a dial waits for a name with no cached addresses
+     * @param lookupTimeout how long a dial waits for a name with no cached addresses
      */
-    public PeerAddresses(Executor executor, Scheduler scheduler, Duration patience) {
-        this(InetAddress::getAllByName, executor, scheduler, patience, SILENCE);
+    public PeerAddresses(Executor executor, Scheduler scheduler, Duration lookupTimeout) {
+        this(InetAddress::getAllByName, executor, scheduler, lookupTimeout, FALLBACK_DELAY);
     }
 
     /**
      * @param lookup called on the executor
-     * @param patience how long a dial waits for a name with no cached addresses
-     * @param silence how long a dial waits before falling back to cached addresses
+     * @param lookupTimeout how long a dial waits for a name with no cached addresses
+     * @param fallbackDelay how long a dial waits before falling back to cached addresses
      */
-    PeerAddresses(Lookup lookup, Executor executor, Scheduler scheduler, Duration patience, Duration silence) {
+    PeerAddresses(
+            Lookup lookup, Executor executor, Scheduler scheduler, Duration lookupTimeout, Duration fallbackDelay) {
         this.lookup = lookup;
         this.executor = executor;
         this.scheduler = scheduler;
-        this.patience = patience;
-        this.silence = silence;
+        this.lookupTimeout = lookupTimeout;
+        this.fallbackDelay = fallbackDelay;
     }
 
     @Override
@@ -106,26 +107,26 @@ public final class PeerAddresses implements SocketAddressResolver {
     /** The cached addresses of one host, and the dials waiting for its current lookup. Guarded by its own monitor. */
     private final class Name {
         private final String host;
-        private List<InetAddress> known = List.of();
-        private final List<Waiting> waiting = new ArrayList<>();
-        private boolean isLookedUp;
+        private List<InetAddress> cached = List.of();
+        private final List<PendingDial> waiting = new ArrayList<>();
+        private boolean lookupInFlight;
 
         Name(String host) {
             this.host = host;
         }
 
         void resolve(int port, Promise<List<InetSocketAddress>> promise) {
-            Waiting dial = new Waiting(port, promise);
+            PendingDial dial = new PendingDial(port, promise);
             boolean isFirst;
             Duration timeout;
             synchronized (this) {
                 waiting.add(dial);
-                isFirst = !isLookedUp;
-                isLookedUp = true;
-                timeout = known.isEmpty() ? patience : silence;
+                isFirst = !lookupInFlight;
+                lookupInFlight = true;
+                timeout = cached.isEmpty() ? lookupTimeout : fallbackDelay;
             }
             try {
-                dial.timer = scheduler.schedule(() -> silent(dial), timeout.toMillis(), TimeUnit.MILLISECONDS);
+                dial.timer = scheduler.schedule(() -> onTimeout(dial), timeout.toMillis(), TimeUnit.MILLISECONDS);
                 if (isFirst) {
                     executor.execute(this::lookUp);
                 }
@@ -147,20 +148,21 @@ public final class PeerAddresses implements SocketAddressResolver {
         /** @param failure the lookup error, or null on success */
         private void resolved(List<InetAddress> addresses, @Nullable Throwable failure) {
             List<InetAddress> last;
-            List<Waiting> told;
+            List<PendingDial> dials;
             synchronized (this) {
-                if (failure == null || isEndOfName(failure)) {
-                    known = addresses;
+                if (failure == null || isNoSuchName(failure)) {
+                    cached = addresses;
                 }
-                last = known;
-                isLookedUp = false;
-                told = List.copyOf(waiting);
+                last = cached;
+                lookupInFlight = false;
+                dials = List.copyOf(waiting);
                 waiting.clear();
             }
             if (failure != null && !last.isEmpty()) {
-                LOG.debug("the last addresses of {} are used, {}: {}", host, last, Failures.brief(failure));
+                LOG.debug(
+                        "DNS lookup of {} failed; using cached addresses {}: {}", host, last, Failures.brief(failure));
             }
-            for (Waiting dial : told) {
+            for (PendingDial dial : dials) {
                 dial.timer.cancel();
                 if (failure == null || !last.isEmpty()) {
                     dial.succeed(last);
@@ -170,23 +172,23 @@ public final class PeerAddresses implements SocketAddressResolver {
             }
         }
 
-        private static boolean isEndOfName(Throwable failure) {
-            String words = String.valueOf(failure.getMessage());
+        private static boolean isNoSuchName(Throwable failure) {
+            String message = String.valueOf(failure.getMessage());
             return failure instanceof UnknownHostException
-                    && NO_SUCH_NAME.stream().anyMatch(words::endsWith);
+                    && NO_SUCH_NAME.stream().anyMatch(message::endsWith);
         }
 
-        private void silent(Waiting dial) {
+        private void onTimeout(PendingDial dial) {
             List<InetAddress> last;
             synchronized (this) {
                 if (!waiting.remove(dial)) {
                     return;
                 }
-                last = known;
+                last = cached;
             }
             if (last.isEmpty()) {
                 dial.promise.failed(new TimeoutException(
-                        "no response about " + host + " from the name server within " + patience.toMillis() + " ms"));
+                        "DNS lookup of " + host + " timed out after " + lookupTimeout.toMillis() + " ms"));
             } else {
                 dial.succeed(last);
             }
@@ -194,13 +196,13 @@ public final class PeerAddresses implements SocketAddressResolver {
     }
 
     /** A dial waiting for a lookup result. */
-    private static final class Waiting {
+    private static final class PendingDial {
         private final int port;
         private final Promise<List<InetSocketAddress>> promise;
         /** A no-op until the timeout is scheduled. A timeout that fires after the dial has completed is ignored. */
         private volatile Scheduler.Task timer = () -> false;
 
-        Waiting(int port, Promise<List<InetSocketAddress>> promise) {
+        PendingDial(int port, Promise<List<InetSocketAddress>> promise) {
             this.port = port;
             this.promise = promise;
         }

@@ -41,13 +41,13 @@ final class PeerConnector extends ClientConnector {
     private final Set<SelectableChannel> open = ConcurrentHashMap.newKeySet();
     private final Set<EndPoint> connections = ConcurrentHashMap.newKeySet();
 
-    private final BiConsumer<MemberId, X509Certificate> shown;
+    private final BiConsumer<MemberId, X509Certificate> certificateListener;
     private volatile boolean stopped;
 
-    /** @param shown receives the member's certificate after each handshake */
-    PeerConnector(BiConsumer<MemberId, X509Certificate> shown) {
+    /** @param certificateListener receives the member's certificate after each handshake */
+    PeerConnector(BiConsumer<MemberId, X509Certificate> certificateListener) {
 
-        this.shown = shown;
+        this.certificateListener = certificateListener;
     }
 
     @Override
@@ -68,32 +68,32 @@ final class PeerConnector extends ClientConnector {
     @Override
     public ClientConnectionFactory newSslClientConnectionFactory(
             SslContextFactory.Client tls, ClientConnectionFactory plain) {
-        if (tls instanceof LazyTls late) {
-            late.makeReady();
+        if (tls instanceof LazyTls lazy) {
+            lazy.initialize();
         }
         ClientConnectionFactory factory = super.newSslClientConnectionFactory(tls, plain);
         return (endPoint, context) -> {
             Connection connection = factory.newConnection(endPoint, context);
             if (connection instanceof SslConnection tlsConnection
                     && context.get(Destination.CONTEXT_KEY) instanceof Destination destination) {
-                tlsConnection.addHandshakeListener(new DialledMember(destination.getOrigin()));
+                tlsConnection.addHandshakeListener(new CertificateRecorder(destination.getOrigin()));
             }
             return connection;
         };
     }
 
     /** Records the certificate presented by the dialed member. */
-    private final class DialledMember implements SslHandshakeListener {
+    private final class CertificateRecorder implements SslHandshakeListener {
         private final Origin origin;
 
-        DialledMember(Origin origin) {
+        CertificateRecorder(Origin origin) {
             this.origin = origin;
         }
 
         @Override
         public void handshakeSucceeded(Event event) throws SSLException {
-            if (origin.getTag() instanceof ClientTls.Certificates dialled) {
-                shown.accept(dialled.peer(), (X509Certificate)
+            if (origin.getTag() instanceof ClientTls.Certificates certificates) {
+                certificateListener.accept(certificates.peer(), (X509Certificate)
                         event.getSSLEngine().getSession().getPeerCertificates()[0]);
             }
         }
@@ -105,7 +105,7 @@ final class PeerConnector extends ClientConnector {
      *
      * <p>WIRE: etcd logs a warning for every connection that is closed before its handshake.
      */
-    private static void handshakeUnlessBegun(SslConnection tls) {
+    private static void startHandshakeIfIdle(SslConnection tls) {
         if (tls.getBytesOut() == 0) {
             EndPoint endPoint = tls.getSslEndPoint();
             try {
@@ -173,7 +173,7 @@ final class PeerConnector extends ClientConnector {
                 // Jetty assigns the connection to a queued request, if there is one.
                 super.connectionOpened(connection, context);
                 if (connection instanceof SslConnection tls) {
-                    handshakeUnlessBegun(tls);
+                    startHandshakeIfIdle(tls);
                 }
             }
 

@@ -11,17 +11,17 @@ import org.jspecify.annotations.Nullable;
 /** Sends SNI for host names without a dot, which the JDK omits. Proxies need SNI to select a certificate. */
 final class ServerNames implements SslContextFactory.Client.SniProvider {
     @Override
-    public @Nullable List<SNIServerName> apply(SSLEngine engine, @Nullable List<SNIServerName> ofJdk) {
+    public @Nullable List<SNIServerName> apply(SSLEngine engine, @Nullable List<SNIServerName> defaults) {
         String host = engine.getPeerHost();
         // WIRE: RFC 6066 forbids IP addresses in SNI.
         if (host == null || host.contains(".") || UrlHost.isLiteral(host)) {
-            return ofJdk;
+            return defaults;
         }
         try {
             return List.of(new SNIHostName(host));
         } catch (IllegalArgumentException notAHostName) {
             // For an invalid name such as a_b, a Java server may abort the handshake.
-            return ofJdk;
+            return defaults;
         }
     }
 }

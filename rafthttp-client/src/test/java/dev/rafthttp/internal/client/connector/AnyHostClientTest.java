@@ -42,13 +42,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 class AnyHostClientTest {
     private static final byte[] LOOPBACK = {127, 0, 0, 1};
 
-    private final Queue<String> asked = new ConcurrentLinkedQueue<>();
+    private final Queue<String> requests = new ConcurrentLinkedQueue<>();
     private HttpServer server;
     private HttpClient http;
     private SSLContext serverTls;
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @AfterEach
     void close() throws Exception {
@@ -64,10 +64,10 @@ class AnyHostClientTest {
         return new InetSocketAddress("127.0.0.1", 0);
     }
 
-    private int start(HttpServer responding, AnyHostClient client) throws Exception {
-        server = responding;
+    private int start(HttpServer httpServer, AnyHostClient client) throws Exception {
+        server = httpServer;
         server.createContext("/", exchange -> {
-            asked.add(exchange.getRequestHeaders().getFirst("Host") + " " + exchange.getRequestURI());
+            requests.add(exchange.getRequestHeaders().getFirst("Host") + " " + exchange.getRequestURI());
             exchange.sendResponseHeaders(204, -1);
             exchange.close();
         });
@@ -85,16 +85,16 @@ class AnyHostClientTest {
         return server.getAddress().getPort();
     }
 
-    private int startTls(String certified) throws Exception {
+    private int startTls(String certificateHost) throws Exception {
         TestCa ca = new TestCa("ca");
-        PeerTls files = ca.mutual(folder, "peer", certified);
+        PeerTls files = ca.mutual(directory, "peer", certificateHost);
         HttpsServer https = HttpsServer.create(free(), 0);
         https.setHttpsConfigurator(new HttpsConfigurator(TlsMaterial.load(files).newContext()));
         TlsMaterial material = TlsMaterial.load(files);
         AnyHostTls tls = new AnyHostTls(false) {
             @Override
-            SSLContext newContext(Origin origin, CertificateCheck ofHost) {
-                return material.newContext(ofHost);
+            SSLContext newContext(Origin origin, CertificateCheck hostCheck) {
+                return material.newContext(hostCheck);
             }
         };
         tls.setSslContext(material.newContext());
@@ -106,7 +106,7 @@ class AnyHostClientTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"galera_etcd", "node.1", "_", "member-1"})
-    void shouldAskEveryHostThatEtcdTakes(String host) throws Exception {
+    void shouldSupportAllHostNamesAcceptedByEtcd(String host) throws Exception {
         int port = start(HttpServer.create(free(), 0), new AnyHostClient());
 
         int status = http.newRequest(URI.create("http://" + host + ":" + port + "/at?first=1"))
@@ -116,33 +116,33 @@ class AnyHostClientTest {
         http.GET("http://" + host + ":" + port + "/whole?query=1");
 
         assertThat(status).isEqualTo(204);
-        assertThat(asked)
+        assertThat(requests)
                 .containsExactly(host + ":" + port + " /raft/probing?first=1", host + ":" + port + " /whole?query=1");
     }
 
     @ParameterizedTest
     @CsvSource({"galera_etcd, galera_etcd", "a_b.example, *.example", "node.1, node.1", "member, member"})
-    void shouldTrustACertificateForTheHost(String host, String certified) throws Exception {
-        int port = startTls(certified);
+    void shouldAcceptCertificateWhenHostMatches(String host, String certificateHost) throws Exception {
+        int port = startTls(certificateHost);
 
         assertThat(http.GET("https://" + host + ":" + port + "/").getStatus()).isEqualTo(204);
     }
 
     @ParameterizedTest
     @CsvSource({"galera_etcd, galera-etcd", "a_b.c.example, *.example", "a_b, *", "node.1, node.2", "member, other"})
-    void shouldRefuseACertificateForAnotherHost(String host, String certified) throws Exception {
-        int port = startTls(certified);
+    void shouldRejectCertificateWhenHostDiffers(String host, String certificateHost) throws Exception {
+        int port = startTls(certificateHost);
 
         assertThatThrownBy(() -> http.GET("https://" + host + ":" + port + "/"))
                 .isInstanceOf(ExecutionException.class)
                 .cause()
                 // The request may observe the connection close before the handshake failure.
                 .isInstanceOfAny(SSLHandshakeException.class, SSLPeerUnverifiedException.class, EOFException.class);
-        assertThat(asked).isEmpty();
+        assertThat(requests).isEmpty();
     }
 
     @Test
-    void shouldCompleteNoHandshakeWhenTheCertificateIsNotForAHostWithAnUnderscore() throws Exception {
+    void shouldFailHandshakeWhenUnderscoreHostDoesNotMatch() throws Exception {
         startTls("other");
         try (ServerSocket impostor =
                 serverTls.getServerSocketFactory().createServerSocket(0, 1, InetAddress.getByAddress(LOOPBACK))) {

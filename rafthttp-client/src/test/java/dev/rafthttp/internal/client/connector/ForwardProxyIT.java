@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 class ForwardProxyIT {
     @Test
-    void shouldLoseNoRequestWhenTheProxyRespondsAtOnce() throws Exception {
+    void shouldNotLoseRequestsWhenProxyRespondsImmediately() throws Exception {
         HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.createContext("/", exchange -> exchange.sendResponseHeaders(204, -1));
         server.start();
@@ -41,7 +41,7 @@ class ForwardProxyIT {
     }
 
     @Test
-    void shouldKeepTheCredentialsFromThePeer() throws Exception {
+    void shouldNotSendProxyCredentialsToPeer() throws Exception {
         CompletableFuture<Set<String>> headers = new CompletableFuture<>();
         HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.createContext("/", exchange -> {

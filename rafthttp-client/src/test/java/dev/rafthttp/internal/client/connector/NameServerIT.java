@@ -15,11 +15,11 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class NameServerIT {
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @Test
-    void shouldDoWithTheLastAddressUntilThereIsNoSuchName() throws Exception {
-        Path config = folder.resolve("resolv.conf");
+    void shouldUseCachedAddressUntilNxdomain() throws Exception {
+        Path config = directory.resolve("resolv.conf");
         Files.writeString(config, "nameserver 127.0.0.1\noptions timeout:10 attempts:1\n");
         String script = "ip link set lo up && mount --bind \"$1\" /etc/resolv.conf && shift && exec \"$@\"";
 
@@ -43,12 +43,12 @@ class NameServerIT {
         assertThat(printed.lines().filter(line -> line.contains(" -> ")).toList())
                 .as(printed)
                 .isEqualTo(List.of(
-                        "well -> 10.0.0.1",
+                        "NOERROR -> 10.0.0.1",
                         "SERVFAIL -> 10.0.0.1",
                         "REFUSED -> 10.0.0.1",
                         "closed -> 10.0.0.1",
                         "NXDOMAIN -> java.net.UnknownHostException: peer.example: Name or service not known",
-                        "SERVFAIL after it -> java.net.UnknownHostException: peer.example: Temporary failure in name"
+                        "second SERVFAIL -> java.net.UnknownHostException: peer.example: Temporary failure in name"
                                 + " resolution"));
     }
 }

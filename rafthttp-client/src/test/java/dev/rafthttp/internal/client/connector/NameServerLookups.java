@@ -32,18 +32,18 @@ final class NameServerLookups {
     public static void main(String[] args) throws Exception {
         Security.setProperty("networkaddress.cache.ttl", "0");
         Security.setProperty("networkaddress.cache.negative.ttl", "0");
-        ScheduledExecutorScheduler time = new ScheduledExecutorScheduler("time", true);
-        time.start();
+        ScheduledExecutorScheduler scheduler = new ScheduledExecutorScheduler("time", true);
+        scheduler.start();
         // Long enough that each lookup completes before the next one starts, even on a slow machine.
-        Duration patience = Duration.ofSeconds(25);
+        Duration timeout = Duration.ofSeconds(25);
         PeerAddresses addresses = new PeerAddresses(
-                InetAddress::getAllByName, task -> new Thread(task).start(), time, patience, patience);
+                InetAddress::getAllByName, task -> new Thread(task).start(), scheduler, timeout, timeout);
         DatagramSocket socket = new DatagramSocket(new InetSocketAddress("127.0.0.1", PORT));
         Thread server = new Thread(() -> serve(socket));
         server.setDaemon(true);
         server.start();
 
-        print("well", addresses);
+        print("NOERROR", addresses);
         code = 2;
         print("SERVFAIL", addresses);
         code = 5;
@@ -57,17 +57,17 @@ final class NameServerLookups {
         code = 3;
         print("NXDOMAIN", addresses);
         code = 2;
-        print("SERVFAIL after it", addresses);
-        time.stop();
+        print("second SERVFAIL", addresses);
+        scheduler.stop();
     }
 
-    private static void print(String what, PeerAddresses addresses) throws Exception {
+    private static void print(String label, PeerAddresses addresses) throws Exception {
         CompletableFuture<List<InetSocketAddress>> found = new CompletableFuture<>();
         addresses.resolve("peer.example", 2380, Map.of(), Promise.from(found::complete, found::completeExceptionally));
         String outcome = found.handle((list, failure) ->
                         failure == null ? list.get(0).getAddress().getHostAddress() : failure.toString())
                 .get(30, TimeUnit.SECONDS);
-        System.out.println(what + " -> " + outcome);
+        System.out.println(label + " -> " + outcome);
     }
 
     private static void serve(DatagramSocket socket) {

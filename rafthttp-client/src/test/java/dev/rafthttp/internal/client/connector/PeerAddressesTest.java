@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class PeerAddressesTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(1);
+    private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(1);
 
     /** The name server's records. */
     private final Map<String, String> records = new HashMap<>();
@@ -38,13 +38,13 @@ class PeerAddressesTest {
 
     private Executor pool = lookups::add;
 
-    private final ManualScheduler time = new ManualScheduler();
-    private final PeerAddresses addresses =
-            new PeerAddresses(this::lookUp, task -> pool.execute(task), time, PATIENCE, PeerAddresses.SILENCE);
+    private final ManualScheduler scheduler = new ManualScheduler();
+    private final PeerAddresses addresses = new PeerAddresses(
+            this::lookUp, task -> pool.execute(task), scheduler, LOOKUP_TIMEOUT, PeerAddresses.FALLBACK_DELAY);
 
     @ParameterizedTest
     @ValueSource(strings = {"127.0.0.1", "10.0.12.200", "[::1]", "[fe80::1:2]", "[::ffff:10.0.0.1]"})
-    void shouldLookUpNoIpAddress(String host) {
+    void shouldSkipLookupForIpLiteral(String host) {
         Dial dial = dial(URI.create("http://" + host + ":2380").getHost());
 
         assertThat(lookups).isEmpty();
@@ -55,7 +55,7 @@ class PeerAddressesTest {
     }
 
     @Test
-    void shouldLookUpANameEvenOneThatLooksLikeAnAddress() {
+    void shouldLookUpNamesResemblingIpLiterals() {
         List<String> names = List.of("localhost", "etcd-0.etcd", "cafe", "10.example", "a1.b2");
 
         names.forEach(name -> records.put(name, "10.0.0.1"));
@@ -66,54 +66,54 @@ class PeerAddressesTest {
     }
 
     @Test
-    void shouldFindTheAddressAndAskAgainForTheNextDial() {
+    void shouldResolveAgainForEachDial() {
         records.put("etcd-0", "10.0.0.1");
         Dial before = dial("etcd-0");
-        response();
+        completeLookup();
         records.put("etcd-0", "10.0.0.2");
         Dial after = dial("etcd-0");
-        response();
+        completeLookup();
 
         assertThat(before.found).containsExactly(new InetSocketAddress("10.0.0.1", 2380));
         assertThat(after.found).containsExactly(new InetSocketAddress("10.0.0.2", 2380));
-        assertThat(time.pending()).isZero();
+        assertThat(scheduler.pending()).isZero();
     }
 
     @Test
-    void shouldAskOnceForAllDialsWhenTheNameServerIsSlow() {
+    void shouldShareLookupBetweenConcurrentDials() {
         records.put("etcd-0", "10.0.0.1");
         Dial one = dial("etcd-0");
         Dial other = dial("etcd-0");
         assertThat(lookups).hasSize(1);
-        response();
+        completeLookup();
 
         assertThat(one.found).isEqualTo(other.found).hasSize(1);
     }
 
     @Test
-    void shouldDoWithTheLastAddressWhenTheNameServerIsSilent() {
+    void shouldUseCachedAddressWhenLookupIsSlow() {
         records.put("etcd-0", "10.0.0.1");
         dial("etcd-0");
-        response();
+        completeLookup();
         Dial dial = dial("etcd-0");
-        time.pass(PeerAddresses.SILENCE.minusMillis(1));
+        scheduler.advance(PeerAddresses.FALLBACK_DELAY.minusMillis(1));
         assertThat(dial.isDone()).isFalse();
 
-        time.pass(Duration.ofMillis(1));
+        scheduler.advance(Duration.ofMillis(1));
 
         assertThat(dial.found).containsExactly(new InetSocketAddress("10.0.0.1", 2380));
     }
 
     @Test
-    void shouldTakeTheResponseForTheNextDialWhenItCameTooLate() {
+    void shouldUseLateResultForNextDial() {
         records.put("etcd-0", "10.0.0.1");
         dial("etcd-0");
-        response();
+        completeLookup();
         Dial first = dial("etcd-0");
-        time.pass(PeerAddresses.SILENCE);
+        scheduler.advance(PeerAddresses.FALLBACK_DELAY);
         records.put("etcd-0", "10.0.0.2");
         Dial second = dial("etcd-0");
-        response();
+        completeLookup();
 
         assertThat(lookups).isEmpty();
         assertThat(first.found).containsExactly(new InetSocketAddress("10.0.0.1", 2380));
@@ -121,23 +121,23 @@ class PeerAddressesTest {
     }
 
     @Test
-    void shouldFailWhenTheNameServerIsSilentAboutANameThatNeverHadAnAddress() {
+    void shouldTimeOutWhenLookupIsSlowAndCacheIsEmpty() {
         Dial dial = dial("etcd-0");
-        time.pass(PATIENCE);
+        scheduler.advance(LOOKUP_TIMEOUT);
 
         assertThat(dial.failure)
                 .isInstanceOf(TimeoutException.class)
-                .hasMessage("no response about etcd-0 from the name server within 1000 ms");
+                .hasMessage("DNS lookup of etcd-0 timed out after 1000 ms");
     }
 
     @Test
-    void shouldFailWhenTheNameServerSaysThatThereIsNoSuchName() {
+    void shouldFailWhenNameDoesNotExist() {
         records.put("etcd-0", "10.0.0.1");
         dial("etcd-0");
-        response();
+        completeLookup();
         failure = "etcd-0: Name or service not known";
         Dial dial = dial("etcd-0");
-        response();
+        completeLookup();
 
         assertThat(dial.failure).isInstanceOf(UnknownHostException.class).hasMessage(failure);
     }
@@ -151,69 +151,69 @@ class PeerAddressesTest {
                 "etcd-0",
                 "etcd-0: Der Name oder der Dienst ist nicht bekannt"
             })
-    void shouldDoWithTheLastAddressWhenTheNameServerFailsInAnotherWay(String words) {
+    void shouldUseCachedAddressWhenFailureIsTemporary(String message) {
         records.put("etcd-0", "10.0.0.1");
         dial("etcd-0");
-        response();
-        failure = words;
+        completeLookup();
+        failure = message;
         for (int i = 0; i < 3; i++) {
             Dial dial = dial("etcd-0");
-            response();
+            completeLookup();
 
             assertThat(dial.found).containsExactly(new InetSocketAddress("10.0.0.1", 2380));
         }
-        assertThat(time.pending()).isZero();
+        assertThat(scheduler.pending()).isZero();
     }
 
     @Test
-    void shouldDoWithTheLastAddressWhenTheLookupThrows() {
+    void shouldUseCachedAddressWhenLookupThrows() {
         records.put("etcd-0", "10.0.0.1");
         dial("etcd-0");
-        response();
+        completeLookup();
         records.put("etcd-0", "no address");
         Dial dial = dial("etcd-0");
-        response();
+        completeLookup();
 
         assertThat(dial.found).containsExactly(new InetSocketAddress("10.0.0.1", 2380));
     }
 
     @Test
-    void shouldAskAgainForTheNextDialWhenThereWasNoMemoryToAsk() {
+    void shouldRetryLookupAfterOutOfMemoryError() {
         records.put("etcd-0", "10.0.0.1");
-        OutOfMemoryError noMemory = new OutOfMemoryError("of this test");
+        OutOfMemoryError noMemory = new OutOfMemoryError("simulated");
         pool = task -> {
             throw noMemory;
         };
         Dial before = dial("etcd-0");
         pool = lookups::add;
         Dial after = dial("etcd-0");
-        response();
+        completeLookup();
 
         assertThat(before.failure).isSameAs(noMemory);
         assertThat(after.found).containsExactly(new InetSocketAddress("10.0.0.1", 2380));
     }
 
     @Test
-    void shouldFailWhenTheNameHasNeverHadAnAddress() {
+    void shouldFailWhenLookupFailsAndCacheIsEmpty() {
         failure = "etcd-0: Temporary failure in name resolution";
         Dial dial = dial("etcd-0");
-        response();
+        completeLookup();
 
         assertThat(dial.failure).isInstanceOf(UnknownHostException.class).hasMessage(failure);
     }
 
     @Test
-    void shouldForgetTheLastAddressWhenThereIsNoSuchNameAnyMore() {
+    void shouldClearCacheWhenNameNoLongerExists() {
         records.put("etcd-0", "10.0.0.1");
         dial("etcd-0");
-        response();
+        completeLookup();
         failure = "etcd-0: Name or service not known";
         dial("etcd-0");
-        response();
+        completeLookup();
         // Java's negative cache reports only the host name.
         failure = "etcd-0";
         Dial dial = dial("etcd-0");
-        response();
+        completeLookup();
 
         assertThat(dial.failure).isInstanceOf(UnknownHostException.class).hasMessage("etcd-0");
     }
@@ -230,7 +230,7 @@ class PeerAddressesTest {
     }
 
     /** Completes the oldest pending lookup. */
-    private void response() {
+    private void completeLookup() {
         lookups.remove().run();
     }
 
@@ -275,7 +275,7 @@ class PeerAddressesTest {
             return () -> timers.remove(timer);
         }
 
-        void pass(Duration duration) {
+        void advance(Duration duration) {
             nowMillis += duration.toMillis();
             List<Timer> due = timers.stream()
                     .filter(timer -> timer.dueMillis <= nowMillis)

@@ -39,7 +39,7 @@ class PeerConnectorTest {
     }
 
     @Test
-    void shouldCloseASocketThatIsBeingConnectedWhenItStops() throws Exception {
+    void shouldCloseConnectingSocketOnStop() throws Exception {
         try (SocketChannel channel = SocketChannel.open()) {
             connector.configure(channel);
             assertThat(channel.isOpen()).isTrue();
@@ -51,7 +51,7 @@ class PeerConnectorTest {
     }
 
     @Test
-    void shouldRefuseToConnectASocketWhenItHasStopped() throws Exception {
+    void shouldRejectNewSocketAfterStop() throws Exception {
         connector.stop();
         try (SocketChannel channel = SocketChannel.open()) {
             assertThatThrownBy(() -> connector.configure(channel)).isInstanceOf(ClosedChannelException.class);
@@ -61,14 +61,14 @@ class PeerConnectorTest {
 
     /** During a network outage, a member dials several times per second, possibly for days. */
     @Test
-    void shouldForgetASocketWhenTheSystemRefusesToConnectItAtOnce() {
+    void shouldReleaseSocketWhenConnectFailsImmediately() {
         // A TCP connect to a multicast address fails immediately.
         assertThat(connect(new InetSocketAddress("224.0.0.1", 2380))).isCompletedExceptionally();
         assertThat(connector.sockets()).isZero();
     }
 
     @Test
-    void shouldMakeTlsReadyOnlyWhenItIsToConnectToAnHttpsUrl() {
+    void shouldInitializeTlsOnFirstHttpsConnection() {
         SslContextFactory.Client tls = connector.getSslContextFactory();
         assertThatThrownBy(tls::getSslContext).isInstanceOf(IllegalStateException.class);
 
@@ -80,7 +80,7 @@ class PeerConnectorTest {
 
     /** The OS occasionally picks the destination port as the source port. This test forces that case. */
     @Test
-    void shouldLeaveThePortToItsOwnerWhenASocketReachesItself() {
+    void shouldReleasePortWhenSocketConnectsToItself() {
         InetSocketAddress peer = new InetSocketAddress(
                 InetAddress.getLoopbackAddress(), FreeUrls.next().getPort());
         connector.setBindAddress(peer);

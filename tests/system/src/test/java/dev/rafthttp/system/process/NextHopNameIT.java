@@ -84,7 +84,7 @@ class NextHopNameIT {
         // The JVM caches lookups for one second.
         await().atMost(TIMEOUT).until(() -> {
             assertThat(status()).isEqualTo(204);
-            return relay.output().contains("the last addresses of member.example are used");
+            return relay.output().contains("DNS lookup of member.example failed; using cached addresses");
         });
     }
 }
