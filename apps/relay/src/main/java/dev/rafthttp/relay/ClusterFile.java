@@ -17,18 +17,18 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The file {@code cluster.json}, in which a relay keeps what it has learned. With it the relay starts while all its targets are down.
- * Not thread-safe.
+ * Persists the discovered membership in {@code cluster.json}, so that the relay can start while all its targets are
+ * down. Not thread-safe.
  */
 final class ClusterFile {
     private final Path path;
     private final JsonFile file;
 
     /**
-     * What a relay has learned.
+     * The saved membership.
      *
-     * @param members all that it routes
-     * @param former those whose removal a member has confirmed, the oldest first
+     * @param members the routed members
+     * @param former the members whose removal was confirmed, oldest first
      */
     record Learned(Map<MemberId, RelayMember> members, Set<MemberId> former) {}
 
@@ -41,11 +41,11 @@ final class ClusterFile {
     }
 
     /**
-     * The identity of the relay that wrote the file; empty if there is no file.
+     * Returns the identity of the relay that wrote the file, or empty if the file does not exist.
      *
-     * @param local the name or ID of the member that it must have been beside; empty if it must have been alone
-     * @param cluster which it must have had; empty: any
-     * @throws StateFileException if the file cannot be understood, or is that of another relay
+     * @param local the expected name or ID of the local member, or empty for a standalone relay
+     * @param cluster the expected cluster, or empty to accept any
+     * @throws StateFileException if the file is invalid or belongs to another relay
      */
     Optional<Identity> identity(Optional<String> local, Optional<ClusterId> cluster) {
         return file.read(json -> {
@@ -63,9 +63,9 @@ final class ClusterFile {
     }
 
     /**
-     * Reads the file; empty if there is none.
+     * Returns the saved membership, or empty if the file does not exist.
      *
-     * @throws StateFileException if the file cannot be understood, or is that of another relay
+     * @throws StateFileException if the file is invalid or belongs to another relay
      */
     Optional<Learned> read(Topology topology) {
         return file.read(json -> {
@@ -87,9 +87,9 @@ final class ClusterFile {
     }
 
     /**
-     * Replaces the file, in one step, durably.
+     * Replaces the file atomically and durably.
      *
-     * @throws StateFileException if it cannot be written
+     * @throws StateFileException if the write fails
      */
     void write(Topology topology, Learned learned) {
         List<MemberDocument> members = learned.members().values().stream()

@@ -8,11 +8,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a relay must know before it listens.
+ * The cluster information that a relay needs before it can listen.
  *
- * @param local the member beside it; empty if it is alone
- * @param members those with which it starts; the local one is among them
- * @param list by which it has learned this, and goes until a target responds; empty if the options or the state have told it
+ * @param local the local member, or empty for a standalone relay
+ * @param members the initial members, including the local one
+ * @param list the member list to use until a target responds, or empty if the identity came from the options or the
+ *     saved state
  */
 public record Identity(
         ClusterId cluster, Optional<MemberId> local, List<RelayMember> members, Optional<MemberList> list) {}

@@ -25,11 +25,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the {@link Identity} of a relay that has no {@code --initial-cluster}: in its state directory, at its targets, or, while its
- * member cannot start without it, at the other members through their uplinks. Used by the thread that starts the relay.
+ * Determines the {@link Identity} of a relay started without {@code --initial-cluster}. Tries the state directory, then
+ * the targets, and then the uplinks, because a new local member cannot start without its relay. Runs on the startup
+ * thread.
  *
- * @param local the name or ID of the member beside the relay; empty if it is alone
- * @param cluster the only one that is accepted; empty: any
+ * @param local the name or ID of the local member, or empty for a standalone relay
+ * @param cluster the expected cluster, or empty to accept any
  */
 public record IdentityLookup(
         DiscoveryOptions discovery,
@@ -42,7 +43,7 @@ public record IdentityLookup(
 
     private static final Duration PAUSE = Duration.ofMillis(500);
 
-    /** Nobody has provided the result yet. */
+    /** Signals that the lookup should be retried. */
     private static final class NotYetException extends Exception {
         private static final long serialVersionUID = 1;
 
@@ -52,10 +53,10 @@ public record IdentityLookup(
     }
 
     /**
-     * Asks until it knows, and logs what it waits for.
+     * Retries the lookup until it succeeds, and logs the reason for waiting.
      *
-     * @return empty if the latch has reached 0 first
-     * @throws dev.rafthttp.admin.state.StateFileException if the state cannot be read, or is that of another relay
+     * @return the identity, or empty if {@code stop} is counted down first
+     * @throws dev.rafthttp.admin.state.StateFileException if the state is unreadable or belongs to another relay
      */
     public Optional<Identity> await(CountDownLatch stop) throws InterruptedException {
         Optional<Identity> kept = new ClusterFile(stateDir).identity(local, cluster);
@@ -97,7 +98,7 @@ public record IdentityLookup(
             throw new NotYetException(describe(replies) + "; expected the members of "
                     + cluster.map(id -> "cluster " + id).orElse("one cluster"));
         }
-        // A stale list most often lacks the newest member.
+        // Prefer the longest list, because a stale one usually lacks the newest member.
         MemberList list = replies.stream()
                 .flatMap(reply -> reply.of(clusters.iterator().next()).stream())
                 .max(Comparator.comparingInt(each -> each.members().size()))
@@ -130,7 +131,7 @@ public record IdentityLookup(
         List<ListedMember> found =
                 list.members().stream().filter(member -> member.isCalled(name)).toList();
         if (found.isEmpty()) {
-            // WIRE: "etcdctl member add" does not send the name. A member publishes it when it has joined.
+            // WIRE: "etcdctl member add" does not send the name. A member publishes its name after joining.
             found = list.members().stream()
                     .filter(member -> member.name().isEmpty())
                     .toList();

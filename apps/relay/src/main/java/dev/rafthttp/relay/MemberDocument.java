@@ -17,8 +17,8 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * A member in JSON, for the file and the API. Its form is {@code {"name": …, "frontend": URL or [URL…], "target" or
- * "uplink": URL}}.
+ * The JSON representation of a member in the API and the state files: {@code {"name": …, "frontend": URL or [URL…],
+ * "target" or "uplink": URL}}.
  */
 record MemberDocument(
         MemberId id,
@@ -28,7 +28,7 @@ record MemberDocument(
         Optional<URI> uplink,
         Optional<Boolean> learner) {
 
-    /** The file in which a relay keeps the members that were added and removed at run time. */
+    /** Returns the file that records membership changes made through the API. */
     static ChangesFile<RelayMember> file(Path folder, Topology topology) {
         return new ChangesFile<>(
                 folder.resolve("members.json"),
@@ -37,7 +37,6 @@ record MemberDocument(
                 member -> of(member, topology));
     }
 
-    /** Describes a member; {@link #parse} does the reverse. */
     static MemberDocument of(RelayMember member, Topology topology) {
         Optional<URI> nextHop = Optional.of(member.nextHop());
         boolean isDirect = topology.isDirect(member.id());
@@ -51,10 +50,10 @@ record MemberDocument(
     }
 
     /**
-     * Reads the body of a PUT.
+     * Parses the body of a PUT request.
      *
-     * @param known gives what the body may leave out: a member that the cluster lists. Empty for any other
-     * @throws IllegalArgumentException naming every error, with the value and what is expected
+     * @param known defaults for omitted fields, present only if the cluster lists the member
+     * @throws IllegalArgumentException if the body is invalid; the message lists every error
      */
     static RelayMember parse(MemberId id, JsonObject body, Topology topology, Optional<MemberDocument> known) {
         JsonObject json = known.map(Documents::object).orElseGet(JsonObject::new);
@@ -63,12 +62,12 @@ record MemberDocument(
         return parse(id, json, topology, body.has("frontend") || known.isEmpty());
     }
 
-    /** A member that the cluster lists, and that has no route. */
+    /** Returns the document for a listed member without a route. */
     static MemberDocument unrouted(MemberId id, String name) {
         return new MemberDocument(id, name, List.of(), Optional.empty(), Optional.empty(), Optional.empty());
     }
 
-    /** Reads a member in a file. */
+    /** Parses a member from a state file. */
     static RelayMember parseKept(MemberId id, JsonObject json, Topology topology) {
         return parse(id, json, topology, false);
     }

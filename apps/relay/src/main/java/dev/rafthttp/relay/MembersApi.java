@@ -13,7 +13,7 @@ import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
-/** Serves {@code /v1/members}: shows the members that a relay routes, and changes them one by one. */
+/** Serves {@code /v1/members}, which lists, adds, updates and removes the routed members. */
 final class MembersApi extends MemberResource {
     static final String PATH = "/v1/members";
 
@@ -21,7 +21,7 @@ final class MembersApi extends MemberResource {
     private final Membership membership;
     private final Function<MemberId, Optional<String>> listedNames;
 
-    /** @param listedNames gives the name of a member that the cluster lists */
+    /** @param listedNames returns a member's name if the cluster lists the member */
     MembersApi(Topology topology, Membership membership, Function<MemberId, Optional<String>> listedNames) {
         super(PATH, "member");
         this.topology = topology;

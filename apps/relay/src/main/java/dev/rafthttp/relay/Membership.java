@@ -24,14 +24,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members that the relay routes: at first those of the options or of the state directory, later as the API and the
- * {@link MembershipWatcher} change them. A change is on disk before it takes effect.
+ * The set of routed members. It is initialized from the options and the state directory, and updated by the API and the
+ * {@link MembershipWatcher}. Each change is persisted before it takes effect.
  *
- * <p>One change at a time is made, under this object's lock, which is held while names are looked up, member proxies change
- * and files are written. Readers take no lock: they see the members either before a change or after it.
+ * <p>Changes are serialized by this object's lock, which is held during DNS lookups, proxy updates and file writes.
+ * Readers use an immutable snapshot and do not lock.
  */
 final class Membership {
-    /** Each is asked about once after a start. Older ones get a 404, and not the 410 that stops them. */
+    /** Limits the removals to reconfirm after a restart. Older removed members receive 404 instead of 410. */
     private static final int MAX_FORMER = 32;
 
     private final Map<MemberId, String> names;
@@ -44,8 +44,8 @@ final class Membership {
     private final MemberProxies proxies;
 
     /**
-     * The former members whose removal has been confirmed in this run. Only these are refused, because a restore from a backup can
-     * bring a member back, and a 410 would stop it.
+     * Former members whose removal was confirmed in this run. Only these are rejected, because restoring a backup can
+     * bring a member back, and a 410 would shut it down.
      */
     private final Set<MemberId> confirmed = ConcurrentHashMap.newKeySet();
 
@@ -53,10 +53,10 @@ final class Membership {
     private boolean closed;
 
     /**
-     * Never changed; a new one replaces it.
+     * An immutable snapshot of the membership.
      *
-     * @param changes those that the API has made
-     * @param former the members whose removal a target has confirmed, the oldest first
+     * @param changes the changes made through the API
+     * @param former the members whose removal a target has confirmed, oldest first
      */
     private record State(
             Map<MemberId, RelayMember> members, ChangesFile.Changes<RelayMember> changes, Set<MemberId> former) {
@@ -79,9 +79,9 @@ final class Membership {
     }
 
     /**
-     * @param names kept up to date with the names of the members, against which certificates are checked
-     * @param folder the state folder
-     * @throws StateFileException if a file in it cannot be read
+     * @param names updated with the member names, for certificate verification
+     * @param directory the state directory
+     * @throws StateFileException if a state file cannot be read
      */
     Membership(Map<MemberId, String> names, RelayOptions options, Path folder, MemberProxies proxies) {
         this.names = names;
@@ -108,8 +108,8 @@ final class Membership {
     }
 
     /**
-     * Returns a member as it was learned, with the name and the uplink from the options or the API. A learned target stays
-     * until it fails, because the options may describe where the member was before it moved.
+     * Merges a saved member with the name and uplink from the options or the API. The saved target is kept until it
+     * fails, because the options may predate a move.
      */
     private RelayMember resumed(RelayMember kept, @Nullable RelayMember given) {
         if (given == null) {
@@ -129,7 +129,7 @@ final class Membership {
             all().forEach(this::checkScheme);
             learned.orElseThrow().write(topology, state.learned());
         }
-        // This must come before any frontend listens.
+        // Removals must be in effect before any frontend accepts requests.
         state.changes.removed().forEach(id -> proxies.remove(Removal.byApi(id)));
         proxies.start(state.members.values());
     }
@@ -141,7 +141,7 @@ final class Membership {
         }
     }
 
-    /** Waits for a change that is under way. The watcher makes none after this. */
+    /** Waits for any change in progress, and ignores later changes from the watcher. */
     synchronized void close() {
         closed = true;
     }
@@ -158,7 +158,6 @@ final class Membership {
         return Optional.ofNullable(state.members.get(id));
     }
 
-    /** The member with a name. */
     Optional<MemberId> named(String name) {
         return state.members.values().stream()
                 .filter(member -> member.name().equals(name))
@@ -166,12 +165,12 @@ final class Membership {
                 .findAny();
     }
 
-    /** The members whose removal a target has confirmed, in this run or an earlier one. */
+    /** Returns the members whose removal a target has confirmed in this or an earlier run. */
     Set<MemberId> former() {
         return state.former;
     }
 
-    /** Whether a member's requests get status 410. */
+    /** Returns whether the member's requests are rejected with 410. */
     boolean isRefused(MemberId id) {
         return confirmed.contains(id) || state.changes.removed().contains(id);
     }
@@ -180,12 +179,12 @@ final class Membership {
         return state.changes.put().containsKey(id);
     }
 
-    /** Whether people have named a member, in the options or through the API. */
+    /** Returns whether the member was configured explicitly, in the options or through the API. */
     boolean isConfigured(MemberId id) {
         return configured.contains(id) || topology.isLocal(id) || isSetByApi(id);
     }
 
-    /** Whether a URL leads neither to this relay nor to another member. */
+    /** Returns whether the URL is used by neither this relay nor another member. */
     boolean isFreeAsNextHop(MemberId id, URI url) {
         return !LocalAddresses.reaches(url, api)
                 && all().stream()
@@ -194,7 +193,7 @@ final class Membership {
                                         .anyMatch(listener -> LocalAddresses.reaches(url, listener)));
     }
 
-    /** Why a URL cannot be a frontend of a member; empty if it can, or is one. */
+    /** Returns the reason that the URL cannot be the member's frontend, or empty if it is usable. */
     Optional<String> obstacleAt(RelayMember member, URI url) {
         if (!url.getScheme().equals(topology.scheme())) {
             return Optional.of("its peer URL is " + url + ", and the relay listens with " + topology.scheme());
@@ -218,13 +217,12 @@ final class Membership {
     }
 
     /**
-     * Adds a member, or changes its name and URLs, for the API.
+     * Adds or updates a member on behalf of the API. The membership is unchanged on failure.
      *
-     * @throws IllegalArgumentException if another member has its name or one of its URLs, or a next hop would be this
-     *     relay itself
-     * @throws RejectedRequestException if there are too many members
-     * @throws CannotListenException if a frontend cannot be bound; nothing has changed then
-     * @throws StateFileException if the change cannot be written; nothing has changed then
+     * @throws IllegalArgumentException if the name or a URL is in use, or a next hop points to this relay
+     * @throws RejectedRequestException if the member limit is reached
+     * @throws CannotRunException if a frontend cannot be bound, or the heap is too small for another member
+     * @throws StateFileException if the change cannot be persisted
      */
     synchronized void put(RelayMember member) {
         put(member, state.changes.with(member.id(), member));
@@ -232,9 +230,9 @@ final class Membership {
     }
 
     /**
-     * The same for what the cluster says. Does nothing if the API has changed the member meanwhile.
+     * Adds or updates a discovered member, unless the API has changed it concurrently.
      *
-     * @param expected the member as the caller has seen it
+     * @param expected the member's state when the caller read it
      */
     synchronized void follow(Optional<RelayMember> expected, RelayMember member) {
         Optional<RelayMember> present = find(member.id());
@@ -271,7 +269,7 @@ final class Membership {
         learned.ifPresent(cluster -> cluster.write(topology, after.learned()));
     }
 
-    /** The new name holds before the member proxy changes, because certificates are checked by it. */
+    /** Updates the name before the proxy, because certificates are verified against the name. */
     private void putProxy(RelayMember member) {
         names.put(member.id(), member.name());
         try {
@@ -305,7 +303,7 @@ final class Membership {
         }
     }
 
-    /** Refuses a next hop at which the relay itself listens, even if the URL is written differently. */
+    /** Rejects a next hop that resolves to one of the relay's own listen addresses. */
     private void checkLeadsElsewhere(RelayMember member) {
         List<URI> frontends = topology.listens(member);
         checkLeadsElsewhere(member, frontends);
@@ -330,9 +328,9 @@ final class Membership {
     }
 
     /**
-     * Removes a member, even if the relay does not know it. From then on its requests are refused.
+     * Removes a member, known or not, and rejects its future requests.
      *
-     * @throws StateFileException if the change cannot be written; nothing has changed then
+     * @throws StateFileException if the change cannot be persisted, in which case nothing changes
      */
     synchronized void remove(MemberId id) {
         State next = state.without(id, state.changes.without(id));
@@ -342,9 +340,9 @@ final class Membership {
     }
 
     /**
-     * The same for a member whose removal another one has confirmed.
+     * Removes a member whose removal was confirmed by {@code witness}.
      *
-     * @throws StateFileException if the change cannot be written; nothing has changed then
+     * @throws StateFileException if the change cannot be persisted, in which case nothing changes
      */
     synchronized void removeConfirmed(MemberId id, MemberId witness) {
         if (closed) {

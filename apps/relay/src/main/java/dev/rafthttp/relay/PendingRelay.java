@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Function;
 
-/** A relay that has to learn its {@link Identity} before it can be made. Started and closed by one thread. */
+/** Creates and starts a relay once its {@link Identity} is known. Must be started and closed by the same thread. */
 public final class PendingRelay implements Service {
     private final IdentityLookup lookup;
     private final Function<Identity, Relay> make;
@@ -14,7 +14,7 @@ public final class PendingRelay implements Service {
     private final CountDownLatch stop;
     private Optional<Relay> relay = Optional.empty();
 
-    /** @param stop ends the wait when it is counted down */
+    /** @param stop cancels the lookup when counted down */
     public PendingRelay(IdentityLookup lookup, Function<Identity, Relay> make, Duration grace, CountDownLatch stop) {
         this.lookup = lookup;
         this.make = make;
@@ -22,7 +22,7 @@ public final class PendingRelay implements Service {
         this.stop = stop;
     }
 
-    /** Returns when the relay runs, or was told to stop. */
+    /** Blocks until the relay is running or the lookup is canceled. */
     @Override
     public void start() {
         try {

@@ -29,7 +29,10 @@ import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A running relay: its proxies, its members and its API. Started once, by one thread, which also closes it. */
+/**
+ * The relay service, which owns the member proxies, the membership and the API. Must be started once and closed by the
+ * same thread.
+ */
 public final class Relay implements Service {
     private static final Logger LOG = LoggerFactory.getLogger(Relay.class);
 
@@ -46,15 +49,14 @@ public final class Relay implements Service {
     private final AdminApi api;
 
     /**
-     * @throws StateFileException if there is a file of members that cannot be read
-     * @throws dev.rafthttp.admin.config.CannotRunException if another process uses its directory, or it cannot be created or
-     *     written
+     * @throws StateFileException if a state file cannot be read
+     * @throws dev.rafthttp.admin.config.CannotRunException if the state directory is locked or not writable
      */
     public Relay(RelayOptions options) {
         this(options, any -> {});
     }
 
-    /** @param watch sees every message, in the way of the others: it must not block */
+    /** @param observer called for every message on the forwarding path; must not block */
     public Relay(RelayOptions given, Consumer<Message> watch) {
         Map<MemberId, String> names = new ConcurrentHashMap<>();
         options = given.withTopology(given.topology().withMemberNames(id -> names.getOrDefault(id, id.toString())));
@@ -107,7 +109,7 @@ public final class Relay implements Service {
                 ServiceThreads.named("api"));
     }
 
-    /** The directory for the uploads of other relays, if there are any and the quota is not 0. */
+    /** Returns the store for uploads from other relays, or empty if the relay is standalone or the quota is 0. */
     private Optional<FileSnapshotStore> uploads() {
         long quota = options.storage().snapshotQuota();
         if (options.topology().local().isEmpty() || quota == 0) {
@@ -138,7 +140,8 @@ public final class Relay implements Service {
     }
 
     /**
-     * Binds all ports before it dials a member. If another process has one of them, it is most often the same relay.
+     * Starts the relay. Binds all ports before dialing, so that a duplicate process fails without disturbing the
+     * members.
      *
      * @throws dev.rafthttp.admin.http.CannotListenException if a URL cannot be bound
      */
@@ -177,21 +180,21 @@ public final class Relay implements Service {
     }
 
     /**
-     * Makes faults beside those that are there.
+     * Adds fault injection rules to the active ones.
      *
-     * @param plan as the body of {@code PUT /v1/faults}
-     * @throws IllegalArgumentException naming every error
+     * @param plan the rules, in the format of {@code PUT /v1/faults}
+     * @throws IllegalArgumentException if the plan is invalid; the message lists every error
      */
     public void addFaults(JsonObject plan) {
         instruments.faults().orElseThrow().add(plan, membership::named);
     }
 
-    /** Ends all faults. */
+    /** Removes all fault injection rules. */
     public void endFaults() {
         instruments.faults().orElseThrow().clear();
     }
 
-    /** What was found so far of Raft's safety; empty if nothing is checked. */
+    /** Returns the safety violations found so far, or empty if safety checking is disabled. */
     public Optional<SafetyReport> safety() {
         return instruments.safety().report();
     }
@@ -216,7 +219,7 @@ public final class Relay implements Service {
     public void close() {
         watcher.ifPresent(MembershipWatcher::close);
         membership.close();
-        // Before the member proxies, whose end would otherwise cause an event for every lane.
+        // Close the API first, or closing the proxies would publish an event for every lane.
         api.close();
         proxies.close();
         memberLists.close();

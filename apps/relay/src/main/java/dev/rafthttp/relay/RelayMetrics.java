@@ -20,8 +20,8 @@ import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 
 /**
- * What a relay tells Prometheus of the traffic between its members, and of connections to its frontends. It is read from
- * what the relay counts anyway. Traffic of removed members is left out. All traffic of unauthenticated clients is one direction.
+ * Exports the relay's traffic and connection counters to Prometheus. Removed members are omitted, and traffic from
+ * unauthenticated clients is aggregated under one label.
  */
 final class RelayMetrics {
     private static final String OTHER = "other";
@@ -29,7 +29,6 @@ final class RelayMetrics {
     private final Membership membership;
     private final Traffic traffic;
 
-    /** Reads one direction. */
     private interface DirectionReader {
         void read(String from, String to, DirectionCounts counts);
     }

@@ -14,12 +14,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The settings of a relay.
+ * The relay configuration.
  *
- * @param members in the order of {@code --initial-cluster}
- * @param discovery how it follows its cluster; empty if only the API changes the members
- * @param firstList the members that it assumes until a target responds; see {@link Identity}
- * @param shutdownGrace how long the relay may take to shut down
+ * @param members the initial members, in {@code --initial-cluster} order
+ * @param discovery the discovery settings, or empty if members change only through the API
+ * @param firstList the member list to use until a target responds; see {@link Identity}
+ * @param shutdownGrace the maximum duration of a graceful shutdown
  */
 public record RelayOptions(
         Topology topology,
@@ -32,7 +32,7 @@ public record RelayOptions(
         TransportSettings transport,
         Experiment experiment) {
 
-    /** A relay with fixed members. */
+    /** Creates options with discovery disabled. */
     public RelayOptions(
             Topology topology,
             List<RelayMember> members,

@@ -26,7 +26,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 
-/** Collects what {@code GET /v1/status} and the other endpoints show. Any thread. */
+/** Supplies the relay's status and metrics to the admin API. Thread-safe. */
 final class RelayStatus implements AdminApi.Subject {
     private final Topology topology;
     private final Membership membership;
@@ -37,12 +37,12 @@ final class RelayStatus implements AdminApi.Subject {
     private final int maxMessageBytes;
 
     /**
-     * The response.
+     * The response body of {@code GET /v1/status}.
      *
      * @param form {@code alone} or {@code uplink}
-     * @param decodeErrors the sum of all directions; the same holds for {@code corrupt}
-     * @param refused the number of refused requests to the API, by the status of the response
-     * @param others the messages whose sender or receiver is not a member
+     * @param decodeErrors the total over all directions, as is {@code corrupt}
+     * @param refused the number of rejected API requests, by status code
+     * @param others the counters for messages whose sender or receiver is not a member
      */
     private record Document(
             ClusterId cluster,
@@ -62,7 +62,6 @@ final class RelayStatus implements AdminApi.Subject {
             Counts others,
             List<OneProxy> proxies) {}
 
-    /** The counts of one direction. */
     private record Counts(
             Optional<MemberId> from,
             Optional<MemberId> to,
@@ -101,7 +100,7 @@ final class RelayStatus implements AdminApi.Subject {
         }
     }
 
-    /** @param run the ID of this run, which its events also have */
+    /** @param run the run ID, which also appears in events */
     RelayStatus(
             Topology topology,
             Membership membership,
@@ -129,7 +128,7 @@ final class RelayStatus implements AdminApi.Subject {
         return proxies.threads();
     }
 
-    /** The API opens after all frontends, so nothing can be missing. */
+    /** Always reports ready, because the API starts after all frontends. */
     @Override
     public Optional<String> notReady() {
         return Optional.empty();

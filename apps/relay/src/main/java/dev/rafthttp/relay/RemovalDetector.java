@@ -15,7 +15,7 @@ import java.util.Set;
  * enough, because the list may be stale. The member that served the list must also respond with 410. Not thread-safe.
  */
 final class RemovalDetector {
-    /** etcd logs every such request, so they back off exponentially up to this interval. */
+    /** etcd logs every confirmation request, so requests back off exponentially up to this interval. */
     private static final int MAX_BACKOFF_ROUNDS = 64;
 
     private final Topology topology;

@@ -6,13 +6,13 @@ import java.net.URI;
 import java.util.List;
 
 /**
- * A member of the cluster whose messages cannot pass this relay until somebody acts.
+ * A cluster member that this relay cannot route without operator action.
  *
- * @param peerUrls where the cluster looks for it
- * @param reason the cause, for the operator
+ * @param peerUrls the member's advertised peer URLs
+ * @param reason a human-readable cause
  */
 record Unrouted(MemberId id, String name, List<URI> peerUrls, String reason) {
-    /** Describes a member at whose target another member listens. */
+    /** Describes a member whose target is occupied by another member. */
     static Unrouted misrouted(RelayMember member) {
         return new Unrouted(
                 member.id(),

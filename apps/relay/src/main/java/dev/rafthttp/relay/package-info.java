@@ -1,4 +1,4 @@
-/** {@code rafthttp relay}: stands between the members of an etcd cluster. */
+/** Implements {@code rafthttp relay}, a proxy for the peer traffic of an etcd cluster. */
 @NullMarked
 package dev.rafthttp.relay;
 

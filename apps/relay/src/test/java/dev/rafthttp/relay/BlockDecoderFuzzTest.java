@@ -23,8 +23,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ArgumentsSource;
 
 /**
- * Gives anything to the decoder of blocks, with zstd. The first byte says whether there are checksums. It fails as documented, yields
- * the same wherever the bytes are cut and the sink pauses, and frees all memory. The frames have targets of their own.
+ * Fuzzes the block decoder with zstd enabled. The first input byte enables checksums. The decoder must throw only
+ * documented exceptions, produce the same output regardless of chunking and pauses, and release all memory.
  */
 public class BlockDecoderFuzzTest {
     /** 18 blocks of 4 bytes can make the decoder replace its buffer of 132 KiB, and each input is decoded twice. */
@@ -34,7 +34,7 @@ public class BlockDecoderFuzzTest {
 
     private record Outcome(long bytes, long digest, int mismatches, String end) {}
 
-    /** For Jazzer, which {@code .ci/fuzz} runs. */
+    /** The Jazzer entry point, run by {@code .ci/fuzz}. */
     public static void fuzzerTestOneInput(byte[] input) {
         Cost.check(input, ALLOCATED_PER_BYTE, BlockDecoderFuzzTest::check);
     }
@@ -79,11 +79,11 @@ public class BlockDecoderFuzzTest {
         return new Outcome(frames.bytes, frames.digest.getValue(), mismatches.get(), end);
     }
 
-    /** Takes any bytes for frames, and is their sink. */
+    /** A frame decoder and sink that accepts arbitrary bytes and hashes them. */
     private static final class Digest implements FrameDecoder, FrameSink {
         private static final int FRAME_BYTES = 500;
 
-        /** A few bytes may stand for 128 KiB, so only a limit of the output bounds the time. */
+        /** Bounds the run time, because a few input bytes can expand to 128 KiB. */
         private static final int MAX_BYTES = 4 << 20;
 
         private final CRC32 digest = new CRC32();

@@ -24,7 +24,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.stream.Collectors;
 
-/** A relay that follows its cluster in quick rounds, and that a test can restart on the same state. */
+/** A restartable relay with discovery enabled and a short polling interval. */
 final class FollowingRelay implements AutoCloseable {
     private final RelayOptions options;
     private Relay relay;
@@ -48,7 +48,7 @@ final class FollowingRelay implements AutoCloseable {
         return new DiscoveryOptions(Map.of(), targets, offset, uplinks, Duration.ofMillis(10));
     }
 
-    /** The identity that {@code --initial-cluster} gives. */
+    /** Returns the identity that {@code --initial-cluster} would produce. */
     static Identity derived(Topology topology, RelayMember... members) {
         return new Identity(topology.cluster(), topology.local(), List.of(members), Optional.empty());
     }
@@ -73,7 +73,7 @@ final class FollowingRelay implements AutoCloseable {
                 .toList();
     }
 
-    /** Waits until a member is unrouted for a reason with these words. */
+    /** Waits until the member is unrouted with a reason that contains the text. */
     void awaitUnrouted(MemberId id, String words) {
         await().untilAsserted(() -> assertThat(whyUnrouted(id)).contains(words));
     }
@@ -89,7 +89,7 @@ final class FollowingRelay implements AutoCloseable {
         return options.api().listen();
     }
 
-    /** The whole response of its API. */
+    /** Sends an API request and returns the raw response. */
     String request(String methodAndPath, String body) {
         try (RawConnection api = RawConnection.to(api())) {
             return api.send(methodAndPath + " HTTP/1.0\nContent-Type: application/json\nContent-Length: "

@@ -29,8 +29,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Messages that Raft forwards with the {@code from} of another member: c sends a what b first took. They go the way of
- * c's own, also where b has no member proxy.
+ * Tests messages that Raft forwards for another member: c sends a message to a with {@code from} set to b. They must be
+ * routed like c's own messages.
  */
 class ForwardedMessagesIT {
     private static final List<MessageType> FORWARDED =
@@ -39,11 +39,11 @@ class ForwardedMessagesIT {
 
     private final List<AutoCloseable> running = new ArrayList<>();
 
-    /** The address at which a member really listens. Nobody listens at that of b. */
+    /** The members' listen addresses. Member b is never started. */
     private final Map<MemberId, URI> targets =
             Map.of(Relays.A, Relays.freeUrl(), Relays.B, Relays.freeUrl(), Relays.C, Relays.freeUrl());
 
-    /** Where a and c look for the members. */
+    /** The peer URLs that a and c dial. */
     private Map<MemberId, URI> frontendsOfA = Map.of();
 
     private Map<MemberId, URI> frontendsOfC = Map.of();
@@ -128,7 +128,7 @@ class ForwardedMessagesIT {
         return relay;
     }
 
-    /** An etcd member, as far as its transport goes. */
+    /** Starts a transport that simulates an etcd member. */
     private JettyRaftTransport member(MemberId id, Map<MemberId, URI> frontends, RecordingCallback inbox) {
         URI target = targets.get(id);
         JettyRaftTransport transport = JettyRaftTransport.builder(id, Relays.CLUSTER)
@@ -149,9 +149,9 @@ class ForwardedMessagesIT {
     private void forwardFromC() {
         JettyRaftTransport a = member(Relays.A, frontendsOfA, inboxOfA);
         JettyRaftTransport c = member(Relays.C, frontendsOfC, new RecordingCallback());
-        // By the stream, not by a post.
+        // Wait for the streams, so that no message is posted.
         await().atMost(LIMIT).until(() -> isAttached(c) && isAttached(a));
-        // On a busy machine a first stream may be given up, with what is on it.
+        // Under load, the first stream may time out and lose its messages.
         await().atMost(LIMIT).until(() -> {
             c.send(heartbeat(1));
             return hasCome(heartbeat(1));
@@ -163,7 +163,7 @@ class ForwardedMessagesIT {
                     .setFrom(Relays.B.value())
                     .build());
         }
-        // Behind them on the same stream: what has not come by then is lost.
+        // This heartbeat follows them on the same stream, so it arrives last.
         c.send(heartbeat(2));
         await().atMost(LIMIT).until(() -> hasCome(heartbeat(2)));
     }
@@ -186,7 +186,7 @@ class ForwardedMessagesIT {
                 .anyMatch(peer -> peer.lanes().get(Lane.MESSAGE).attached());
     }
 
-    /** Each counts as c's, coming and going. MsgProp passes a queue of its own. */
+    /** Asserts that the messages are attributed to c. Order is not checked, because MsgProp has its own queue. */
     private void assertForwarded(Relay relay) {
         await().atMost(LIMIT)
                 .untilAsserted(() -> assertThat(

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The paths that are not the transport's, over sockets: what one side writes, the other reads. */
+/** Tests the forwarding of non-Raft requests over real sockets. */
 class ForwarderIT {
     private final ScriptedOrigin origin = new ScriptedOrigin();
     private final URI frontend = Relays.freeUrl();
@@ -98,7 +98,7 @@ class ForwarderIT {
         }
     }
 
-    /** A member that ends closes the connections to it, and one that goes on closes those that nobody uses. */
+    /** etcd closes idle connections, so the frontend must do the same. */
     @Test
     void shouldCloseTheUnusedConnectionButNotTheOneThatWaitsWhenBothAreSilent() {
         try (RawConnection waiting = RawConnection.to(frontend);
@@ -156,7 +156,7 @@ class ForwarderIT {
         }
     }
 
-    /** A client that writes all of its request before it reads. */
+    /** The client writes the entire request before it reads the response. */
     @Test
     void shouldBeHeardToRespond413WhenTheWholeBodyIsWrittenFirst() {
         byte[] body = new byte[32 << 20];
@@ -210,7 +210,7 @@ class ForwarderIT {
         }
     }
 
-    /** With its default election timeout, etcd dials for 2 s. */
+    /** With the default election timeout, etcd's dial timeout is 2 s. */
     @Test
     void shouldHangUpNoSoonerThanEtcdWouldWhenTheNextHopIgnoresConnections() throws IOException {
         origin.fillBacklog();

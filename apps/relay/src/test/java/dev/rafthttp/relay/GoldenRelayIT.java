@@ -27,12 +27,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What each version of etcd wrote passes a relay unchanged: which fields are set, too, and not only their values. */
+/** Verifies that traffic captured from each etcd version is relayed unchanged, including field presence. */
 class GoldenRelayIT {
     private static final MemberId WRITER = new MemberId(GoldenStream.WRITER);
     private static final MemberId READER = new MemberId(GoldenStream.READER);
 
-    /** For tests of posts. */
     static final List<String> FOLDERS = GoldenStream.FOLDERS;
 
     private final ScriptedOrigin writer = new ScriptedOrigin();
@@ -42,7 +41,7 @@ class GoldenRelayIT {
     private final Relay relay = new Relay(Relays.options(
             Relays.member(WRITER, frontendOfWriter, writer.url()), Relays.member(READER, frontendOfReader, reader)));
 
-    /** The one that the writer has written; it stays open until the end of the test. */
+    /** The stream that carries the capture, kept open until the test ends. */
     private volatile @Nullable RawConnection stream;
 
     @BeforeEach
@@ -64,8 +63,8 @@ class GoldenRelayIT {
     }
 
     /**
-     * Writes the capture on a stream of its lane, and refuses all else. On a busy machine the relay may give up the first stream
-     * before it has read anything, and asks for another.
+     * Serves the capture on its lane and rejects all other requests. Loops because the relay may time out and redial
+     * under load.
      */
     private void write(GoldenStream golden, RecordingCallback raft) {
         while (true) {
@@ -100,7 +99,7 @@ class GoldenRelayIT {
     }
 
     static Stream<GoldenStream> streams() {
-        // Link heartbeats belong to one connection, and do not pass.
+        // Link heartbeats are per connection and are not forwarded.
         return GoldenStream.all().filter(golden -> !golden.name().endsWith("heartbeats"));
     }
 
@@ -113,20 +112,20 @@ class GoldenRelayIT {
         try (JettyRaftTransport member = JettyRaftTransport.builder(READER, Relays.CLUSTER)
                 .advertisedUrls(List.of(frontendOfReader))
                 .peerDialect(Dialect.ETCD)
-                // Only the first stream brings the capture, so no dial may be given up.
+                // The capture is sent only once, so dials must not time out.
                 .unreachableTimeout(Duration.ofSeconds(20))
                 .listen(reader.getHost(), reader.getPort())
                 .build(raft)) {
             member.addPeer(WRITER, List.of(frontendOfWriter));
             member.start();
 
-            // A capture also has what no Raft sends to another member.
+            // Captures include messages that Raft never sends to a peer.
             MessageRules rules = new MessageRules(READER, removed -> false, false);
             List<Message> passing = golden.messages().stream()
                     .filter(message -> rules.checkReceived(message, WRITER, golden.lane()) == null)
                     .toList();
             await().atMost(Duration.ofMinutes(1)).until(() -> raft.processed().size() >= passing.size());
-            // Some overtake others: proposals, and those that were posted because a stream was not open yet.
+            // Proposals, and messages posted before a stream opens, may be reordered.
             assertThat(raft.processed()).containsExactlyInAnyOrderElementsOf(passing);
         }
     }
@@ -143,7 +142,7 @@ class GoldenRelayIT {
         passes("/raft/snapshot", GoldenStream.read(folder + "/raft-snapshot.bin"));
     }
 
-    /** The writer posts to the reader, whom the scripted member simulates here. */
+    /** Posts the body through the relay and asserts that the target receives it unchanged. */
     private void passes(String path, byte[] body) {
         try (ScriptedOrigin target = new ScriptedOrigin();
                 RawConnection client = RawConnection.to(frontendOfReader)) {

@@ -33,7 +33,6 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Questions about the members while they change. */
 class MembershipTest {
     private static final RelayMember MEMBER =
             Relays.member(Relays.A, URI.create("http://127.0.0.1:11380"), URI.create("http://127.0.0.1:21380"));
@@ -59,7 +58,7 @@ class MembershipTest {
         proxies.close();
     }
 
-    /** A change holds the lock while names are looked up, which takes seconds when the name server is silent. */
+    /** A change holds the lock during DNS lookups, which can block for seconds. */
     @Test
     void shouldRespondWhileAChangeIsUnderWay() throws Exception {
         List<RelayMember> all;
@@ -83,7 +82,7 @@ class MembershipTest {
         assertThat(membership.find(Relays.A)).isEmpty();
     }
 
-    /** The name decides which certificate the member may have. */
+    /** The name determines which certificate is accepted for the member. */
     @Test
     void shouldKeepTheNameOfAMemberWhenItsNewFrontendCannotBeBound() throws Exception {
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {

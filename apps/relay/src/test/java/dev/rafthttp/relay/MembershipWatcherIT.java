@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A relay in front of members a and b, whose lists a test writes. */
+/** Tests a standalone relay in front of members a and b, which serve scripted member lists. */
 class MembershipWatcherIT {
     private static final int OFFSET = -1;
 
@@ -113,7 +113,7 @@ class MembershipWatcherIT {
     @Test
     void shouldFindTheTargetByTheRuleAndKeepItWhenTheRelayRestartsWithoutMembers() {
         start(OptionalInt.of(OFFSET));
-        // A port at which nothing listens, whatever else runs on this machine.
+        // Use an unusual loopback address to avoid port conflicts with other processes.
         URI peerUrl = URI.create("http://127.0.0.77:" + frontendOfC.getPort());
         bothList(listedA, listedB, voter(C, peerUrl));
         RelayMember learned = relay.awaitMember(C);

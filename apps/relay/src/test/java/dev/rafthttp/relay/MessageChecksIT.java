@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What b sends is checked before the tap, a fault rule or the stream to a gets it. The test simulates both members. */
+/** Verifies that messages from b are validated before they reach the tap, the fault rules or member a. */
 class MessageChecksIT {
     private static final String TERM_AS_BYTES = "2200";
     private static final String UNKNOWN_TYPE_TOO = "0863";
@@ -59,7 +59,7 @@ class MessageChecksIT {
         writer.headers();
         writer.send("HTTP/1.1 200 OK\n" + Relays.OF_CLUSTER + "Transfer-Encoding: chunked\n\n");
         assertThat(reader.headers()).startsWith("HTTP/1.1 200 ");
-        // The first link heartbeat: the stream is attached.
+        // The first link heartbeat shows that the stream is attached.
         reader.bytes(1);
     }
 

@@ -29,7 +29,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@code POST /raft}, over sockets: validated, posted again, counted, and given the member's response. */
+/** Tests the validation, forwarding and accounting of {@code POST /raft} over real sockets. */
 class PostIT extends RelayFixture {
     private static final byte[] MESSAGE = message().build().toByteArray();
 
@@ -94,7 +94,7 @@ class PostIT extends RelayFixture {
     void shouldShowTheMessageToWhoTaps() {
         try (RawConnection tap = RawConnection.to(options.api().listen());
                 RawConnection client = RawConnection.to(frontend)) {
-            // HTTP/1.0, so that the response is the lines alone.
+            // Use HTTP/1.0 to avoid chunked encoding.
             tap.send("GET /v1/tap?type=MsgApp HTTP/1.0\n\n");
             assertThat(tap.headers()).startsWith("HTTP/1.1 200 ");
 
@@ -172,7 +172,7 @@ class PostIT extends RelayFixture {
         awaitCounts(1, 0, Map.of("refused", 1L));
     }
 
-    /** WIRE: etcd stops for good at any 403 to a post. */
+    /** WIRE: etcd shuts down permanently if a post receives 403. */
     @ParameterizedTest
     @ValueSource(strings = {"RBAC: access denied", "", "cannot process message to mismatch member\n"})
     void shouldRespond502WithItsWordsWhenAProxyForbids(String words) {
@@ -370,7 +370,7 @@ class PostIT extends RelayFixture {
                 .allSatisfy(counts -> assertThat(counts.types()).isEmpty());
     }
 
-    /** The member does not respond in this test. So a response is the relay's own. */
+    /** The member never responds in this test, so every response is the relay's. */
     @ParameterizedTest
     @CsvSource({
         "post /raft, X-Server-From: b, 405",
@@ -417,7 +417,7 @@ class PostIT extends RelayFixture {
                 .startsWith("HTTP/1.1 502 ");
     }
 
-    /** WIRE: a malformed version ends etcd's process, and etcd posts to the URLs of a sender that it does not know. */
+    /** WIRE: a malformed version crashes etcd, and etcd posts to the URLs that an unknown sender advertises. */
     @ParameterizedTest
     @ValueSource(strings = {"/raft", "/raft/snapshot"})
     void shouldGiveTheMemberNoHeaderThatTheSenderHasChosen(String path) {
@@ -442,7 +442,7 @@ class PostIT extends RelayFixture {
 
     @Test
     void shouldGiveTheMemberWhatWasValidatedWhenGoWouldReadTheBytesDifferently() {
-        // A tag of more than 32 bits: to Java "from" is b, and to Go it stays c.
+        // The tag exceeds 32 bits, so Java decodes "from" as b, and Go as c.
         byte[] ambiguous = ByteString.copyFrom(MESSAGE)
                 .concat(ByteString.fromHex("180c98808080100b"))
                 .toByteArray();

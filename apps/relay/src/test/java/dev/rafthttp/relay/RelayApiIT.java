@@ -38,7 +38,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The relay's API, over HTTP; what it changes is looked for at the frontends. */
+/** Tests the relay's HTTP API and its effects on the frontends. */
 class RelayApiIT {
     private final HttpClient http = HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
@@ -105,12 +105,12 @@ class RelayApiIT {
                 .toList();
     }
 
-    /** Through a frontend: the response of the member behind it. */
+    /** Returns whether a request to the frontend reaches the member. */
     private static boolean passes(URI frontend, ScriptedOrigin member) {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send("GET /version HTTP/1.1\nHost: a\n\n");
             while (true) {
-                // Other members' member proxies dial streams here too.
+                // Skip stream requests from the other member proxies.
                 try (RawConnection next = member.accept()) {
                     boolean probe = next.headers().startsWith("GET /version ");
                     next.send("HTTP/1.1 404 Not Found\nContent-Length: 0\n\n");
@@ -212,7 +212,7 @@ class RelayApiIT {
             client.send("GET /version HTTP/1.1\nHost: a\n\n");
             try (RawConnection next = target.accept()) {
                 next.headers();
-                // The relay would replace this connection after 2 s, which a busy machine may need.
+                // Close the connection now. Under load, it could reach its 2 s maximum age during the test.
                 next.send("HTTP/1.1 200 OK\nConnection: close\nContent-Length: 0\n\n");
                 client.headers();
                 String both = "{\"name\":\"a\",\"frontend\":[\"" + frontend + "\",\"" + other + "\"],\"target\":\""
@@ -286,7 +286,7 @@ class RelayApiIT {
         assertThat(ask("DELETE", "/v1/members/b", "").statusCode()).isEqualTo(204);
     }
 
-    /** The response that the member behind {@link #frontend} gets when it asks another member's proxy for a stream. */
+    /** Requests b's stream as member a, responds as b, and returns the status that a receives. */
     private static int streamStatusOfA(URI frontendOfB, ScriptedOrigin b, String httpResponse) {
         try (RawConnection client = RawConnection.to(frontendOfB)) {
             client.send("GET /raft/stream/msgapp/a HTTP/1.1\nHost: b\nX-Server-From: a\nX-Raft-To: b\n"

@@ -29,13 +29,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code GET /v1/events} of a running relay, between members that speak etcd's dialect. */
+/** Tests {@code GET /v1/events} on a relay between members that use etcd's dialect. */
 class RelayEventsIT {
     private final HttpClient http =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     private final List<AutoCloseable> running = new ArrayList<>();
 
-    /** Where the members really listen, and where they look for each other. */
     private final Map<MemberId, URI> targets = Map.of(Relays.A, Relays.freeUrl(), Relays.B, Relays.freeUrl());
 
     private final Map<MemberId, URI> frontends = Map.of(Relays.A, Relays.freeUrl(), Relays.B, Relays.freeUrl());
@@ -70,7 +69,7 @@ class RelayEventsIT {
         return Relays.member(id, frontends.get(id), targets.get(id));
     }
 
-    /** An etcd member, as far as its transport goes. */
+    /** Starts a transport that simulates an etcd member. */
     private JettyRaftTransport startMember(MemberId id, URI listen) {
         JettyRaftTransport transport = JettyRaftTransport.builder(id, Relays.CLUSTER)
                 .advertisedUrls(List.of(frontends.get(id)))

@@ -8,7 +8,7 @@ import java.net.URI;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 
-/** A running relay in front of member a, which a test simulates. The test also sends in the name of member b. */
+/** Runs a relay in front of a scripted member a. Tests send requests as member b. */
 class RelayFixture {
     final ScriptedOrigin origin = new ScriptedOrigin();
     final URI frontend = Relays.freeUrl();
@@ -27,7 +27,7 @@ class RelayFixture {
         origin.close();
     }
 
-    /** What b has sent to a. */
+    /** Returns the counters for traffic from b to a. */
     DirectionCounts counts() {
         return relay.traffic().of(Relays.B, Relays.A);
     }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A relay whose next hop turns out to be the relay itself, which nothing showed at its start. */
+/** Tests run-time loop detection on a relay whose next hop is its own frontend. */
 class RelayLoopTest {
     private final URI frontend = Relays.freeUrl();
     private final URI frontendOfB = Relays.freeUrl();

@@ -10,7 +10,6 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
 import org.junit.jupiter.api.Test;
 
-/** {@code GET /metrics} of a relay, in front of member a. Member b comes and goes. */
 class RelayMetricsIT extends RelayFixture {
     private String metrics() throws IOException, InterruptedException {
         return HttpClient.newHttpClient()

@@ -14,9 +14,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A header that cannot be read is a client error, in the relay's API and at its frontends. */
+/** Verifies that malformed headers never cause a 5xx response from the API or a frontend. */
 class RelayOddHeadersIT {
-    /** Without these, a post is refused before its other headers are read. */
+    /** Without these headers, a post is rejected before its other headers are parsed. */
     private static final String OF_CLUSTER = "\nX-Etcd-Cluster-ID: cafe\nX-Server-Version: 3.6.0";
 
     private final URI frontend = Relays.freeUrl();

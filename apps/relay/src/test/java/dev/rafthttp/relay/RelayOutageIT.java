@@ -26,7 +26,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The log volume of a relay in front of three members. */
+/** Tests the log volume of a relay during member outages. */
 class RelayOutageIT {
     private final List<RelayMember> members = Stream.of(Relays.A, Relays.B, Relays.C)
             .map(id -> Relays.member(id, Relays.freeUrl(), Relays.freeUrl()))

@@ -18,11 +18,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The limits for unauthenticated clients do not hold up what members send. */
+/** Verifies that the limits for unauthenticated clients do not delay members. */
 class RelayRateIT {
     private static final byte[] NO_BODY = {};
 
-    /** Four connections of unauthenticated clients. The rate is so low that it does not recover within a test. */
+    /** Allows four unauthenticated connections, and a rate too low to recover during a test. */
     private static final AccessLimits FEW = new AccessLimits(16, 8, Duration.ofSeconds(30), 0, 1);
 
     private final RespondingOrigin origin = new RespondingOrigin();
@@ -59,7 +59,7 @@ class RelayRateIT {
         }
     }
 
-    /** Each body that is no message counts as 100 requests. */
+    /** Each undecodable body counts as 100 requests. */
     private void useTheRateUp() {
         for (int i = 0; i < 11; i++) {
             assertResponse(400, Relays.headersOfB("POST /raft", 1), new byte[] {-1});
@@ -122,7 +122,7 @@ class RelayRateIT {
         }
     }
 
-    /** Passes over probes, and over the spare connections that Jetty opens and closes unused. */
+    /** Skips probes and the spare connections that Jetty closes unused. */
     private static RawConnection nextRenewal(ScriptedOrigin origin) {
         while (true) {
             RawConnection connection = origin.accept();

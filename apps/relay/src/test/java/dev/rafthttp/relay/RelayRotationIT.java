@@ -36,7 +36,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The CA is changed while messages pass through relays. Like etcd, the members never open a stream again by themselves. */
+/** Rotates the CA while messages flow through relays. Like etcd, the members never renew their streams. */
 class RelayRotationIT {
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final Duration NEVER = Duration.ofDays(10_000);
@@ -95,7 +95,7 @@ class RelayRotationIT {
     private void changeCa(int uplinkStreams) throws IOException {
         await().atMost(LIMIT).until(() -> isAttached(a) && isAttached(b));
         sendSome();
-        // The first streams may have been replaced.
+        // Messages may have been lost while the initial streams were replaced.
         long unexplained = Math.max(0, unexplained());
         Optional<Instant> since = peerOf(a).activeSince();
 
@@ -105,7 +105,7 @@ class RelayRotationIT {
         String withNew = ".* certificate CN=new-relay.* peer's CN=new-";
         sendUntil(() -> lines("^closing" + withNew) >= 4 && lines("^reopened" + withNew + "relay") >= uplinkStreams);
         sendSome();
-        // Each member and each member proxy reads the files, for the second time.
+        // Every member and member proxy reloads the files a second time.
         int transports = 2 + 2 * relays.size();
         for (RotatingFiles each : files) {
             each.trust(next);
@@ -125,7 +125,7 @@ class RelayRotationIT {
                 .count();
     }
 
-    /** How many messages have not arrived, and are in no account. */
+    /** Returns the number of messages that were neither delivered nor counted as dropped or in doubt. */
     private long unexplained() {
         long counted = peerOf(a).lanes().values().stream()
                 .mapToLong(lane -> lane.inDoubt() + sum(lane.dropped()))
@@ -203,7 +203,7 @@ class RelayRotationIT {
         PeerTls tls = tls("relay-" + relays.size(), Duration.ofSeconds(1));
         Relay relay = new Relay(Relays.options(
                 new Topology(Relays.CLUSTER, local, uplink, Optional.of(tls)),
-                // No stream may end because the machine is busy.
+                // Prevent streams from timing out under load.
                 TransportSettings.DEFAULT.with(builder -> builder.unreachableTimeout(LIMIT)),
                 Experiment.NONE,
                 Relays.member(Relays.A, frontendOfA, toA),

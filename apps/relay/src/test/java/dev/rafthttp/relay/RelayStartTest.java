@@ -17,7 +17,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A relay takes its folder and ports before it dials, and names the process that already uses one. */
+/** Tests the errors that prevent a relay from starting. */
 class RelayStartTest {
     private static final String SELF = "process " + ProcessHandle.current().pid();
 

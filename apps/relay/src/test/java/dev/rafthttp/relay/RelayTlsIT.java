@@ -45,7 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A relay between two members of etcd's dialect, where everybody asks everybody for a certificate. */
+/** Tests a relay between two members with mutual TLS on all connections. */
 class RelayTlsIT {
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
@@ -136,7 +136,7 @@ class RelayTlsIT {
                 .until(() -> a.status().peers().get(0).lanes().get(Lane.MESSAGE).attached()
                         && a.status().peers().get(0).lanes().get(Lane.MSGAPP).attached());
 
-        // Again and again, as Raft does: a stream of etcd's dialect may have been replaced meanwhile.
+        // Retry as Raft does, because etcd's dialect loses messages when a stream is replaced.
         await().atMost(LIMIT).untilAsserted(() -> {
             a.send(message(MessageType.MsgHeartbeat));
             a.send(message(MessageType.MsgApp));
@@ -223,7 +223,7 @@ class RelayTlsIT {
         }
     }
 
-    /** How many requests came to the frontend of b in the name of a, without its certificate. */
+    /** Returns the number of requests to b's frontend that impersonated a. */
     private long impersonatedAtB() throws Exception {
         String status = HttpClient.newHttpClient()
                 .send(HttpRequest.newBuilder(node.resolve("/v1/status")).build(), BodyHandlers.ofString())
@@ -240,7 +240,7 @@ class RelayTlsIT {
                 .getAsLong();
     }
 
-    /** The first frontend's connector must not take the TLS of the others with it. */
+    /** Stopping the old connector must not stop the TLS context that it shares with the new one. */
     @Test
     void shouldSpeakTlsAtTheNewFrontendWhenAMemberMoves() throws Exception {
         URI moved = secureUrl();
@@ -272,7 +272,7 @@ class RelayTlsIT {
                 .withMessage("target \"http://x:2\": expected https://HOST:PORT; the scheme must be https");
     }
 
-    /** Asks in the name of b for the stream of a. */
+    /** Requests a's stream as member b. */
     private RawConnection askForStream(PeerTls certificate) throws IOException {
         return new RawConnection(TlsMaterial.load(certificate)
                         .newContext()

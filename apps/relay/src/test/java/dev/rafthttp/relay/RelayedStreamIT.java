@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Member b asks for the stream of member a, over sockets: each of the two sees the other one's own words. */
+/** Verifies that versions and rejections are preserved when b requests a's stream through the relay. */
 class RelayedStreamIT {
     private final ScriptedOrigin a = new ScriptedOrigin();
     private final URI frontend = Relays.freeUrl();
@@ -56,7 +56,7 @@ class RelayedStreamIT {
             try (RawConnection b = ask(version);
                     RawConnection responding = a.accept()) {
                 assertThat(responding.headers()).contains("X-Server-Version: " + version + "\n");
-                // Otherwise the relay may ask again on this connection, which ends here.
+                // Prevent the relay from reusing this connection, which is about to close.
                 responding.send("HTTP/1.1 404 Not Found\nConnection: close\nContent-Length: 0\n\n");
                 b.headers();
             }
@@ -79,7 +79,7 @@ class RelayedStreamIT {
             assertThat(headers).startsWith("HTTP/1.1 404 Not Found\n");
             assertThat(headers.toLowerCase(Locale.ROOT).lines().skip(1))
                     .containsExactlyInAnyOrder(
-                            // Servlets write it without the blank.
+                            // The servlet container omits the space.
                             "content-type: text/plain;charset=utf-8",
                             "x-twice: 1",
                             "x-twice: 2",

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Member b asks for the stream of a, and what listens at the target of a says, or seems to say, that b has been removed. */
+/** Tests genuine and spurious removal responses from a's target to b's stream requests. */
 class RemovalIT {
     private static final Duration LIMIT = Duration.ofSeconds(30);
     private static final Map<String, String> OF_MEMBER =
@@ -60,12 +60,12 @@ class RemovalIT {
         }
     }
 
-    /** On a busy machine the dial may time out, which is a 503. */
+    /** Retries on 503, because a dial may time out under load. */
     private String askUntilDialled() {
         return await().until(this::ask, headers -> !headers.startsWith("HTTP/1.1 503 "));
     }
 
-    /** What the status of each relay lists, as "member by member". */
+    /** Returns the removals in each relay's status, formatted as "b by a". */
     private List<String> removals() {
         return relays.keySet().stream()
                 .flatMap(options -> Relays.status(options).getAsJsonArray("removed").asList().stream())

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Which request lines reach the next hop. Each test has many of them, because a relay takes long to start. */
+/** Tests which request lines reach the next hop. Each test covers many lines, because starting a relay is slow. */
 class RequestTargetIT {
     private static final byte[] MESSAGE = Relays.heartbeatOfB();
 
@@ -38,7 +38,7 @@ class RequestTargetIT {
         origin.close();
     }
 
-    /** The whole response, which must not say where the next hop is. */
+    /** Returns the raw response, after asserting that it does not disclose the next hop. */
     private String responseTo(String headers, byte[] body) {
         try (RawConnection client = RawConnection.to(frontend)) {
             String response = client.send(headers.replace("\n\n", "\nConnection: close\n\n"))
@@ -159,7 +159,7 @@ class RequestTargetIT {
                 List.of("GET /version?a|b", "GET /version{", "GET /%", "GET /a b", "GET /" + "a".repeat(9000))) {
             assertThat(responseTo(line + " HTTP/1.1\nHost: a\n\n", none)).startsWith("HTTP/1.1 4");
         }
-        // On a busy machine the dial may time out, which is a 503.
+        // Retry on 503, because a dial may time out under load.
         await().untilAsserted(() ->
                 assertThat(responseTo(Relays.streamRequest(), none)).startsWith("HTTP/1.1 502 "));
         origin.close();

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@code POST /raft/snapshot}, over sockets: it passes as it comes, and what breaks on one side breaks on the other. */
+/** Verifies that {@code POST /raft/snapshot} is streamed, and that failures propagate in both directions. */
 class SnapshotIT extends RelayFixture {
     private static final Message MESSAGE = Message.newBuilder()
             .setType(MessageType.MsgSnap)
@@ -40,7 +40,7 @@ class SnapshotIT extends RelayFixture {
         return client.send(Integer.toHexString(bytes.length) + "\n").send(bytes).send("\n");
     }
 
-    /** Sends a snapshot's headers and message, and returns the member's side, after the same has arrived there. */
+    /** Sends the snapshot's headers and message, and returns the member's connection once they have arrived. */
     private RawConnection begin(RawConnection client) {
         chunk(client.send(HEADERS), snapshotHeader());
         RawConnection next = origin.accept();
@@ -53,7 +53,7 @@ class SnapshotIT extends RelayFixture {
         return next;
     }
 
-    /** Goes on sending data until the relay closes the connection, as etcd does while it waits for the response. */
+    /** Sends data until the relay closes the connection, as etcd does while it waits for the response. */
     private static void keepSending(RawConnection client) {
         new Thread(() -> {
                     try {
@@ -61,7 +61,7 @@ class SnapshotIT extends RelayFixture {
                             chunk(client, new byte[1 << 10]);
                         }
                     } catch (UncheckedIOException closed) {
-                        // The test reads the response.
+                        // Expected after the relay has responded.
                     }
                 })
                 .start();
@@ -180,7 +180,7 @@ class SnapshotIT extends RelayFixture {
         awaitCounts(0, Map.of("to_mismatch", 1L));
     }
 
-    /** Lengths of 1 TiB and of 2^64 - 1, bytes that are no message, and a message that does not end. */
+    /** The inputs are lengths of 1 TiB and 2^64 - 1, an invalid message, and a truncated message. */
     @ParameterizedTest
     @ValueSource(strings = {"000001000000000005", "ffffffffffffffff05", "0000000000000001ff", "000000000000000208"})
     void shouldCountADecodeErrorAndNotHandOnASnapshotWhoseMessageCannotBeRead(String hex) {

@@ -19,9 +19,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two relays whose next hop of a is the other one's frontend of a: whoever asks for a's stream is sent round. */
+/** Tests two relays that point to each other as the next hop of member a. */
 class StreamLoopIT {
-    /** As often as an etcd member asks within some seconds. */
+    /** The number of requests that an etcd member sends in a few seconds. */
     private static final int TRIES = 60;
 
     private final URI frontendOfOne = Relays.freeUrl();
@@ -63,7 +63,7 @@ class StreamLoopIT {
         return ((UnixOperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean()).getOpenFileDescriptorCount();
     }
 
-    /** Asks for a's stream to b, as b does, and gives up the former request if it has no response yet. */
+    /** Requests a's stream as member b, and returns the status line. */
     private String ask(String lane) {
         try (RawConnection client = RawConnection.to(frontendOfOne)) {
             client.send("GET /raft/stream/" + lane + "/b HTTP/1.1\nHost: a\nX-Server-From: b\nX-Server-Version: 3.6.0\n"
@@ -85,7 +85,7 @@ class StreamLoopIT {
             }
         }
 
-        // Two per try if they were kept.
+        // A leak would retain two file descriptors per attempt.
         await().atMost(Duration.ofSeconds(30))
                 .untilAsserted(() -> assertThat(openFiles()).isLessThan(before + TRIES));
     }

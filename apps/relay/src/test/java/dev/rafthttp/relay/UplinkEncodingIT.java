@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Checksums and compression on the uplink from the relay of member b to that of member a. */
+/** Tests checksums and compression on the uplink from b's relay to a's relay. */
 class UplinkEncodingIT {
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final byte[] POST = Relays.heartbeatOfB();
@@ -69,7 +69,7 @@ class UplinkEncodingIT {
                 .send(POST);
 
         RawConnection next = keep(otherRelay.accept());
-        // The relay dials its streams there too.
+        // Skip the relay's stream requests.
         while (next.beginsWith("POST /raft/stream/")) {
             next = keep(otherRelay.accept());
         }
@@ -87,7 +87,7 @@ class UplinkEncodingIT {
         RelayOptions besideA = relay(A, uplinkOfA, member.url(), uplinkOfB, PeerEncoding.DEFAULT);
         String headers = Relays.headersOfB("POST /raft", POST.length).replace("\n\n", "\n" + DIGEST + "\n\n");
         byte[] altered = POST.clone();
-        // Another type, and still a valid message.
+        // Changes the type, but keeps the message valid.
         altered[1] ^= 1;
 
         RawConnection refused = keep(RawConnection.to(uplinkOfA)).send(headers).send(altered);
@@ -126,7 +126,7 @@ class UplinkEncodingIT {
                             .setIndex(7)
                             .addEntries(entry)
                             .build();
-                    // Until the streams are open, messages go as posts.
+                    // Messages are posted until the streams open.
                     await().atMost(LIMIT).untilAsserted(() -> {
                         b.send(message);
                         JsonObject encoding = Relays.encoding(besideB, B, lane.label());

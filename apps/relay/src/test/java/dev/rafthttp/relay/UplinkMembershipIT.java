@@ -26,7 +26,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Relays beside members follow etcd's membership, and take the uplinks from their options or their API. */
+/** Tests member discovery and uplink selection with one relay per member. */
 class UplinkMembershipIT {
     private final ListingMember a = new ListingMember(Relays.freeUrl());
     private final List<AutoCloseable> running = new ArrayList<>(List.of(a));
@@ -46,7 +46,10 @@ class UplinkMembershipIT {
         }
     }
 
-    /** Starts a relay as with only {@code --local}, {@code --targets}, {@code --listen-uplink} and {@code --uplinks}. */
+    /**
+     * Starts a relay configured with only {@code --local}, {@code --targets}, {@code --listen-uplink} and {@code
+     * --uplinks}.
+     */
     private FollowingRelay start(String name, URI target, URI uplink, Map<String, URI> uplinks)
             throws InterruptedException {
         Path state = folder.resolve(name);

@@ -26,7 +26,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Two relays whose uplinks pass a forward proxy that lets no push stream through. */
+/** Tests two relays connected through a forward proxy that blocks push streams. */
 class UplinkProxyIT {
     private static final Duration LIMIT = Duration.ofSeconds(60);
 

@@ -54,7 +54,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Member b posts a snapshot to member a as etcd does, and it crosses the uplink between their relays as a resumable upload. */
+/** Tests a snapshot that b posts to a, and that crosses the uplink as a resumable upload. */
 class UploadIT {
     private static final TransportSettings LIMITS =
             TransportSettings.DEFAULT.with(builder -> builder.unreachableTimeout(Duration.ofMinutes(1)));
@@ -152,7 +152,7 @@ class UploadIT {
         }
     }
 
-    /** The snapshots in the status of a relay. */
+    /** Returns the in-flight snapshots in the relay's status. */
     private static List<JsonObject> underWay(RelayOptions relay) {
         return Relays.status(relay).getAsJsonArray("proxies").asList().stream()
                 .flatMap(proxy -> proxy.getAsJsonObject().getAsJsonArray("peers").asList().stream())
@@ -262,7 +262,7 @@ class UploadIT {
         assertThat(b.headers()).startsWith("HTTP/1.1 " + seen + " ");
         b.endOutput();
         assertThat(b.rest()).contains(text);
-        // Without the cluster ID, the response is a proxy's, and the snapshot is in doubt.
+        // A response without the cluster ID is attributed to a proxy, so the snapshot is in doubt.
         for (Relay relay : List.of(sender, receiver)) {
             awaitCounts(relay, isMember ? 0 : 1, isMember ? Map.of("refused", 1L) : Map.of());
         }

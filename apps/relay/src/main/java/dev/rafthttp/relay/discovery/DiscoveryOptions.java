@@ -12,13 +12,13 @@ import java.util.OptionalInt;
 import java.util.stream.Stream;
 
 /**
- * How a relay that follows its cluster finds the way to each member. Immutable.
+ * The settings for discovering members and their next hops. Immutable.
  *
- * @param initial the frontends in {@code --initial-cluster}, by name
- * @param targets where members may listen, by name or ID, the preferred URL first
- * @param portOffset a member may also listen at its peer URL with this added to the port; empty: there is no such rule
- * @param uplinks where the relays of the other members listen, by name or ID
- * @param interval the pause between two questions to a target
+ * @param initial the frontends from {@code --initial-cluster}, by name
+ * @param targets the candidate targets by member name or ID, in order of preference
+ * @param portOffset if present, added to the port of each peer URL to derive another candidate target
+ * @param uplinks the uplink URLs of the other relays, by member name or ID
+ * @param interval the delay between polls
  */
 public record DiscoveryOptions(
         Map<String, List<URI>> initial,
@@ -26,13 +26,13 @@ public record DiscoveryOptions(
         OptionalInt portOffset,
         Map<String, URI> uplinks,
         Duration interval) {
-    /** As long as etcd's election timeout, and about as long as a member needs to start. */
+    /** Matches etcd's election timeout, which is also roughly a member's startup time. */
     public static final Duration INTERVAL = Duration.ofSeconds(1);
 
-    /** The highest port, and so the largest offset. */
+    /** The highest TCP port, and therefore the maximum offset. */
     public static final int MAX_PORT = 65_535;
 
-    /** Where a member may listen: as the options say, then by the rule. */
+    /** Returns the member's candidate targets: the configured ones, then those derived from the port offset. */
     public List<URI> targetsOf(String name, ListedMember member) {
         return Stream.of(
                         targets.getOrDefault(name, List.of()),
@@ -43,7 +43,7 @@ public record DiscoveryOptions(
                 .toList();
     }
 
-    /** The configured uplink of a member's relay. */
+    /** Returns the configured uplink of the member's relay. */
     public Optional<URI> uplinkOf(String name, MemberId id) {
         return Optional.ofNullable(uplinks.getOrDefault(id.toString(), uplinks.get(name)));
     }
@@ -55,7 +55,7 @@ public record DiscoveryOptions(
                 .toList();
     }
 
-    /** The URL with an offset added to its port; empty if that is no port. */
+    /** Returns the URL with the offset added to its port, or empty if the port would be out of range. */
     public static Optional<URI> shifted(URI url, int offset) {
         UrlHost host = UrlHost.of(url);
         int port = host.port() + offset;
@@ -64,7 +64,10 @@ public record DiscoveryOptions(
                 : Optional.of(URI.create(url.getScheme() + "://" + host.name() + ":" + port));
     }
 
-    /** The name that {@code --initial-cluster} has for a member's peer URL. One that replaces another often takes its place. */
+    /**
+     * Returns the name that {@code --initial-cluster} assigns to the member's peer URL. A replacement member often
+     * reuses both.
+     */
     public Optional<String> initialNameOf(ListedMember member) {
         return initial.entrySet().stream()
                 .filter(named -> !Collections.disjoint(named.getValue(), member.peerUrls()))

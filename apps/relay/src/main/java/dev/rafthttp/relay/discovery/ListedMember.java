@@ -6,17 +6,17 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One entry of a {@link MemberList}.
+ * An entry in a {@link MemberList}.
  *
- * @param name empty until the member has started for the first time, or if options could not spell it
- * @param peerUrls its advertised peer URLs, without those that are not http or https
+ * @param name empty if the member has never started, or if the name is not valid in an option
+ * @param peerUrls the advertised http and https peer URLs
  */
 public record ListedMember(MemberId id, Optional<String> name, List<URI> peerUrls, boolean learner) {
     public ListedMember {
         peerUrls = List.copyOf(peerUrls);
     }
 
-    /** Whether an option of the relay means this member, by its name or its ID. */
+    /** Returns whether the argument is this member's name or ID. */
     public boolean isCalled(String given) {
         return name.equals(Optional.of(given)) || id.toString().equals(given);
     }

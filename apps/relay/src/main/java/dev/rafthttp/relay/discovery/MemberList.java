@@ -17,14 +17,12 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The members of a cluster, as one member knows them. It may be stale, and nothing in it says how stale. Immutable.
- */
+/** One member's view of the cluster membership, which may be arbitrarily stale. Immutable. */
 public record MemberList(ClusterId cluster, List<ListedMember> members) {
-    /** About a thousand members. */
+    /** The response size limit, enough for about a thousand members. */
     public static final int MAX_BYTES = 256 << 10;
 
-    /** Names go into options, logs and commands for a shell. */
+    /** Restrictive because names appear in options, logs and shell commands. */
     private static final Pattern NAME = Pattern.compile("\\w[\\w.:@+-]{0,252}");
 
     public MemberList {
@@ -32,18 +30,18 @@ public record MemberList(ClusterId cluster, List<ListedMember> members) {
     }
 
     /**
-     * Reads the response to {@code GET /members}.
+     * Parses the response to {@code GET /members}.
      *
-     * @throws IllegalArgumentException if it has another form
+     * @throws IllegalArgumentException if the response is malformed
      */
     static MemberList parse(ClusterId cluster, byte[] body) {
         return new MemberList(cluster, members(StrictJson.parse(ByteBuffer.wrap(body)), "id"));
     }
 
     /**
-     * Reads what {@code etcdctl member list -w json} prints.
+     * Parses the output of {@code etcdctl member list -w json}.
      *
-     * @throws IllegalArgumentException if it has another form
+     * @throws IllegalArgumentException if the output is malformed
      */
     public static MemberList parseEtcdctl(byte[] output) {
         JsonObject all = object("the output", StrictJson.parse(ByteBuffer.wrap(output)));
@@ -77,7 +75,7 @@ public record MemberList(ClusterId cluster, List<ListedMember> members) {
         throw new IllegalArgumentException(what + ": expected a JSON object");
     }
 
-    /** WIRE: Go writes an empty list as null, or leaves it out. */
+    /** WIRE: Go encodes an empty list as null or omits it. */
     private static List<JsonElement> elements(String what, @Nullable JsonElement element) {
         if (element == null || element.isJsonNull()) {
             return List.of();
@@ -102,12 +100,12 @@ public record MemberList(ClusterId cluster, List<ListedMember> members) {
         return element != null && element.isJsonPrimitive() ? element.getAsString() : "";
     }
 
-    /** The text as the name of a member; empty if it cannot be one. */
+    /** Returns the text if it is a valid member name. */
     public static Optional<String> name(String text) {
         return Optional.of(text).filter(NAME.asMatchPredicate());
     }
 
-    /** Empty for what no relay can use, such as etcd's {@code unix://}. One such URL must not hide all other members. */
+    /** Returns empty for unsupported URLs such as {@code unix://}, so that they do not invalidate the whole list. */
     private static Optional<URI> url(String text) {
         try {
             return Optional.of(HttpUrl.parsePeer(text));

@@ -35,18 +35,20 @@ import org.eclipse.jetty.client.Request;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.util.component.LifeCycle;
 
-/** Asks members for their lists of members. Thread-safe. */
+/** Fetches member lists from etcd members and other relays. Thread-safe. */
 public final class MemberListClient implements AutoCloseable {
-    /** A member that hangs delays what the others have to say by this long. */
+    /** Bounds how long an unresponsive member can delay a polling round. */
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
-    /** In a request to an uplink, asks for the uplinks that its relay knows. The response has one {@code ID=URL} each. */
+    /**
+     * The request header that asks a relay for its known uplinks. The response has one {@code ID=URL} value per uplink.
+     */
     public static final String UPLINKS = "X-Rafthttp-Uplinks";
 
-    /** No member has this ID. */
+    /** An ID that no member can have. */
     private static final String NOBODY = "0";
 
-    /** The tag of a request to whoever listens. A certificate is not compared with it. */
+    /** The request tag for an unknown member. It is never checked against a certificate. */
     private static final MemberId ANYBODY = new MemberId(1);
 
     private final Optional<PeerTls> tls;
@@ -55,20 +57,20 @@ public final class MemberListClient implements AutoCloseable {
     private final RelayThreads threads;
     private final SystemScheduler timer;
 
-    /** Made when first needed. Guarded by this, as is {@link #closed}. */
+    /** Created lazily. Guarded by this, as is {@link #closed}. */
     private final Map<Way, HttpClient> clients = new HashMap<>();
 
     private boolean closed;
 
-    /** @param isBound whether the certificate must be that of a given member, and not only of the host */
+    /** @param isBound whether the certificate must identify a specific member in addition to the host */
     private record Way(boolean isBound, Optional<URI> forwardProxy) {}
 
     /**
-     * What was asked, and what came of it.
+     * The result of a member list request.
      *
-     * @param list empty if there was no response, or a wrong one
-     * @param uplinks the uplinks that another relay knows, if it was asked for them
-     * @param failure why there is no list
+     * @param list empty if the response was missing or invalid
+     * @param uplinks the uplinks reported by another relay, if requested
+     * @param failure the reason that the list is missing
      */
     public record Reply(
             URI url, boolean responded, Optional<MemberList> list, Map<MemberId, URI> uplinks, String failure) {
@@ -76,12 +78,12 @@ public final class MemberListClient implements AutoCloseable {
             return new Reply(url, false, Optional.empty(), Map.of(), failure);
         }
 
-        /** The list, if it is of this cluster. */
+        /** Returns the list if it belongs to the given cluster. */
         public Optional<MemberList> of(ClusterId cluster) {
             return list.filter(found -> found.cluster().equals(cluster));
         }
 
-        /** Why there is no list of this cluster. */
+        /** Returns the reason that {@link #of} is empty. */
         public String whyNotOf(ClusterId cluster) {
             return list.map(found -> "it belongs to cluster " + found.cluster() + ", not to " + cluster)
                     .orElse(failure);
@@ -89,8 +91,8 @@ public final class MemberListClient implements AutoCloseable {
     }
 
     /**
-     * @param isAlone whether targets are behind the forward proxy, as uplinks always are
-     * @param threads shared, and neither started nor stopped here
+     * @param isAlone whether targets are reached through the forward proxy, as uplinks always are
+     * @param threads the shared threads, whose lifecycle the caller manages
      */
     public MemberListClient(Optional<PeerTls> tls, Optional<URI> forwardProxy, boolean isAlone, RelayThreads threads) {
         this.tls = tls;
@@ -101,23 +103,23 @@ public final class MemberListClient implements AutoCloseable {
     }
 
     /**
-     * Asks a target. Never completes exceptionally.
+     * Fetches the member list from a target. Never completes exceptionally.
      *
-     * @param member whose certificate it must have; empty if that is not known yet
+     * @param member the member that the target's certificate must identify, if known
      */
     public CompletableFuture<Reply> askTarget(URI target, Optional<MemberId> member) {
         return list(target, request(target, Protocol.MEMBERS_PATH, member, isAlone));
     }
 
-    /** Asks the member behind an uplink, whose relay forwards the request. Never completes exceptionally. */
+    /** Fetches the member list through another relay's uplink. Never completes exceptionally. */
     public CompletableFuture<Reply> askThrough(URI uplink) {
         return askThrough(uplink, Optional.empty());
     }
 
     /**
-     * Like {@link #askThrough(URI)}; the reply also lists the uplinks that the relay knows.
+     * Like {@link #fetchViaUplink(URI)}, but also verifies the relay's identity.
      *
-     * @param member the member whose certificate the relay must have; empty if it is not known
+     * @param member the member that the relay's certificate must identify, if known
      */
     public CompletableFuture<Reply> askThrough(URI uplink, Optional<MemberId> member) {
         return list(
@@ -126,10 +128,11 @@ public final class MemberListClient implements AutoCloseable {
     }
 
     /**
-     * Asks a member's target whether it is that member. Never completes exceptionally.
+     * Checks whether the process at a member's target is that member. Never completes exceptionally.
      *
-     * <p>WIRE: no response of etcd names the responder. But a member is the only one in its own list that is not its
-     * peer, so it responds with 404 to a stream request in its own name, and with 412 to those in the others' names.
+     * <p>WIRE: etcd's responses do not identify the responder. However, a member is the only listed member that is not
+     * its own peer, so it responds with 404 to a stream request from its own ID, and with 412 to one from any other
+     * listed ID.
      */
     public CompletableFuture<Verdict> identify(RelayMember member, ClusterId cluster) {
         return askTarget(member.nextHop(), Optional.of(member.id()))
@@ -158,11 +161,10 @@ public final class MemberListClient implements AutoCloseable {
     }
 
     /**
-     * Whether a target, or the relay at an uplink, confirms that a member has been removed; false if it does not respond.
+     * Checks whether the witness confirms a member's removal. Completes with false if the witness does not respond.
      *
-     * <p>WIRE: etcd remembers removed IDs for ever, and responds to their requests for a stream with 410. A member that
-     * is merely behind responds with 404. It checks the addressee last, so a request that names none never opens a
-     * stream.
+     * <p>WIRE: etcd records removed IDs permanently and rejects their stream requests with 410. A lagging member
+     * responds with 404. The recipient is checked last, so a request without one never opens a stream.
      */
     public CompletableFuture<Boolean> confirmsRemoval(RelayMember witness, Topology topology, MemberId member) {
         ClusterId cluster = topology.cluster();
@@ -177,7 +179,7 @@ public final class MemberListClient implements AutoCloseable {
                                 == Refusal.Meaning.REMOVED);
     }
 
-    /** Requests a stream in a member's name. The request names no addressee, so it is always rejected. */
+    /** Requests a stream on behalf of a member. The request has no valid recipient, so it is always rejected. */
     private CompletableFuture<ContentResponse> requestStream(
             RelayMember at, ClusterId cluster, MemberId from, boolean isProxied) {
         return send(request(at.nextHop(), Protocol.pullPath(StreamType.MESSAGE, from), Optional.of(at.id()), isProxied)

@@ -1,4 +1,4 @@
-/** What a relay asks its targets and the other relays, to learn who the members are and where it reaches them. */
+/** Discovers the cluster members and their addresses by polling targets and other relays. */
 @NullMarked
 package dev.rafthttp.relay.discovery;
 

@@ -18,8 +18,8 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
- * The faults in the messages to one member. Posted messages that get a fault go on by the streams, if anything is left of
- * them. Any thread.
+ * Injects faults into the messages for one member. A posted message that matches a rule and is not dropped continues on
+ * a stream. Thread-safe.
  */
 public final class RelayFaults {
     private final FaultInjector faults;
@@ -29,8 +29,8 @@ public final class RelayFaults {
     private final Traffic traffic;
 
     /**
-     * @param onward sends a message by the proxy of its sender
-     * @param streams gives the streams of a member's proxy, if there is one now
+     * @param onward sends a message through its sender's proxy
+     * @param streams returns the streams of a member's proxy, or empty if the member has no proxy
      */
     public RelayFaults(
             FaultInjector faults,
@@ -45,23 +45,23 @@ public final class RelayFaults {
         this.traffic = traffic;
     }
 
-    /** Sends a message that came on a stream, with a fault or without. */
+    /** Forwards a streamed message, applying any matching fault. */
     public CompletionStage<Void> pass(Message message, MemberId sender) {
         return faults.pass(RoutedMessage.of(message), new FromSender(sender));
     }
 
-    /** Whether a posted message gets a fault. If so, its sender is told that it has arrived. */
+    /** Applies any matching fault to a posted message. If this returns true, the caller must acknowledge the post. */
     public boolean takes(Message message, MemberId sender) {
         return faults.fault(RoutedMessage.of(message), Lane.PIPELINE, new FromSender(sender))
                 .isPresent();
     }
 
-    /** Whether a snapshot with its data is lost. */
+    /** Returns whether a fault rule drops the snapshot. */
     public boolean loses(Message snapshot, MemberId sender) {
         return faults.dropsSnapshot(RoutedMessage.of(snapshot), new FromSender(sender));
     }
 
-    /** The sender decides about the way, and not the message's {@code from}. */
+    /** Routes by the sending member, which can differ from the message's {@code from}. */
     private final class FromSender implements MessagePath {
         private final MemberId sender;
 

@@ -1,4 +1,4 @@
-/** Faults that are made on purpose in what passes a relay. */
+/** Fault injection for relayed traffic. */
 @NullMarked
 package dev.rafthttp.relay.faults;
 

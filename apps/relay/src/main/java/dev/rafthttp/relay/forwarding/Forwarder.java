@@ -40,42 +40,41 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * A reverse proxy for the requests between etcd members that carry no Raft message, such as {@code /members} and
- * {@code /leases}. Rejects what {@link PeerPaths} does not allow.
+ * A reverse proxy for non-Raft requests between etcd members, such as {@code /members} and {@code /leases}. Rejects
+ * requests that {@link PeerPaths} does not allow.
  *
- * <p>If the next hop cannot be reached or does not respond, the sender's connection is closed, as on a direct link: etcd
- * would take a 502 for the member's own response.
+ * <p>If the next hop is unreachable or unresponsive, the client connection is closed, as on a direct link. etcd would
+ * mistake a 502 for the member's own response.
  */
 public final class Forwarder extends ProxyHandler.Reverse {
-    /** How long a request or its response may stand still; etcd's {@code ReadTimeout} of its peer server. */
+    /** The idle timeout during a request. Matches the {@code ReadTimeout} of etcd's peer server. */
     public static final Duration IDLE_TIMEOUT = Duration.ofMinutes(5);
 
-    /** How long a connection to the next hop is kept unused. WIRE: etcd closes a connection after 5 s of silence. */
+    /** The idle timeout of pooled connections to the next hop. WIRE: etcd closes idle connections after 5 s. */
     private static final Duration UNUSED_TIMEOUT = Duration.ofSeconds(4);
 
     /**
-     * How long connecting to the next hop may take. Unlike a stream, a request is not tried again: a member that joins asks each
-     * peer only once. WIRE: etcd itself dials for 1 s plus its election timeout, and so outlasts a lost SYN.
+     * Long enough to survive a lost SYN, because a joining member queries each peer only once. WIRE: etcd's own dial
+     * timeout is 1 s plus its election timeout.
      */
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
 
     /**
-     * No limit, in effect. Each connection to the next hop serves one at the frontend, where unauthenticated clients give way to members. A
-     * limit here would let the requests of unauthenticated clients hold up those of members.
+     * Effectively unlimited. The frontend already limits connections and prioritizes members. A second limit here would
+     * let unauthenticated clients block members.
      */
     private static final int MAX_CONNECTIONS = 1 << 16;
 
-    /** How long a connection is used. Only a new one looks the name of the next hop up again. */
+    /** Connections are replaced regularly so that the next hop's host name is resolved again. */
     private static final Duration MAX_CONNECTION_AGE = Duration.ofSeconds(2);
 
-    // On an uplink a connection lasts from one of etcd's probes to the next, 4 s later. A new one would double their
-    // bytes.
+    // Keeps an uplink connection open between etcd's probes, which are 4 s apart. Reconnecting would double their cost.
     private static final Duration UPLINK_UNUSED_TIMEOUT = Duration.ofMillis(4500);
     private static final Duration MAX_UPLINK_CONNECTION_AGE = Duration.ofSeconds(30);
 
     /**
-     * WIRE: etcd reads these bodies into memory, in some versions without a limit. Members send a few bytes, and always say
-     * how many.
+     * WIRE: some etcd versions buffer these bodies without a limit. Members send only a few bytes, always with a
+     * Content-Length.
      */
     private static final int MAX_BODY_BYTES = 4 << 10;
 
@@ -89,18 +88,18 @@ public final class Forwarder extends ProxyHandler.Reverse {
     private final String relay;
     private final HttpClient http;
 
-    /** The requests under way, the oldest first. They name no sender. Guarded by its own lock. */
+    /** In-flight requests, oldest first. These requests do not identify their sender. Guarded by itself. */
     private final Set<org.eclipse.jetty.client.Request> anonymous = new LinkedHashSet<>();
 
     /**
-     * @param member the member that the requests are for
-     * @param nextHop of that member, asked for each request
+     * @param member the destination member
+     * @param nextHop supplies the member's current next hop for each request
      * @param isUplink whether the next hop is another relay
-     * @param maxAnonymous how many requests may be under way
-     * @param threads shared, and neither started nor stopped here
-     * @param relay the name of this run in {@code Via}
-     * @param tls with next hops; empty: none
-     * @param forwardProxy on the way to the next hop; empty: none
+     * @param maxAnonymous the maximum number of in-flight requests
+     * @param threads the shared threads, whose lifecycle the caller manages
+     * @param relay this relay's pseudonym in the {@code Via} header
+     * @param tls the TLS configuration for the next hop, if any
+     * @param forwardProxy the forward proxy for the next hop, if any
      */
     public Forwarder(
             MemberId member,
@@ -145,7 +144,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
         if (request.getLength() <= 0) {
             return super.handle(new BufferedRequest(request, new byte[0]), response, callback);
         }
-        // The whole body first, so that a slow sender holds no connection to the member.
+        // Buffer the whole body so that a slow client cannot tie up a connection to the member.
         ByteArrayOutputStream body = new ByteArrayOutputStream();
         Content.copy(
                 request,
@@ -166,7 +165,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
         return Optional.of(new Route.Rejection(Refusal.POST_TOO_LARGE, why, Optional.empty()));
     }
 
-    /** In the form of Go's {@code http.Error}, as etcd responds. */
+    /** Responds in the format of Go's {@code http.Error}, as etcd does. */
     private void reject(Request request, Response response, Callback callback, Route.Rejection rejection) {
         Refusal refusal = rejection.refusal();
         rejections.warn(
@@ -182,7 +181,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
         Content.Sink.write(response, true, refusal.words() + "\n", Rejections.lingering(request, response, callback));
     }
 
-    /** A request whose body is in memory. Jetty's client never touches the sender's connection. */
+    /** A request with a buffered body, which isolates Jetty's client from the inbound connection. */
     private static final class BufferedRequest extends Request.Wrapper {
         private final Content.Source body;
 
@@ -222,13 +221,13 @@ public final class Forwarder extends ProxyHandler.Reverse {
         org.eclipse.jetty.client.Request onward = super.newProxyToServerRequest(request, rewritten)
                 .tag(member)
                 .idleTimeout(IDLE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-        // Rejections keep their connection: anybody can cause them at any rate, and would use up the local ports.
+        // Reuse connections after error responses. Otherwise any client could exhaust the ephemeral ports.
         return onward.onRequestQueued(this::limitAnonymous).onComplete(result -> forget(onward));
     }
 
     /**
-     * Gives up the oldest request without a sender if there are too many. They have no limit of their rate, and go on when their
-     * client has gone. Refusing the newest instead would let anybody stop the renewal of leases.
+     * Aborts the oldest in-flight request when the limit is exceeded. These requests are not rate-limited and outlive
+     * their clients. Rejecting the newest instead would let any client block lease renewals.
      */
     private void limitAnonymous(org.eclipse.jetty.client.Request onward) {
         org.eclipse.jetty.client.Request oldest;
@@ -264,7 +263,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
         }
     }
 
-    /** Adds only what the frontend's {@code LoopGuard} looks for, so that etcd members see otherwise unchanged headers. */
+    /** Adds only the {@code Via} header that {@code LoopGuard} needs, so that etcd sees otherwise unchanged headers. */
     @Override
     protected void addProxyHeaders(Request request, org.eclipse.jetty.client.Request onward) {
         onward.headers(headers -> headers.add(HttpHeader.VIA, "1.1 " + relay));
@@ -281,7 +280,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
         hangUp(request, callback, failure);
     }
 
-    /** No warning: if the member is down, its streams have reported that already. Only a timeout may be news. */
+    /** Closes the client connection. Does not warn, because the streams already report the outage. */
     private void hangUp(Request request, Callback callback, Throwable failure) {
         boolean isTimeout = failure instanceof TimeoutException || failure instanceof SocketTimeoutException;
         LOG.atLevel(isTimeout && timeouts.acquire() >= 0 ? Level.INFO : Level.DEBUG)
@@ -291,7 +290,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
                         member,
                         Failures.brief(failure));
         request.getConnectionMetaData().getConnection().getEndPoint().close(failure);
-        // Jetty would log a stack trace for each of the many requests to a member that is down.
+        // Suppress the stack trace that Jetty would log for every request to an unreachable member.
         callback.failed(new QuietException.Exception(failure));
     }
 }

@@ -13,14 +13,15 @@ import org.eclipse.jetty.http.HttpURI;
 import org.eclipse.jetty.server.Request;
 
 /**
- * The requests that a relay lets through: etcd's peer paths with their methods, and those that an option adds. Immutable.
+ * The allowlist of request methods and paths: etcd's peer endpoints plus {@code --forward-paths}. Immutable.
  *
- * <p>A request that the member takes for a stream, a post or a snapshot must be one to the relay too. Otherwise it would pass
- * every check, and arrive with the relay's certificate. Jetty's server, its client, and each version of Go differ in how they
- * treat escapes, dot segments, parameters and bytes beyond ASCII. So only paths without any of these are accepted.
+ * <p>The relay and the member must agree on which requests are streams, posts and snapshots. Otherwise a request could
+ * bypass validation and arrive with the relay's certificate. Jetty's server, Jetty's client and different Go versions
+ * treat escapes, dot segments, parameters and non-ASCII bytes differently, so paths that contain any of these are
+ * rejected.
  */
 public final class PeerPaths {
-    /** The form of a further path, for messages. */
+    /** The rule syntax, for error messages. */
     public static final String EXPECTED = "METHOD:/PATH or METHOD:/PATH/*, not below /raft, as in GET:/debug/pprof/*";
 
     private static final String ATTRIBUTE = Route.class.getName();
@@ -43,13 +44,13 @@ public final class PeerPaths {
             new Rule("POST", "/leases", Route.Kind.PEER_API),
             new Rule("POST", "/leases/internal", Route.Kind.PEER_API));
 
-    /** Only the paths of etcd. */
+    /** Allows only etcd's peer endpoints. */
     public static final PeerPaths ETCD = new PeerPaths(List.of(), false);
 
     private final List<Rule> further;
     private final boolean takesUploads;
 
-    /** @param path with {@code /*} at its end for all paths below */
+    /** @param path an exact path, or a prefix if it ends with {@code /*} */
     private record Rule(String method, String path, Route.Kind kind) {
         boolean covers(String other) {
             return path.endsWith("/*") ? other.startsWith(path.substring(0, path.length() - 1)) : path.equals(other);
@@ -61,16 +62,16 @@ public final class PeerPaths {
         this.takesUploads = takesUploads;
     }
 
-    /** A copy that also has the paths of resumable uploads, for the uplink. */
+    /** Returns a copy that also allows resumable uploads, for use on the uplink. */
     public PeerPaths withUploads() {
         return new PeerPaths(further, true);
     }
 
     /**
-     * A copy that also forwards some requests, without looking at their bodies.
+     * Returns a copy with an additional rule. Matching requests are forwarded without inspecting their bodies.
      *
-     * @param rule as {@link #EXPECTED} says
-     * @throws IllegalArgumentException if it has another form
+     * @param rule a rule in the {@link #EXPECTED} syntax
+     * @throws IllegalArgumentException if the rule is malformed
      */
     public PeerPaths with(String rule) {
         Matcher parts = FURTHER.matcher(rule);
@@ -85,7 +86,7 @@ public final class PeerPaths {
                 takesUploads);
     }
 
-    /** The route of a request, which is kept with it. */
+    /** Returns the request's route, and caches it in a request attribute. */
     public Route routeOf(Request request) {
         if (request.getAttribute(ATTRIBUTE) instanceof Route known) {
             return known;
@@ -114,7 +115,7 @@ public final class PeerPaths {
         }
         Optional<Rule> known =
                 OF_ETCD.stream().filter(rule -> rule.covers(path)).findFirst();
-        // With the case of its letters, because Jetty's client would send "post" on as "POST".
+        // Compare methods case-sensitively, because Jetty's client would forward "post" as "POST".
         boolean isAllowed = known.filter(rule -> rule.method.equals(method)).isPresent()
                 || (!isOfRaft(path)
                         && further.stream().anyMatch(rule -> rule.covers(path) && rule.method.equals(method)));

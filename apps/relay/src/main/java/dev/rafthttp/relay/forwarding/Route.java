@@ -4,34 +4,34 @@ import dev.rafthttp.internal.protocol.Refusal;
 import java.util.Optional;
 
 /**
- * What a request to a frontend is. {@link PeerPaths} decides that once, from the same bytes that are forwarded.
+ * The classification of a frontend request. {@link PeerPaths} computes it once, from the same bytes that are forwarded.
  *
- * @param target the path and query that the next hop gets
- * @param rejection present exactly if the kind is {@link Kind#REFUSED}
+ * @param target the path and query to send to the next hop
+ * @param rejection present if and only if the kind is {@link Kind#REJECTED}
  */
 public record Route(Kind kind, String target, Optional<Rejection> rejection) {
     /** How a request is handled. */
     public enum Kind {
-        /** Served by the relay itself. */
+        /** A stream request, handled by the relay's transport. */
         STREAM,
-        /** A posted message. Served by the relay itself, which posts it again. */
+        /** A posted message, which the relay validates and posts to the next hop. */
         MESSAGE,
-        /** The same, with snapshot data behind the message. */
+        /** A posted message followed by snapshot data. */
         SNAPSHOT,
-        /** A request of a resumable upload from another relay. Served by the relay itself. */
+        /** A resumable upload request from another relay, handled by the relay's transport. */
         UPLOAD,
-        /** What else members ask each other, with a small body or none. It names no sender. */
+        /** Any other request between members. It has at most a small body and does not identify its sender. */
         PEER_API,
-        /** Forwarded because an option says so. */
+        /** A request allowed by {@code --forward-paths}. */
         EXTRA,
         REFUSED
     }
 
     /**
-     * The relay's own response to a request that it does not forward.
+     * The relay's response to a rejected request.
      *
-     * @param why for the log
-     * @param allow the method that the path takes, if the method is what is wrong
+     * @param reason the cause to log
+     * @param allow the value of the {@code Allow} header, if the method was rejected
      */
     public record Rejection(Refusal refusal, String why, Optional<String> allow) {}
 

@@ -8,19 +8,19 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.Snapshot;
 
 /**
- * Finds encodings that etcd reads differently from the relay, such as a term as bytes. Java's protobuf keeps such a field as an
- * unknown one, and writes it again.
+ * Detects fields that etcd would decode differently from the relay, such as a term encoded as bytes. Java protobuf
+ * preserves them as unknown fields and serializes them again.
  *
- * <p>WIRE: up to 3.6, etcd cannot decode such a field, and on a msgapp stream that ends its process.
+ * <p>WIRE: etcd 3.6 and earlier cannot decode such a field, and crash if it arrives on a msgapp stream.
  */
 public final class WireTypes {
     private static final int NO_FIELD = 0;
 
     private WireTypes() {}
 
-    /** Whether a message, or any of its parts, has a field of the wrong wire type. Allocates nothing without unknown fields. */
+    /** Returns whether any field, at any depth, has the wrong wire type. Allocates only if there are unknown fields. */
     public static boolean areWrong(Message message) {
-        // WIRE: raft-rs has a number in field 14 of its votes, where raftpb has messages. etcd survives it outside of a
+        // WIRE: raft-rs votes have a varint in field 14, where raftpb has messages. etcd tolerates this except in a
         // MsgApp.
         return areWrong(message, message.getType() == MessageType.MsgApp ? NO_FIELD : Message.RESPONSES_FIELD_NUMBER);
     }
@@ -56,12 +56,12 @@ public final class WireTypes {
                                 && (hasValue(part, known) || !isNewValue(known, unknown.getField(known.getNumber()))));
     }
 
-    /** Of a known and an unknown value of one enum, Java takes the known one, and Go the last. */
+    /** If an enum field has both a known and an unknown value, Java uses the known one but Go uses the last. */
     private static boolean hasValue(MessageOrBuilder part, FieldDescriptor known) {
         return !known.isRepeated() && part.hasField(known);
     }
 
-    /** Protobuf also keeps the value of an enum that it does not know among the unknown fields. */
+    /** Returns whether the field holds only unrecognized enum values, which protobuf also stores as unknown fields. */
     private static boolean isNewValue(FieldDescriptor known, UnknownFieldSet.Field field) {
         return known.getType() == FieldDescriptor.Type.ENUM
                 && field.getLengthDelimitedList().isEmpty()

@@ -1,4 +1,4 @@
-/** Checks the requests to a frontend, except streams, and passes them on to the member behind it. */
+/** Classifies frontend requests, and forwards non-Raft requests to the proxied member. */
 @NullMarked
 package dev.rafthttp.relay.forwarding;
 

@@ -221,7 +221,7 @@ final class Coupling {
         });
     }
 
-    /** Takes the steps that follow from the current state. Runs after every event. */
+    /** Performs the transitions that the current state allows. Runs after every event. */
     private void advance() {
         if (needsSource() && streams.dialSource()) {
             source = Source.OPENING;

@@ -175,8 +175,8 @@ final class Couplings {
     }
 
     /**
-     * Tells the reader of a link that the writer rejects it as removed. A reader behind an uplink is told when its relay
-     * next dials the opposite direction.
+     * Notifies the reader of a link that the writer has rejected it as removed. A reader behind an uplink is notified
+     * when its relay next dials the opposite direction.
      */
     private void forwardRemoval(Link link, RemovedMemberException cause) {
         Removal removal = Removal.told(link.to(), cause);

@@ -42,11 +42,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes everything that arrives at the proxy of one member, and sends it to that member by the proxy of its sender. The
- * sender decides, not the message's {@code from}, because members pass on the proposals of others.
+ * Forwards the messages that arrive at one member's proxy to that member, through the sender's proxy. Routing uses the
+ * sending peer instead of the message's {@code from}, because members forward each other's proposals.
  *
- * <p>One transport has validated each message, and the other encodes it again and writes its own headers. So the member
- * gets exactly what was validated. Any thread.
+ * <p>The inbound transport validates each message, and the outbound transport re-encodes it with new headers, so the
+ * member receives exactly what was validated. Thread-safe.
  */
 final class Crossing implements RaftCallback, PostForwarder {
     private static final Logger LOG = LoggerFactory.getLogger(Crossing.class);
@@ -64,8 +64,8 @@ final class Crossing implements RaftCallback, PostForwarder {
     private final LogLimiter snapshotLog = new LogLimiter(System::nanoTime);
 
     /**
-     * @param proxies returns the proxy of a member; null if it has just been removed
-     * @param verification completes when the next hop is known to be the proxied member, and fails otherwise
+     * @param proxies returns a member's proxy, or null if the member was just removed
+     * @param verification completes when the next hop is verified to be the proxied member, and fails otherwise
      */
     Crossing(
             MemberId proxied,
@@ -90,7 +90,7 @@ final class Crossing implements RaftCallback, PostForwarder {
                 .orElse(null);
     }
 
-    /** Shows a message to the tap, unless etcd could not decode it. Then it is dropped. */
+    /** Publishes a valid message to the tap, or drops a message that etcd could not decode and returns false. */
     private boolean validate(Envelope envelope) {
         Message message = envelope.message();
         if (!WireTypes.areWrong(message)) {
@@ -107,7 +107,7 @@ final class Crossing implements RaftCallback, PostForwarder {
         return false;
     }
 
-    /** The proxy by which a message leaves. If there is none, the message is dropped. */
+    /** Returns the sender's proxy, or records a drop and returns null if there is none. */
     private @Nullable MemberProxy exit(Message message, MemberId sender) {
         MemberProxy proxy = proxies.apply(sender);
         if (proxy == null) {
@@ -122,7 +122,7 @@ final class Crossing implements RaftCallback, PostForwarder {
         return new PeerUnreachableException("there is no proxy for member " + sender + " now");
     }
 
-    /** A message of a stream. */
+    /** Forwards a message received on a stream. */
     @Override
     public CompletionStage<Void> process(Envelope envelope) {
         if (!validate(envelope)) {
@@ -203,8 +203,8 @@ final class Crossing implements RaftCallback, PostForwarder {
     }
 
     /**
-     * Takes the uploads of other relays, in the directory and within the quota of a store. WIRE: etcd ends a body that
-     * pauses for 5 s, so nothing is posted to it before the upload is complete.
+     * Returns a receiver that saves uploads from other relays in the store. WIRE: etcd aborts a request body that
+     * stalls for 5 s, so a snapshot is posted only after its upload completes.
      */
     SnapshotReceiver uploadsTo(FileSnapshotStore store) {
         return new SnapshotReceiver() {
@@ -229,7 +229,7 @@ final class Crossing implements RaftCallback, PostForwarder {
         };
     }
 
-    /** Tells the sender of an upload that it was rejected only if the member has said so. */
+    /** Reports the upload as rejected only if the member rejected it. Any other failure has an unknown outcome. */
     private static CompletionStage<Void> uploadFailure(Throwable failure) {
         Throwable cause = Failures.cause(failure);
         boolean isDefinite = cause.getCause() instanceof RefusalResponse response && response.isDefinite();
@@ -263,6 +263,6 @@ final class Crossing implements RaftCallback, PostForwarder {
 
     @Override
     public void reportRemoved(RemovedMemberException cause) {
-        // The couplings pass on each such response, and this is called only for the first.
+        // Called only for the first such response. Couplings forwards all of them.
     }
 }

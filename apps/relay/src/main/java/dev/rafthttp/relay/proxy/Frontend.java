@@ -33,13 +33,13 @@ import org.eclipse.jetty.server.handler.GracefulHandler;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The Jetty server of one member proxy, at URLs that may change while it runs. Guarded by its own lock. */
+/** The Jetty server of a member proxy. Its listen URLs can change at run time. Guarded by this. */
 final class Frontend implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Frontend.class);
 
     /**
-     * How long a connection may stay open unused, as at an etcd member. After a member has ended, its frontend still has the
-     * unused connections of the others, which the member itself would have closed.
+     * The timeout for connections between requests, as in etcd. It also releases the connections that a stopped member
+     * would have closed.
      */
     private static final Duration UNUSED_TIMEOUT = Duration.ofSeconds(5);
 
@@ -51,11 +51,11 @@ final class Frontend implements AutoCloseable {
     private final Map<URI, EventLoopConnector> connectors = new LinkedHashMap<>();
 
     /**
-     * @param threads shared, and neither started nor stopped here
-     * @param mayBeMember whether a member could have sent a request
-     * @param grace how long requests may go on when it is closed
-     * @param tls at all URLs; empty: at none
-     * @param access limits for the connections of members and unauthenticated clients
+     * @param threads the shared threads, whose lifecycle the caller manages
+     * @param mayBeMember tests whether a request could be from a member
+     * @param grace how long {@link #close} waits for in-flight requests
+     * @param tls the TLS configuration for all URLs, if any
+     * @param access the connection limits for members and unauthenticated clients
      */
     Frontend(
             RelayThreads threads,
@@ -66,7 +66,7 @@ final class Frontend implements AutoCloseable {
             AccessLimits access) {
         loop = new EventLoop(threads.pool());
         jetty = new Server(threads.pool(), threads.newJettyScheduler(), SharedBufferPool.INSTANCE);
-        // Jetty's own timeout would also wait for unused connections.
+        // Jetty's stop timeout would also wait for idle connections.
         jetty.setStopTimeout(0);
         this.requests = new GracefulHandler(handler);
         this.grace = grace;
@@ -77,19 +77,19 @@ final class Frontend implements AutoCloseable {
 
     private static HttpConfiguration http() {
         HttpConfiguration http = new HttpConfiguration();
-        // PeerPaths refuses more than Jetty would, and in the words of etcd.
+        // PeerPaths is stricter than Jetty, and responds with etcd's error messages.
         http.setUriCompliance(UriCompliance.UNSAFE);
-        // Forwarded responses have the next hop's.
+        // Forwarded responses already have a Date header.
         http.setSendDateHeader(false);
-        // While there is a request. Jetty then puts the connector's own timeout back.
+        // Applies only during a request. Jetty then restores the connector's idle timeout.
         http.setIdleTimeout(Forwarder.IDLE_TIMEOUT.toMillis());
         return http;
     }
 
     /**
-     * Listens at these URLs and no others. Connections at URLs that stay are not disturbed.
+     * Replaces the listen URLs. Connections to unchanged URLs remain open.
      *
-     * @throws CannotListenException if one cannot be bound; nothing has changed then
+     * @throws CannotListenException if a URL cannot be bound, in which case nothing changes
      */
     synchronized void listen(List<URI> urls) {
         Map<URI, EventLoopConnector> opened = new LinkedHashMap<>();
@@ -134,7 +134,7 @@ final class Frontend implements AutoCloseable {
         }
     }
 
-    /** The selector threads, by a description. Takes no lock. */
+    /** Returns the selector threads by name. Does not lock. */
     Map<String, Executor> selectors() {
         return jetty.getConnectors().length > 0 && jetty.isStarted() ? Map.of("frontend loop", loop) : Map.of();
     }
@@ -143,7 +143,7 @@ final class Frontend implements AutoCloseable {
         return peers.refused();
     }
 
-    /** How many responses had a status of 400 or above, by status. */
+    /** Returns the number of responses with status 400 or above, by status. */
     Map<Integer, Long> refusedRequests() {
         return peers.refusedRequests();
     }
@@ -158,7 +158,6 @@ final class Frontend implements AutoCloseable {
         connector.unbind();
     }
 
-    /** Begins to handle requests. */
     synchronized void start() {
         try {
             jetty.start();
@@ -167,7 +166,7 @@ final class Frontend implements AutoCloseable {
         }
     }
 
-    /** Stops listening, waits for the requests under way, and closes those that take longer than the grace. */
+    /** Stops listening, waits up to the grace period for in-flight requests, and aborts the rest. */
     @Override
     public synchronized void close() {
         connectors.values().forEach(EventLoopConnector::unbind);

@@ -14,14 +14,12 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
 /**
- * Refuses requests that this relay itself has sent. They come back if a next hop leads to a frontend of the relay,
- * and would circle without end. The options are checked for that, but an address translation, or a name that
- * changes, shows only here.
+ * Rejects requests sent by this relay, which would loop forever if a next hop pointed to one of its frontends.
+ * Configuration checks cannot detect loops caused by NAT or DNS changes.
  *
- * <p>Every request that is passed on names the relay in {@code Via}, as RFC 9110 asks of a proxy. A post or
- * snapshot that a transport sends has the ID of that transport instead. Streams
- * need no mark: a stream that comes back, directly or through another relay, asks for a link that is attached
- * or waits already, and ends.
+ * <p>Forwarded requests identify the relay in {@code Via} (RFC 9110). Posts and snapshots carry the transport's
+ * instance ID instead. Streams need no marker: a looped stream request finds its link already attached or pending, and
+ * fails.
  */
 final class LoopGuard extends Handler.Wrapper {
     private final RateLimitedLogger refusals = new RateLimitedLogger(LoopGuard.class);
@@ -30,9 +28,9 @@ final class LoopGuard extends Handler.Wrapper {
     private final MemberId proxied;
 
     /**
-     * @param relay this run's name in {@code Via}
-     * @param isOwnInstance whether an ID is that of one of this relay's transports
-     * @param proxied the member at whose frontend it is
+     * @param relay this relay's pseudonym in the {@code Via} header
+     * @param isOwnInstance tests whether an instance ID belongs to one of this relay's transports
+     * @param proxied the member that the frontend represents
      */
     LoopGuard(String relay, Predicate<String> isOwnInstance, MemberId proxied, Handler frontend) {
         super(frontend);

@@ -54,10 +54,9 @@ public final class MemberProxies implements AutoCloseable {
     private final Traffic traffic;
     private final RelayThreads threads;
 
-    /** One budget for all member proxies, because they share a heap. */
     private final TransportSettings settings;
 
-    /** Distinguishes this run from every other relay and run. */
+    /** This relay's pseudonym in the {@code Via} header, unique to each run. */
     private final String relay = "rafthttp-" + UUID.randomUUID();
 
     private final Duration grace;
@@ -73,10 +72,10 @@ public final class MemberProxies implements AutoCloseable {
 
     /**
      * @param log receives the events
-     * @param grace how long closing may take
-     * @param settings those of each transport. All member proxies share one part of the heap
-     * @param faults made in the messages; empty: none, and messages pass without any question
-     * @param uploads the directory for the uploads of other relays; empty: none are taken
+     * @param grace the close timeout
+     * @param settings the settings for every transport
+     * @param faults the fault injector, if enabled
+     * @param uploads the store for uploads from other relays, or empty to disable uploads
      */
     public MemberProxies(
             Topology topology,
@@ -114,7 +113,10 @@ public final class MemberProxies implements AutoCloseable {
         }
     }
 
-    /** Completes when a message may be posted to a member's next hop. Another relay checks the addressee itself. */
+    /**
+     * Completes when it is safe to post to the member's next hop. Uplinks are exempt, because the other relay verifies
+     * the recipient.
+     */
     private CompletionStage<Void> verifyAddressee(MemberId id) {
         MemberProxy proxy = proxies.get(id);
         if (proxy == null || !topology.isDirect(id) || couplings.isAttachedFrom(id)) {
@@ -132,7 +134,7 @@ public final class MemberProxies implements AutoCloseable {
         });
     }
 
-    /** Returns the rejection that etcd would send if it checked the addressee of a post. */
+    /** Returns the rejection that etcd would send if it verified the recipient of a post. */
     private PeerUnreachableException misrouted(RelayMember member) {
         Refusal refusal = Refusal.TO_FIELD_MISMATCH;
         return new PeerUnreachableException(

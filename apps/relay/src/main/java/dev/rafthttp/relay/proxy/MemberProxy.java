@@ -56,15 +56,15 @@ public final class MemberProxy implements AutoCloseable {
     private volatile RelayMember member;
 
     /**
-     * @param member the member that it proxies
-     * @param crossing takes the messages and snapshots that arrive
-     * @param uploads takes the uploads of other relays; empty unless the member is the local one
-     * @param isOwnInstance whether an ID is that of one of this relay's transports
-     * @param couplings decide when its streams open and close
-     * @param events are told what its frontend refuses, and of its snapshots
-     * @param threads shared by all member proxies
-     * @param relay the name of this run, for its own requests
-     * @param wrapper wraps the handler of the frontend
+     * @param member the proxied member
+     * @param crossing receives inbound messages and snapshots
+     * @param uploads receives uploads from other relays; present only for the local member
+     * @param isOwnInstance tests whether an instance ID belongs to one of this relay's transports
+     * @param couplings controls when streams open and close
+     * @param events notified of rejected requests and finished snapshots
+     * @param threads the threads shared by all member proxies
+     * @param relay this relay's pseudonym in the {@code Via} header
+     * @param wrapper decorates the frontend's handler
      */
     MemberProxy(
             RelayMember member,
@@ -221,7 +221,6 @@ public final class MemberProxy implements AutoCloseable {
         }
     }
 
-    /** Removes a peer. */
     void forget(MemberId other) {
         met.remove(other);
         transport.removePeer(other);

@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 final class OutageLog {
     private static final Logger LOG = LoggerFactory.getLogger(OutageLog.class);
 
-    /** Dials must keep failing this long. Another relay routinely rejects one that precedes its member's request. */
+    /** The minimum outage to log. Another relay routinely rejects a dial that precedes its member's request. */
     private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** A graceful close explains only an outage that follows it closely. Members also close streams to replace them. */

@@ -20,8 +20,8 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
 /**
- * Reports as events which streams, posts and snapshots a frontend refuses, with the text of the response. Either the relay
- * has refused them, or the member behind it. Counts those that could not be decoded. Any thread.
+ * Publishes an event for each stream, post or snapshot request that the relay or the proxied member rejects, and counts
+ * decoding failures. Thread-safe.
  */
 final class RefusalWatch extends Handler.Wrapper {
     private static final Set<Refusal> UNDECODABLE =
@@ -34,8 +34,8 @@ final class RefusalWatch extends Handler.Wrapper {
     private final Consumer<MemberId> unserved;
 
     /**
-     * @param frontend the member at whose frontend this is
-     * @param unserved is told of a member that was refused because this frontend's member is unavailable
+     * @param frontend the member that the frontend represents
+     * @param unserved notified of each sender that is rejected because the proxied member is unavailable
      */
     RefusalWatch(
             MemberId frontend,
@@ -68,7 +68,7 @@ final class RefusalWatch extends Handler.Wrapper {
         };
     }
 
-    /** Only a known member, so that requests cannot make up any number of senders. */
+    /** Returns the sender only if it is a known member, so that clients cannot create unbounded event keys. */
     private Optional<MemberId> sender(Request request) {
         String hex = request.getHeaders().get(Protocol.SERVER_FROM);
         try {
@@ -78,9 +78,9 @@ final class RefusalWatch extends Handler.Wrapper {
         }
     }
 
-    /** A response whose words are kept if it is a refusal. */
+    /** Captures the body of an error response. */
     private final class WatchedResponse extends Response.Wrapper {
-        /** Enough of the words of a member or a proxy for people. */
+        /** Enough for a typical error message from a member or proxy. */
         private static final int MAX_BYTES = 256;
 
         private final RelayEvents.RequestKind kind;
@@ -95,7 +95,7 @@ final class RefusalWatch extends Handler.Wrapper {
         public void write(boolean last, ByteBuffer content, Callback callback) {
             if (HttpStatus.isClientError(getStatus()) || HttpStatus.isServerError(getStatus())) {
                 keep(content);
-                // The servlet container ends a response once more.
+                // The servlet container issues a second last write.
                 if (last && !hasLastWrite()) {
                     Optional<MemberId> sender = sender(getRequest());
                     events.requestRefused(frontend, sender, kind, getStatus(), text());

@@ -15,14 +15,13 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * The events of a relay: which lanes between which members are attached, which members there are, how snapshots
- * go, and what is refused. Events that repeat during an outage are reported at most once per {@link #TOLD_EVERY} and subject, and do
- * not push others out of the log.
+ * Publishes lane, membership, snapshot and rejection events. Repeated events are coalesced to one per subject and
+ * {@link #COALESCE_INTERVAL}, so that an outage does not evict other events from the log.
  *
- * <p>Any thread; does not block.
+ * <p>Thread-safe and non-blocking.
  */
 public final class RelayEvents implements Coupling.Listener {
-    /** Often enough for people, and rare enough for an outage of hours. */
+    /** Keeps events timely without flooding the log during a long outage. */
     static final Duration TOLD_EVERY = Duration.ofSeconds(10);
 
     private final Topology topology;
@@ -51,7 +50,7 @@ public final class RelayEvents implements Coupling.Listener {
 
     private record SnapshotEnded(MemberId from, MemberId to, String direction, boolean succeeded, long bytes) {}
 
-    /** Requests that were refused. */
+    /** The key by which rejected requests are coalesced. */
     private record Rejection(
             MemberId frontend, Optional<MemberId> from, RequestKind request, int status, boolean isDuplicateMember) {}
 
@@ -64,7 +63,6 @@ public final class RelayEvents implements Coupling.Listener {
             long requests,
             long total) {}
 
-    /** What a request to a frontend is for. */
     enum RequestKind {
         STREAM,
         POST,
@@ -77,7 +75,7 @@ public final class RelayEvents implements Coupling.Listener {
 
     /**
      * @param log receives the events
-     * @param later reports repeated events when their time has come
+     * @param later schedules the publication of coalesced events
      */
     public RelayEvents(EventLog log, Topology topology, Coalescer.Later later) {
         this.topology = topology;
@@ -101,7 +99,7 @@ public final class RelayEvents implements Coupling.Listener {
                                 total)));
     }
 
-    /** A member was added, promoted, or has another name, frontend or next hop. */
+    /** Reports that a member was added or promoted, or that its name, frontend or next hop changed. */
     void memberPut(RelayMember member, boolean isNew) {
         Optional<URI> nextHop = Optional.of(member.nextHop());
         boolean isDirect = topology.isDirect(member.id());
@@ -116,7 +114,6 @@ public final class RelayEvents implements Coupling.Listener {
                         member.learner()));
     }
 
-    /** The relay treats a member as removed from now on. */
     void memberRemoved(Removal removal) {
         members.add("member-removed", new MemberRemoved(removal.member(), removal.reportedBy(), removal.reason()));
     }
@@ -135,14 +132,14 @@ public final class RelayEvents implements Coupling.Listener {
                 new LaneDetached(link.from(), link.to(), link.type().label(), String.valueOf(cause.getMessage())));
     }
 
-    /** The way from a member's proxy to another member became slow, or is no longer slow. */
+    /** Reports that the connection from a member's proxy to a peer became slow or recovered. */
     void slow(MemberId from, MemberId to, LinkStatus link) {
         lanes.add(
                 link.slow() ? "peer-slow" : "peer-recovered",
                 new Delay(from, to, link.score(), link.delayNanos(), link.baselineNanos(), link.lostStreams()));
     }
 
-    /** Tells of the snapshots that a member's proxy sends and receives. */
+    /** Returns a listener that reports the snapshots sent and received by a member's proxy. */
     TransportListener snapshotsOf(MemberId proxied) {
         return new TransportListener() {
             @Override
@@ -172,9 +169,9 @@ public final class RelayEvents implements Coupling.Listener {
     }
 
     /**
-     * A request to a frontend was refused, by the relay or by the member behind it.
+     * Reports a request that the relay or the proxied member rejected.
      *
-     * @param from the member that asked, if the relay knows it
+     * @param from the sender, if it is a known member
      */
     void requestRefused(MemberId frontend, Optional<MemberId> from, RequestKind request, int status, String reason) {
         boolean isDuplicateMember = reason.startsWith(Refusal.DUPLICATE_MEMBER.words());

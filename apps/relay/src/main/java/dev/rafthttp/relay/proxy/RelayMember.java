@@ -5,20 +5,20 @@ import java.net.URI;
 import java.util.List;
 
 /**
- * A member of the cluster, as the relay sees it.
+ * The routing information for a cluster member.
  *
- * @param id the member
- * @param name what users call it; its ID while nobody knows
- * @param frontends its advertised peer URLs, where the other members look for it. None while the relay cannot listen there
- * @param nextHop where the relay reaches it: the member's target, or the uplink of the relay beside it
- * @param learner whether the cluster lists it as a member that does not vote
+ * @param id the member ID
+ * @param name the member name, or its ID if the name is unknown
+ * @param frontends the advertised peer URLs on which the relay listens; empty if it cannot bind any
+ * @param nextHop the member's target, or the uplink of the member's relay
+ * @param learner whether the cluster lists the member as non-voting
  */
 public record RelayMember(MemberId id, String name, List<URI> frontends, URI nextHop, boolean learner) {
     public RelayMember {
         frontends = List.copyOf(frontends);
     }
 
-    /** A member that votes. */
+    /** Creates a voting member. */
     public RelayMember(MemberId id, String name, List<URI> frontends, URI nextHop) {
         this(id, name, frontends, nextHop, false);
     }

@@ -6,21 +6,21 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * A member that has been removed. If the relay's API says so, or a target confirms it, all its requests are refused. If another member
- * only says so in a response, the relay refuses nothing by itself, and passes each such response on.
+ * Records the removal of a member. The relay rejects the member's requests if the removal was made through the API or
+ * confirmed by a target. If another member merely reports it in a response, the relay only forwards that response.
  *
- * @param reportedBy the member that said so; empty if the relay's API did
- * @param since when
- * @param reason for people
+ * @param reportedBy the reporting member, or empty for a removal through the API
+ * @param since the time at which the relay learned of the removal
+ * @param reason a human-readable cause
  */
 public record Removal(MemberId member, Optional<MemberId> reportedBy, Instant since, String reason) {
 
-    /** By the API, in this run or an earlier one. */
+    /** Creates a removal made through the API, in this or an earlier run. */
     public static Removal byApi(MemberId member) {
         return new Removal(member, Optional.empty(), Instant.now(), "DELETE /v1/members/" + member);
     }
 
-    /** By a target of the relay, when it was asked. */
+    /** Creates a removal confirmed by a target. */
     public static Removal confirmed(MemberId member, MemberId witness) {
         return new Removal(
                 member, Optional.of(witness), Instant.now(), "member " + witness + " has confirmed the removal");

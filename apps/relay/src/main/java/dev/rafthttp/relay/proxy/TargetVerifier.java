@@ -12,26 +12,26 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
- * Verifies that the process at a member's target is that member. Members move and URLs are reused, and etcd checks the
- * addressee of a stream, but not of a post or snapshot. So an open stream proves a target, and otherwise the relay asks
- * the target before it posts. Thread-safe.
+ * Verifies that the process at a member's target is that member. Members move and URLs are reused, but etcd checks the
+ * recipient only for streams, not for posts or snapshots. Unless a stream is open, the relay therefore probes the
+ * target before posting. Thread-safe.
  */
 public final class TargetVerifier {
-    /** How long a verdict holds. etcd needs longer to stop and start, and it logs each question. */
+    /** How long a verdict is cached. etcd logs every probe, and cannot restart faster than this. */
     private static final long VERDICT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    /** How long a mismatch is shown without being confirmed. Members ask for streams ten times a second. */
+    /** How long a mismatch is reported without reconfirmation. Members request streams ten times per second. */
     private static final long MISMATCH_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /** The result of asking a target who it is. */
+    /** The result of an identity probe. */
     public enum Verdict {
-        /** It is the member. */
+        /** The target is the expected member. */
         MATCH,
-        /** It responds without this cluster's member list, which any other etcd member of the cluster would serve. */
+        /** The target responded without this cluster's member list, so it is not another etcd member of the cluster. */
         UNLISTED,
-        /** It is another member of this cluster. */
+        /** The target is a different member of this cluster. */
         MISMATCH,
-        /** It did not respond. */
+        /** The target did not respond. */
         NO_RESPONSE
     }
 
@@ -44,8 +44,8 @@ public final class TargetVerifier {
     private final Map<MemberId, Check> mismatches = new ConcurrentHashMap<>();
 
     /**
-     * @param ask asks a member's target who it is, without blocking. Never completes exceptionally
-     * @param asksFirst if false, a target is trusted until it rejects a stream as meant for another member
+     * @param probe identifies a member's target asynchronously, and never completes exceptionally
+     * @param probesFirst if false, a target is trusted until it rejects a stream as misaddressed
      */
     public TargetVerifier(
             Function<RelayMember, CompletableFuture<Verdict>> ask, boolean asksFirst, LongSupplier clock) {
@@ -59,7 +59,7 @@ public final class TargetVerifier {
         return asksFirst || isMisrouted(member) ? check(member) : CompletableFuture.completedStage(Verdict.MATCH);
     }
 
-    /** Asks a target, unless a question is in flight or a verdict is recent. */
+    /** Probes the target, unless a probe is in flight or a verdict is cached. */
     synchronized CompletionStage<Verdict> check(RelayMember member) {
         long now = clock.getAsLong();
         Check last = latest.get(member.id());

@@ -12,20 +12,20 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * Where this relay stands: alone in front of a whole cluster, or beside one member with other relays at the ends of uplinks.
- * Immutable.
+ * Describes how the relay is deployed: standalone in front of the whole cluster, or next to one local member and
+ * connected to the other relays by uplinks. Immutable.
  *
- * <p>If the relay is alone, each member proxy talks to all other members. If it stands beside a member, the member proxies of
- * the other members talk only to that member, and its own member proxy talks to the others over the uplinks. One rule holds
- * in both cases: <em>a message that A sent leaves by the transport that proxies A</em>.
+ * <p>In a standalone relay, each member proxy connects to all other members. Otherwise the proxies of remote members
+ * connect only to the local member, and the local member's proxy connects to the uplinks. In both cases, <em>a message
+ * sent by A leaves through the transport that proxies A</em>.
  *
- * @param cluster all members' cluster
- * @param local the member beside it; empty if the relay is alone
- * @param listenUplink where it listens for the other relays; there is one if there is a local member
- * @param tls at every frontend, target and uplink, unless the listeners are plain; empty: at none
- * @param paths the requests that it lets through
- * @param areListenersPlain whether TLS is used only towards next hops, which may then be http or https
- * @param forwardProxy through which next hops are reached, except for the local member; empty: none
+ * @param cluster the cluster ID
+ * @param local the local member, or empty for a standalone relay
+ * @param listenUplink the listen URL for other relays, present if there is a local member
+ * @param tls the TLS configuration for frontends, targets and uplinks, if any
+ * @param paths the allowed requests
+ * @param areListenersPlain whether TLS applies only to next hops, which may then use http or https
+ * @param forwardProxy the forward proxy for all next hops except the local member, if any
  */
 public record Topology(
         ClusterId cluster,
@@ -35,7 +35,7 @@ public record Topology(
         PeerPaths paths,
         boolean areListenersPlain,
         Optional<URI> forwardProxy) {
-    /** A relay without a forward proxy, with TLS everywhere or nowhere. */
+    /** Creates a topology without a forward proxy, in which TLS applies to all connections or none. */
     public Topology(
             ClusterId cluster,
             Optional<MemberId> local,
@@ -45,12 +45,12 @@ public record Topology(
         this(cluster, local, listenUplink, tls, paths, false, Optional.empty());
     }
 
-    /** A relay that lets only etcd's own requests through. */
+    /** Creates a topology that allows only etcd's peer endpoints. */
     public Topology(ClusterId cluster, Optional<MemberId> local, Optional<URI> listenUplink, Optional<PeerTls> tls) {
         this(cluster, local, listenUplink, tls, PeerPaths.ETCD);
     }
 
-    /** A copy that takes {@code {name}} in the names of certificates from a function, which must not block. */
+    /** Returns a copy that resolves {@code {name}} in certificate templates with the given non-blocking function. */
     public Topology withMemberNames(Function<MemberId, String> names) {
         Optional<PeerTls> named = tls.map(files -> files.binding().templates().isEmpty()
                 ? files
@@ -58,57 +58,59 @@ public record Topology(
         return new Topology(cluster, local, listenUplink, named, paths, areListenersPlain, forwardProxy);
     }
 
-    /** The scheme of every URL at which the relay listens. */
+    /** Returns the scheme of the relay's listen URLs. */
     public String scheme() {
         return tls.isPresent() && !areListenersPlain ? "https" : "http";
     }
 
-    /** Whether a next hop may be http or https. Otherwise it has the {@link #scheme} of the listeners. */
+    /** Returns whether next hops may use either http or https, instead of the listeners' {@link #scheme}. */
     public boolean allowsEitherScheme() {
         return tls.isPresent() && areListenersPlain;
     }
 
-    /** Whether the relay can dial a URL with this scheme. */
+    /** Returns whether the relay can dial the URL's scheme. */
     public boolean allowsNextHop(URI url) {
         return allowsEitherScheme() || url.getScheme().equals(scheme());
     }
 
-    /** The forward proxy on the way to a member's next hop. */
+    /** Returns the forward proxy for requests to a member's next hop. */
     Optional<URI> forwardProxyTo(MemberId id) {
         return forwardProxy.filter(url -> !isLocal(id));
     }
 
-    /** The forward proxy for the streams that a member's proxy dials. Beside a member, those of the others dial only that member. */
+    /**
+     * Returns the forward proxy for the streams that a member's proxy dials. Proxies of remote members dial only the
+     * local member, and need none.
+     */
     Optional<URI> forwardProxyFrom(MemberId proxied) {
         return forwardProxy.filter(url -> isDirect(proxied));
     }
 
-    /** Whether this member is the one beside the relay. */
     public boolean isLocal(MemberId id) {
         return local.isPresent() && local.get().equals(id);
     }
 
-    /** Where the proxy of a member listens. */
+    /** Returns the listen URLs of a member's proxy. */
     public List<URI> listens(RelayMember member) {
         return isLocal(member.id()) ? List.of(listenUplink.orElseThrow()) : member.frontends();
     }
 
-    /** Whether the proxy of one member talks to the other member. */
+    /** Returns whether the proxy of {@code proxied} connects to {@code other}. */
     boolean arePeers(MemberId proxied, MemberId other) {
         return !proxied.equals(other) && (local.isEmpty() || isLocal(proxied) || isLocal(other));
     }
 
-    /** Whether a member is reached directly, and not at the end of an uplink. */
+    /** Returns whether the member is reached directly instead of through an uplink. */
     public boolean isDirect(MemberId id) {
         return local.isEmpty() || isLocal(id);
     }
 
-    /** The dialect of a member's next hop. */
+    /** Returns the dialect of a member's next hop. */
     Dialect dialect(MemberId id) {
         return isDirect(id) ? Dialect.ETCD : Dialect.PUSH;
     }
 
-    /** The name of a member's next hop in options and JSON. */
+    /** Returns the term for a member's next hop in options and JSON. */
     public String nextHopName(MemberId id) {
         return isDirect(id) ? "target" : "uplink";
     }

@@ -15,8 +15,8 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
 /**
- * The part of an uplink by which relays catch up after they were down while a member was added. It reports the senders
- * that the uplink rejects as unknown, and it lists the uplinks of the other members when another relay asks for them.
+ * Helps relays discover members that were added while they were down. Reports the senders that the uplink rejects as
+ * unknown, and lists the known uplinks when another relay requests them.
  */
 final class UplinkDirectory extends Handler.Wrapper {
     private static final Pattern MEMBER_ID = Pattern.compile("[1-9a-f][0-9a-f]{0,15}");
@@ -39,7 +39,7 @@ final class UplinkDirectory extends Handler.Wrapper {
         String from = request.getHeaders().get(Protocol.SERVER_FROM);
         if (from != null && MEMBER_ID.matcher(from).matches()) {
             Request.addCompletionListener(request, failure -> {
-                // This status comes after the checks of the cluster ID and of the certificate chain.
+                // This status implies that the cluster ID and the certificate chain were accepted.
                 if (response.getStatus() == Refusal.SENDER_NOT_FOUND.status()
                         && response.getHeaders().contains(Protocol.CLUSTER_ID)) {
                     rejected.accept(MemberId.parse(from));

@@ -1,4 +1,4 @@
-/** Member proxies: what one member sees in place of the others, and the way between them. */
+/** The proxies that represent each member to its peers, and the links between them. */
 @NullMarked
 package dev.rafthttp.relay.proxy;
 

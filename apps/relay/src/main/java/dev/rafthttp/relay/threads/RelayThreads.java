@@ -19,47 +19,48 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The one pool and the one timer thread of all member proxies: of their transports, frontends and forwarders. A member adds
- * only its three selectors. Started before the proxies and closed after them, by one thread.
+ * The thread pool and timer shared by all member proxies. Each member adds only three selector threads. One thread must
+ * start this before the proxies and close it after them.
  */
 public final class RelayThreads implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RelayThreads.class);
 
-    /** Enough for the selectors of a dozen member proxies, for their requests, and for the snapshots that wait for a disk. */
+    /** Enough for the selectors and requests of a dozen member proxies, plus snapshots blocked on disk I/O. */
     private static final int MAX_THREADS = 400;
 
-    /** How long the threads of a burst are kept. Jetty's default ends one of them a minute. */
+    /** Releases threads soon after a burst. By default, Jetty evicts only one per minute. */
     private static final int IDLE_MILLIS = 5_000;
 
     private final QueuedThreadPool pool = new QueuedThreadPool(MAX_THREADS, 1, IDLE_MILLIS);
     private final SystemScheduler timer = new SystemScheduler("relay-scheduler");
 
-    /** Makes them; the pool runs nothing before {@link #start}. */
     public RelayThreads() {
         pool.setName("relay");
         pool.setDaemon(true);
         pool.setMaxEvictCount(MAX_THREADS);
     }
 
-    /** The pool, which its users neither start nor stop. */
+    /** Returns the shared pool. Callers must not start or stop it. */
     public ThreadPool pool() {
         return pool;
     }
 
-    /** The timer thread, which its users neither block nor shut down. */
+    /** Returns the shared timer. Callers must not block it or shut it down. */
     public ScheduledExecutorService timer() {
         return timer.executor();
     }
 
-    /** A scheduler on the timer thread, for one client or server of Jetty, which starts and stops it. */
+    /**
+     * Returns a scheduler backed by the shared timer. The Jetty client or server that uses it manages its lifecycle.
+     */
     public Scheduler newJettyScheduler() {
         return new ScheduledExecutorScheduler(timer());
     }
 
     /**
-     * An HTTP client on these threads, for requests to next hops that carry no Raft message. The caller starts and stops it.
+     * Creates an HTTP client for non-Raft requests to next hops. The caller must start and stop it.
      *
-     * @param connectTimeout also for looking a name up
+     * @param connectTimeout the timeout for connecting, also applied to DNS resolution
      */
     public HttpClient newHttpClient(
             HttpClientTransportOverHTTP connections, Duration connectTimeout, Optional<URI> forwardProxy) {
@@ -77,7 +78,6 @@ public final class RelayThreads implements AutoCloseable {
         return http;
     }
 
-    /** Starts the pool. */
     public void start() {
         try {
             pool.start();

@@ -1,4 +1,4 @@
-/** The threads that all parts of a relay share. */
+/** The threads shared by the relay's components. */
 @NullMarked
 package dev.rafthttp.relay.threads;
 

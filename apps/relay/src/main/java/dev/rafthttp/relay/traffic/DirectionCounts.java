@@ -9,11 +9,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Counts the messages of one direction. Each one that came in went out, was dropped for a reason, or
- * is on its way. Any thread.
+ * Counts the messages from one member to another. Every received message is forwarded, dropped or still in flight.
+ * Thread-safe.
  */
 public final class DirectionCounts {
-    /** Their numbers go up from 0 without a gap. */
+    /** The type numbers are contiguous from 0, so they can index arrays. */
     private static final MessageType[] TYPES = MessageType.values();
 
     private final LongAdder[] in = adders();
@@ -23,12 +23,12 @@ public final class DirectionCounts {
     private final LongAdder undecodable = new LongAdder();
     private final LongAdder corrupt = new LongAdder();
 
-    /** Snapshots that a transport is sending. They are not out yet, because the receiver may still refuse them. */
+    /** In-flight snapshots. They do not count as forwarded yet, because the receiver may still reject them. */
     private final AtomicInteger snapshots = new AtomicInteger();
 
     private record Drop(MessageType type, String reason) {}
 
-    /** What was counted of one type. */
+    /** The counters for one message type. */
     public record TypeCounts(long in, long out, Map<String, Long> dropped) {}
 
     private static LongAdder[] adders() {
@@ -39,27 +39,26 @@ public final class DirectionCounts {
         return adders;
     }
 
-    /** Messages came from the sender. */
+    /** Counts received messages. */
     public void in(MessageType type, int messages) {
         in[type.getNumber()].add(messages);
     }
 
-    /** They were passed on. */
+    /** Counts forwarded messages. */
     public void out(MessageType type, int messages) {
         out[type.getNumber()].add(messages);
     }
 
-    /** A transport has begun to write a snapshot. */
     void snapshotBegun() {
         snapshots.incrementAndGet();
     }
 
-    /** The receiver has refused such a snapshot, which is counted as dropped. */
+    /** Records that the receiver rejected an in-flight snapshot. The caller counts the drop. */
     void snapshotRefused() {
         takeSnapshot();
     }
 
-    /** A transport reports the end of a snapshot. It is out if it was begun, and not refused. */
+    /** Counts a finished snapshot as forwarded if it was started and not rejected. */
     public void snapshotEnded() {
         if (takeSnapshot()) {
             out(MessageType.MsgSnap, 1);
@@ -70,22 +69,21 @@ public final class DirectionCounts {
         return snapshots.getAndUpdate(count -> Math.max(0, count - 1)) > 0;
     }
 
-    /** One was given up. */
     public void dropped(MessageType type, String reason) {
         dropped.computeIfAbsent(new Drop(type, reason), any -> new LongAdder()).increment();
     }
 
-    /** Messages were passed on to a stream that broke before it was known whether they had arrived. */
+    /** Counts messages written to a stream that failed before their delivery was confirmed. */
     public void inDoubt(long messages) {
         inDoubt.add(messages);
     }
 
-    /** A post or the header of a snapshot was no message. */
+    /** Counts a post or snapshot header that could not be decoded. */
     public void undecodable() {
         undecodable.increment();
     }
 
-    /** A stream ended because its bytes were no frames. */
+    /** Counts a stream that was closed because of invalid framing. */
     public void corrupt() {
         corrupt.increment();
     }
@@ -102,7 +100,7 @@ public final class DirectionCounts {
         return corrupt.sum();
     }
 
-    /** The types of which there was any message. */
+    /** Returns the counters of each message type that has been seen. */
     public Map<MessageType, TypeCounts> types() {
         Map<MessageType, Map<String, Long>> drops = new EnumMap<>(MessageType.class);
         dropped.forEach((drop, count) ->

@@ -2,5 +2,5 @@ package dev.rafthttp.relay.traffic;
 
 import dev.rafthttp.MemberId;
 
-/** From one member to another. */
+/** A sender and a receiver. */
 public record MemberPair(MemberId from, MemberId to) {}

@@ -18,8 +18,8 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Counts what has passed the relay, by direction: on streams, as the transports report, and in posts. Messages between members that
- * are or were configured are counted by direction, and all others together. Any thread.
+ * Counts relayed messages, both streamed and posted. Traffic between current or former members is counted per
+ * direction, and all other traffic is aggregated. Thread-safe.
  */
 public final class Traffic {
     private static final Comparator<MemberPair> BY_IDS =
@@ -34,22 +34,22 @@ public final class Traffic {
         this.instruments = instruments;
     }
 
-    /** Is shown each message once, when it has come from its sender. */
+    /** Returns the tap, which observes each message once, on receipt. */
     public Tap tap() {
         return instruments.tap();
     }
 
-    /** Is shown each message that is passed on, and the links. */
+    /** Returns the observer of forwarded messages and link states. */
     public RaftObserver raft() {
         return instruments.raft();
     }
 
-    /** From now on a member's messages are counted by themselves. */
+    /** Starts counting the member's messages separately. */
     public void know(MemberId member) {
         known.add(member);
     }
 
-    /** Whether a member is or was one of the cluster. */
+    /** Returns whether the ID belongs to a current or former member. */
     public boolean isKnown(MemberId member) {
         return known.contains(member);
     }
@@ -60,19 +60,19 @@ public final class Traffic {
                 : others;
     }
 
-    /** All directions in which there was anything, in the order of their IDs. */
+    /** Returns the counters for each direction, ordered by member ID. */
     public Map<MemberPair, DirectionCounts> directions() {
         Map<MemberPair, DirectionCounts> sorted = new TreeMap<>(BY_IDS);
         sorted.putAll(directions);
         return sorted;
     }
 
-    /** The counts of all other messages. */
+    /** Returns the counters for messages whose sender or receiver is unknown. */
     public DirectionCounts others() {
         return others;
     }
 
-    /** The streams of the transport that proxies a member. */
+    /** Returns the listeners for the transport that proxies a member. */
     public List<TransportListener> streamsOf(MemberId proxied) {
         TransportListener counts = new TransportListener() {
             @Override
@@ -101,7 +101,7 @@ public final class Traffic {
         @Override
         public void dropped(Direction direction, Lane lane, long group, MessageType type, DropReason reason) {
             if (direction == Direction.INBOUND) {
-                // Only a message that waited when its peer was closed has already been counted as received.
+                // A message dropped on close was already counted as received. Other drops were not.
                 in.in(type, reason == DropReason.CLOSED ? 0 : 1);
                 in.dropped(type, reason.label());
             } else {

@@ -1,4 +1,4 @@
-/** What has passed a relay, counted by direction. */
+/** Per-direction counters for relayed traffic. */
 @NullMarked
 package dev.rafthttp.relay.traffic;
 

@@ -11,11 +11,11 @@ import java.util.function.Supplier;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ArgumentsSource;
 
-/** Reads any bytes as the list of a target, of another relay, and of etcdctl. */
+/** Fuzzes the parsers for etcd's and etcdctl's member lists. */
 public class MemberListFuzzTest {
     private static final int ALLOCATED_PER_BYTE = 5_000;
 
-    /** Jazzer's entry. */
+    /** The Jazzer entry point. */
     public static void fuzzerTestOneInput(byte[] input) {
         Cost.check(input, ALLOCATED_PER_BYTE, bytes -> {
             check(() -> MemberList.parse(Relays.CLUSTER, bytes));

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ArgumentsSource;
 
-/** Gives any request line to a frontend's parser, and compares what the relay takes it for with what etcd would. */
+/** Fuzzes request lines, and verifies that the relay routes them as etcd would. */
 public class PeerPathsFuzzTest {
     private static final int ALLOCATED_PER_BYTE = 2_000;
     private static final int MAX_HEADER_BYTES = 8 << 10;
@@ -29,7 +29,7 @@ public class PeerPathsFuzzTest {
     private static final List<PeerPaths> PATHS =
             List.of(PeerPaths.ETCD, PeerPaths.ETCD.with("GET:/*").with("POST:/*"));
 
-    /** Only makes requests, and is never started. */
+    /** Used only to build requests, and never started. */
     private static final HttpClient CLIENT = new HttpClient();
 
     private enum EtcdHandler {
@@ -39,7 +39,7 @@ public class PeerPathsFuzzTest {
         OTHER
     }
 
-    /** Jazzer's entry. The input is a method, a blank and a target. */
+    /** The Jazzer entry point. The input is a method and a target, separated by a space. */
     public static void fuzzerTestOneInput(byte[] input) {
         Cost.check(input, ALLOCATED_PER_BYTE, PeerPathsFuzzTest::check);
     }
@@ -89,7 +89,7 @@ public class PeerPathsFuzzTest {
         }
     }
 
-    /** Go's {@code url.ParseRequestURI} and {@code ServeMux} with etcd's patterns. A redirect counts as where it leads. */
+    /** Models Go's {@code url.ParseRequestURI} and {@code ServeMux} with etcd's patterns, following redirects. */
     private static EtcdHandler handlerOf(String target) {
         String escaped = target.split("\\?", -1)[0];
         String path = cleaned(URLDecoder.decode(escaped.replace("+", "%2B"), StandardCharsets.ISO_8859_1));
@@ -100,7 +100,7 @@ public class PeerPathsFuzzTest {
         };
     }
 
-    /** {@code path.Clean}, but a slash at the end stays. */
+    /** Like Go's {@code path.Clean}, but preserves a trailing slash. */
     private static String cleaned(String path) {
         Deque<String> segments = new ArrayDeque<>();
         for (String segment : path.split("/", -1)) {
@@ -113,7 +113,7 @@ public class PeerPathsFuzzTest {
         return "/" + String.join("/", segments) + (path.endsWith("/") && !segments.isEmpty() ? "/" : "");
     }
 
-    /** Reads as Jetty's {@code HttpConnection} does. The parser turns what is thrown here into a refusal. */
+    /** Parses the target as Jetty's {@code HttpConnection} does. The parser treats exceptions as a bad request. */
     private static final class RequestLine implements HttpParser.RequestHandler {
         private String method = "";
         private @Nullable HttpURI uri;

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The couplings of a relay beside member a, with member b behind an uplink. */
+/** Tests a relay with local member a, and member b behind an uplink. */
 class CouplingsTest {
     private static final PostForwarder NO_POSTS = new PostForwarder() {
         @Override
@@ -175,7 +175,7 @@ class CouplingsTest {
 
         scheduler.advance(Duration.ofSeconds(10));
 
-        // Between 0.5 and 1 s apart.
+        // Dials are 0.5 to 1 s apart.
         assertThat(dials).filteredOn("a to b MSGAPP"::equals).hasSizeBetween(9, 21);
         assertThat(dials).filteredOn("a to b MESSAGE"::equals).hasSizeBetween(9, 21);
 
@@ -183,7 +183,7 @@ class CouplingsTest {
         dials.clear();
         scheduler.advance(Duration.ofMillis(1_700));
 
-        // The pending delay of at most 1 s, and then at most 100, 200 and 400 ms.
+        // Covers the pending delay of up to 1 s, followed by delays of up to 100, 200 and 400 ms.
         assertThat(dials).filteredOn("a to b MSGAPP"::equals).hasSizeGreaterThanOrEqualTo(4);
     }
 

@@ -27,7 +27,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A failed start leaves nothing behind, and a successful one shows its threads. */
 class MemberProxiesTest {
     private static final Error FAILURE = new OutOfMemoryError("of this test");
 
@@ -35,7 +34,7 @@ class MemberProxiesTest {
     private final URI frontend = FreeUrls.next();
     private final RelayMember member = Relays.member(Relays.A, frontend, FreeUrls.next());
 
-    /** The one member, and an error where the start asks for more. */
+    /** A list that contains one member and throws when the second is read. */
     private class Failing extends AbstractList<RelayMember> {
         @Override
         public RelayMember get(int index) {
@@ -105,7 +104,7 @@ class MemberProxiesTest {
         assertIsReleased();
     }
 
-    /** {@code /healthz} gives each of these threads a task. */
+    /** {@code /healthz} submits a task to each of these threads. */
     @Test
     void shouldListTheThreadWhenAFrontendWaitsForIt() {
         try (MemberProxies proxies = proxies()) {
