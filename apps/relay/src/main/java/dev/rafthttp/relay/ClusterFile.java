@@ -32,11 +32,11 @@ final class ClusterFile {
      */
     record Learned(Map<MemberId, RelayMember> members, Set<MemberId> former) {}
 
-    private record Kept(
+    private record Document(
             ClusterId cluster, Optional<MemberId> local, List<MemberDocument> members, Set<MemberId> former) {}
 
-    ClusterFile(Path folder) {
-        path = folder.resolve("cluster.json");
+    ClusterFile(Path directory) {
+        path = directory.resolve("cluster.json");
         file = new JsonFile(path);
     }
 
@@ -49,16 +49,16 @@ final class ClusterFile {
      */
     Optional<Identity> identity(Optional<String> local, Optional<ClusterId> cluster) {
         return file.read(json -> {
-            Optional<MemberId> kept = localIn(json);
+            Optional<MemberId> savedLocal = localIn(json);
             Optional<String> name = array(json, "members").stream()
                     .map(JsonElement::getAsJsonObject)
-                    .filter(member -> kept.equals(Optional.of(MemberId.parse(text(member, "id")))))
+                    .filter(member -> savedLocal.equals(Optional.of(MemberId.parse(text(member, "id")))))
                     .map(member -> text(member, "name"))
                     .findAny();
-            if (!local.equals(name) && !local.equals(kept.map(MemberId::toString))) {
-                throw foreign(place(name), place(local));
+            if (!local.equals(name) && !local.equals(savedLocal.map(MemberId::toString))) {
+                throw mismatch(describe(name), describe(local));
             }
-            return new Identity(cluster.orElse(clusterIn(json)), kept, List.of(), Optional.empty());
+            return new Identity(cluster.orElse(clusterIn(json)), savedLocal, List.of(), Optional.empty());
         });
     }
 
@@ -70,15 +70,15 @@ final class ClusterFile {
     Optional<Learned> read(Topology topology) {
         return file.read(json -> {
             if (!clusterIn(json).equals(topology.cluster())) {
-                throw foreign("of cluster " + clusterIn(json), "of cluster " + topology.cluster());
+                throw mismatch("cluster " + clusterIn(json), "cluster " + topology.cluster());
             }
             if (!localIn(json).equals(topology.local())) {
-                throw foreign(place(localIn(json)), place(topology.local()));
+                throw mismatch(describe(localIn(json)), describe(topology.local()));
             }
             Map<MemberId, RelayMember> members = new LinkedHashMap<>();
             for (JsonElement each : array(json, "members")) {
                 MemberId id = MemberId.parse(text(each.getAsJsonObject(), "id"));
-                members.put(id, MemberDocument.parseKept(id, each.getAsJsonObject(), topology));
+                members.put(id, MemberDocument.parseSaved(id, each.getAsJsonObject(), topology));
             }
             Set<MemberId> former = new LinkedHashSet<>();
             array(json, "former").forEach(id -> former.add(MemberId.parse(id.getAsString())));
@@ -95,7 +95,7 @@ final class ClusterFile {
         List<MemberDocument> members = learned.members().values().stream()
                 .map(member -> MemberDocument.of(member, topology))
                 .toList();
-        file.write(new Kept(topology.cluster(), topology.local(), members, learned.former()));
+        file.write(new Document(topology.cluster(), topology.local(), members, learned.former()));
     }
 
     private static ClusterId clusterIn(JsonObject json) {
@@ -114,14 +114,13 @@ final class ClusterFile {
         return JsonFile.required(json, key).getAsJsonArray().asList();
     }
 
-    private static String place(Optional<?> local) {
-        return local.map(member -> "beside member " + member).orElse("that is alone");
+    private static String describe(Optional<?> local) {
+        return local.map(member -> "the relay of member " + member).orElse("a standalone relay");
     }
 
-    private StateFileException foreign(String found, String expected) {
+    private StateFileException mismatch(String found, String expected) {
         return new StateFileException(
                 path,
-                "is of a relay " + found + ", not of one " + expected
-                        + ": use another --state-dir, or move the file away");
+                "belongs to " + found + ", not " + expected + "; use a different --state-dir or move the file");
     }
 }

@@ -41,14 +41,14 @@ public record IdentityLookup(
         Path stateDir) {
     private static final Logger LOG = LoggerFactory.getLogger(IdentityLookup.class);
 
-    private static final Duration PAUSE = Duration.ofMillis(500);
+    private static final Duration RETRY_DELAY = Duration.ofMillis(500);
 
     /** Signals that the lookup should be retried. */
-    private static final class NotYetException extends Exception {
+    private static final class RetryableException extends Exception {
         private static final long serialVersionUID = 1;
 
-        NotYetException(String why) {
-            super(why);
+        RetryableException(String reason) {
+            super(reason);
         }
     }
 
@@ -59,9 +59,9 @@ public record IdentityLookup(
      * @throws dev.rafthttp.admin.state.StateFileException if the state is unreadable or belongs to another relay
      */
     public Optional<Identity> await(CountDownLatch stop) throws InterruptedException {
-        Optional<Identity> kept = new ClusterFile(stateDir).identity(local, cluster);
-        if (kept.isPresent()) {
-            return kept;
+        Optional<Identity> saved = new ClusterFile(stateDir).identity(local, cluster);
+        if (saved.isPresent()) {
+            return saved;
         }
         try (RelayThreads threads = new RelayThreads();
                 MemberListClient client = new MemberListClient(tls, forwardProxy, local.isEmpty(), threads)) {
@@ -69,25 +69,25 @@ public record IdentityLookup(
             String logged = "";
             do {
                 try {
-                    return Optional.of(ask(client));
-                } catch (NotYetException e) {
-                    String why = String.valueOf(e.getMessage());
-                    if (!why.equals(logged)) {
-                        LOG.warn("the relay waits to learn its cluster, and listens nowhere until then: {}", why);
+                    return Optional.of(lookUp(client));
+                } catch (RetryableException e) {
+                    String reason = String.valueOf(e.getMessage());
+                    if (!reason.equals(logged)) {
+                        LOG.warn("cannot discover the cluster; retrying: {}", reason);
                     }
-                    logged = why;
+                    logged = reason;
                 }
-            } while (!stop.await(PAUSE.toMillis(), TimeUnit.MILLISECONDS));
+            } while (!stop.await(RETRY_DELAY.toMillis(), TimeUnit.MILLISECONDS));
             return Optional.empty();
         }
     }
 
-    private Identity ask(MemberListClient client) throws NotYetException {
-        List<MemberListClient.Reply> replies = new ArrayList<>(all(discovery.targets().values().stream()
+    private Identity lookUp(MemberListClient client) throws RetryableException {
+        List<MemberListClient.Reply> replies = new ArrayList<>(joinAll(discovery.targets().values().stream()
                 .flatMap(List::stream)
-                .map(target -> client.askTarget(target, Optional.empty()))));
+                .map(target -> client.fetchFromTarget(target, Optional.empty()))));
         if (replies.stream().allMatch(reply -> reply.list().isEmpty())) {
-            replies.addAll(all(discovery.uplinks().values().stream().map(client::askThrough)));
+            replies.addAll(joinAll(discovery.uplinks().values().stream().map(client::fetchViaUplink)));
         }
         Set<ClusterId> clusters = replies.stream()
                 .flatMap(reply -> reply.list().stream())
@@ -95,19 +95,18 @@ public record IdentityLookup(
                 .filter(found -> cluster.orElse(found).equals(found))
                 .collect(Collectors.toSet());
         if (clusters.size() != 1) {
-            throw new NotYetException(describe(replies) + "; expected the members of "
-                    + cluster.map(id -> "cluster " + id).orElse("one cluster"));
+            throw new RetryableException((clusters.isEmpty() ? "no member list" + cluster.map(id -> " for cluster " + id).orElse("") : "conflicting cluster IDs") + " (" + describe(replies) + ")");
         }
         // Prefer the longest list, because a stale one usually lacks the newest member.
         MemberList list = replies.stream()
                 .flatMap(reply -> reply.of(clusters.iterator().next()).stream())
                 .max(Comparator.comparingInt(each -> each.members().size()))
                 .orElseThrow();
-        return local.isPresent() ? beside(local.get(), list) : alone(list);
+        return local.isPresent() ? localIdentity(local.get(), list) : standaloneIdentity(list);
     }
 
-    private static List<MemberListClient.Reply> all(Stream<CompletableFuture<MemberListClient.Reply>> asked) {
-        return asked.toList().stream().map(CompletableFuture::join).toList();
+    private static List<MemberListClient.Reply> joinAll(Stream<CompletableFuture<MemberListClient.Reply>> requests) {
+        return requests.toList().stream().map(CompletableFuture::join).toList();
     }
 
     private static String describe(List<MemberListClient.Reply> replies) {
@@ -119,17 +118,17 @@ public record IdentityLookup(
                 .collect(Collectors.joining("; "));
     }
 
-    private Identity alone(MemberList list) throws NotYetException {
+    private Identity standaloneIdentity(MemberList list) throws RetryableException {
         if (list.members().stream()
-                .noneMatch(member -> discovery.targets().keySet().stream().anyMatch(member::isCalled))) {
-            throw new NotYetException("--targets names none of the members: " + describe(list));
+                .noneMatch(member -> discovery.targets().keySet().stream().anyMatch(member::hasNameOrId))) {
+            throw new RetryableException("no member matches --targets: " + describe(list));
         }
         return new Identity(list.cluster(), Optional.empty(), List.of(), Optional.of(list));
     }
 
-    private Identity beside(String name, MemberList list) throws NotYetException {
+    private Identity localIdentity(String name, MemberList list) throws RetryableException {
         List<ListedMember> found =
-                list.members().stream().filter(member -> member.isCalled(name)).toList();
+                list.members().stream().filter(member -> member.hasNameOrId(name)).toList();
         if (found.isEmpty()) {
             // WIRE: "etcdctl member add" does not send the name. A member publishes its name after joining.
             found = list.members().stream()
@@ -137,14 +136,14 @@ public record IdentityLookup(
                     .toList();
         }
         if (found.size() != 1) {
-            throw new NotYetException("--local " + name + " fits " + found.size() + " members: " + describe(list)
-                    + (found.isEmpty() ? "; expected \"etcdctl member add\"" : "; expected the member's ID"));
+            throw new RetryableException("--local " + name + " matches " + found.size() + " members: " + describe(list)
+                    + (found.isEmpty() ? "; run \"etcdctl member add\" first" : "; specify the member ID"));
         }
         ListedMember member = found.get(0);
         URI target = discovery.targetsOf(name, member).stream()
                 .findFirst()
-                .orElseThrow(() -> new NotYetException(
-                        "--target-port-offset gives no port for the peer URLs " + member.peerUrls()));
+                .orElseThrow(() -> new RetryableException(
+                        "--target-port-offset yields no valid port for peer URLs " + member.peerUrls()));
         return new Identity(
                 list.cluster(),
                 Optional.of(member.id()),
@@ -155,7 +154,7 @@ public record IdentityLookup(
     private static String describe(MemberList list) {
         return "cluster " + list.cluster() + " has "
                 + list.members().stream()
-                        .map(member -> member.name().orElse("a member without a name") + " (" + member.id() + ")")
+                        .map(member -> member.name().orElse("<unnamed>") + " (" + member.id() + ")")
                         .collect(Collectors.joining(", "));
     }
 }

@@ -29,11 +29,11 @@ record MemberDocument(
         Optional<Boolean> learner) {
 
     /** Returns the file that records membership changes made through the API. */
-    static ChangesFile<RelayMember> file(Path folder, Topology topology) {
+    static ChangesFile<RelayMember> file(Path directory, Topology topology) {
         return new ChangesFile<>(
-                folder.resolve("members.json"),
+                directory.resolve("members.json"),
                 topology.cluster(),
-                (id, json) -> parseKept(id, json, topology),
+                (id, json) -> parseSaved(id, json, topology),
                 member -> of(member, topology));
     }
 
@@ -68,7 +68,7 @@ record MemberDocument(
     }
 
     /** Parses a member from a state file. */
-    static RelayMember parseKept(MemberId id, JsonObject json, Topology topology) {
+    static RelayMember parseSaved(MemberId id, JsonObject json, Topology topology) {
         return parse(id, json, topology, false);
     }
 
@@ -92,7 +92,7 @@ record MemberDocument(
         if (nextHop.size() != 1) {
             fields.reject(hop, "one URL");
         } else if (frontends.contains(nextHop.get(0))) {
-            fields.reject(hop, "another URL than the frontend");
+            fields.reject(hop, "a URL that differs from the frontend");
         }
         boolean learner =
                 fields.optional("learner", "true or false", "true"::equals).orElse(false);

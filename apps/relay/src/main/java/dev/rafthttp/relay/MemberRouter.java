@@ -65,7 +65,7 @@ final class MemberRouter {
 
     private void addOrUpdate(ListedMember member, Map<MemberId, URI> reportedUplinks) throws NoRouteException {
         MemberId id = member.id();
-        if (membership.isRefused(id)) {
+        if (membership.isRejected(id)) {
             throw new NoRouteException("deleted through the API but still listed by the cluster");
         }
         Optional<RelayMember> present = membership.find(id);
@@ -76,18 +76,18 @@ final class MemberRouter {
                 present.map(RelayMember::frontends).orElse(List.of()),
                 nextHop(member, name, present, reportedUplinks),
                 member.learner());
-        List<String> obstacles = new ArrayList<>();
+        List<String> errors = new ArrayList<>();
         List<URI> frontends = new ArrayList<>();
         for (URI url : member.peerUrls()) {
-            membership.obstacleAt(routed, url).ifPresentOrElse(obstacles::add, () -> frontends.add(url));
+            membership.frontendError(routed, url).ifPresentOrElse(errors::add, () -> frontends.add(url));
         }
         try {
-            membership.follow(present, frontends.isEmpty() ? routed : routed.withFrontends(frontends));
+            membership.putDiscovered(present, frontends.isEmpty() ? routed : routed.withFrontends(frontends));
         } catch (IllegalArgumentException | CannotListenException e) {
             throw new NoRouteException(String.valueOf(e.getMessage()));
         }
         if (frontends.isEmpty()) {
-            throw new NoRouteException(obstacles.isEmpty() ? "no http or https peer URL" : obstacles.get(0));
+            throw new NoRouteException(errors.isEmpty() ? "no http or https peer URL" : errors.get(0));
         }
     }
 
@@ -120,7 +120,7 @@ final class MemberRouter {
                         known,
                         discovery.initialNameOf(member))
                 .flatMap(Optional::stream)
-                .filter(name -> membership.named(name).orElse(member.id()).equals(member.id()))
+                .filter(name -> membership.findByName(name).orElse(member.id()).equals(member.id()))
                 .findFirst()
                 .orElse(member.id().toString());
     }
@@ -145,7 +145,7 @@ final class MemberRouter {
         Optional<URI> next = firstWith(Verdict.MATCH, candidates)
                 .or(() -> firstWith(Verdict.NO_RESPONSE, candidates)
                         .filter(any -> verifier.isMisrouted(member) || isReassigned(member, listed.values())));
-        next.ifPresent(target -> membership.follow(Optional.of(member), member.withNextHop(target)));
+        next.ifPresent(target -> membership.putDiscovered(Optional.of(member), member.withNextHop(target)));
         return next.isPresent();
     }
 

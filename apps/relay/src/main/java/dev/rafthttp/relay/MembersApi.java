@@ -57,7 +57,7 @@ final class MembersApi extends MemberResource {
     protected void remove(MemberId id) {
         if (topology.isLocal(id)) {
             throw new IllegalArgumentException(
-                    "member " + id + " is the one this relay stands beside: stop the relay instead");
+                    "cannot remove member " + id + ": it is the local member; stop the relay instead");
         }
         membership.remove(id);
     }

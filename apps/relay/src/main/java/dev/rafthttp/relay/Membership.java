@@ -83,25 +83,25 @@ final class Membership {
      * @param directory the state directory
      * @throws StateFileException if a state file cannot be read
      */
-    Membership(Map<MemberId, String> names, RelayOptions options, Path folder, MemberProxies proxies) {
+    Membership(Map<MemberId, String> names, RelayOptions options, Path directory, MemberProxies proxies) {
         this.names = names;
         this.topology = options.topology();
         this.api = options.api().listen();
-        this.file = MemberDocument.file(folder, topology);
-        this.learned = options.discovery().map(any -> new ClusterFile(folder));
+        this.file = MemberDocument.file(directory, topology);
+        this.learned = options.discovery().map(any -> new ClusterFile(directory));
         this.isNewlyLearned = options.firstList().isPresent();
         this.proxies = proxies;
-        Map<MemberId, RelayMember> given = new LinkedHashMap<>();
-        options.members().forEach(member -> given.put(member.id(), member));
-        given.values().forEach(member -> names.put(member.id(), member.name()));
-        configured = Set.copyOf(given.keySet());
+        Map<MemberId, RelayMember> initial = new LinkedHashMap<>();
+        options.members().forEach(member -> initial.put(member.id(), member));
+        initial.values().forEach(member -> names.put(member.id(), member.name()));
+        configured = Set.copyOf(initial.keySet());
         ChangesFile.Changes<RelayMember> changes = file.read();
-        file.warnAboutRemoved(changes, given.keySet());
-        given.putAll(changes.put());
-        Optional<ClusterFile.Learned> kept = learned.flatMap(cluster -> cluster.read(topology));
-        Set<MemberId> former = kept.map(ClusterFile.Learned::former).orElse(Set.of());
-        Map<MemberId, RelayMember> all = new LinkedHashMap<>(given);
-        kept.ifPresent(known -> known.members().forEach((id, member) -> all.put(id, resumed(member, given.get(id)))));
+        file.warnAboutRemoved(changes, initial.keySet());
+        initial.putAll(changes.put());
+        Optional<ClusterFile.Learned> saved = learned.flatMap(cluster -> cluster.read(topology));
+        Set<MemberId> former = saved.map(ClusterFile.Learned::former).orElse(Set.of());
+        Map<MemberId, RelayMember> all = new LinkedHashMap<>(initial);
+        saved.ifPresent(known -> known.members().forEach((id, member) -> all.put(id, merge(member, initial.get(id)))));
         all.keySet().removeIf(id -> changes.removed().contains(id) || former.contains(id));
         all.values().forEach(member -> names.put(member.id(), member.name()));
         state = new State(all, changes, former);
@@ -111,16 +111,16 @@ final class Membership {
      * Merges a saved member with the name and uplink from the options or the API. The saved target is kept until it
      * fails, because the options may predate a move.
      */
-    private RelayMember resumed(RelayMember kept, @Nullable RelayMember given) {
-        if (given == null) {
-            return kept;
+    private RelayMember merge(RelayMember saved, @Nullable RelayMember initial) {
+        if (initial == null) {
+            return saved;
         }
         return new RelayMember(
-                kept.id(),
-                given.hasName() ? given.name() : kept.name(),
-                kept.frontends(),
-                topology.isDirect(kept.id()) ? kept.nextHop() : given.nextHop(),
-                kept.learner());
+                saved.id(),
+                initial.hasName() ? initial.name() : saved.name(),
+                saved.frontends(),
+                topology.isDirect(saved.id()) ? saved.nextHop() : initial.nextHop(),
+                saved.learner());
     }
 
     /** Starts the member proxies. */
@@ -136,8 +136,7 @@ final class Membership {
 
     private void checkScheme(RelayMember member) {
         if (!topology.allowsNextHop(member.nextHop())) {
-            throw new CannotRunException("the target of member " + member.id() + " would be " + member.nextHop()
-                    + ": expected " + topology.scheme() + ", as at --listen-uplink");
+            throw new CannotRunException("cannot use target " + member.nextHop() + " for member " + member.id() + ": the scheme must be " + topology.scheme() + " to match --listen-uplink");
         }
     }
 
@@ -158,7 +157,7 @@ final class Membership {
         return Optional.ofNullable(state.members.get(id));
     }
 
-    Optional<MemberId> named(String name) {
+    Optional<MemberId> findByName(String name) {
         return state.members.values().stream()
                 .filter(member -> member.name().equals(name))
                 .map(RelayMember::id)
@@ -171,7 +170,7 @@ final class Membership {
     }
 
     /** Returns whether the member's requests are rejected with 410. */
-    boolean isRefused(MemberId id) {
+    boolean isRejected(MemberId id) {
         return confirmed.contains(id) || state.changes.removed().contains(id);
     }
 
@@ -194,20 +193,20 @@ final class Membership {
     }
 
     /** Returns the reason that the URL cannot be the member's frontend, or empty if it is usable. */
-    Optional<String> obstacleAt(RelayMember member, URI url) {
+    Optional<String> frontendError(RelayMember member, URI url) {
         if (!url.getScheme().equals(topology.scheme())) {
-            return Optional.of("its peer URL is " + url + ", and the relay listens with " + topology.scheme());
+            return Optional.of("cannot listen on peer URL " + url + ": the scheme must be " + topology.scheme());
         }
         if (member.frontends().contains(url)) {
             return Optional.empty();
         }
         if (LocalAddresses.reaches(member.nextHop(), url)) {
-            return Optional.of("its peer URL " + url + " is its " + topology.nextHopName(member.id())
+            return Optional.of("peer URL " + url + " is also the member's " + topology.nextHopName(member.id())
                     + ", so the other members bypass the relay");
         }
         try {
             if (!topology.isLocal(member.id())) {
-                checkPlaces(member.withFrontends(List.of(url)));
+                checkUrls(member.withFrontends(List.of(url)));
                 MemberProxies.checkCanListen(url);
             }
             return Optional.empty();
@@ -234,9 +233,9 @@ final class Membership {
      *
      * @param expected the member's state when the caller read it
      */
-    synchronized void follow(Optional<RelayMember> expected, RelayMember member) {
+    synchronized void putDiscovered(Optional<RelayMember> expected, RelayMember member) {
         Optional<RelayMember> present = find(member.id());
-        if (!closed && present.equals(expected) && !present.equals(Optional.of(member)) && !isRefused(member.id())) {
+        if (!closed && present.equals(expected) && !present.equals(Optional.of(member)) && !isRejected(member.id())) {
             put(member, state.changes);
         }
     }
@@ -244,13 +243,13 @@ final class Membership {
     private void put(RelayMember member, ChangesFile.Changes<RelayMember> changes) {
         int count = state.members.size();
         if (find(member.id()).isEmpty() && count >= ApiSettings.MAX_PEERS) {
-            throw RejectedRequestException.conflict(count + 1 + " members: expected at most " + ApiSettings.MAX_PEERS);
+            throw RejectedRequestException.conflict("cannot add member " + member.id() + ": the limit is " + ApiSettings.MAX_PEERS + " members");
         }
-        named(member.name()).filter(other -> !other.equals(member.id())).ifPresent(other -> {
+        findByName(member.name()).filter(other -> !other.equals(member.id())).ifPresent(other -> {
             throw new IllegalArgumentException(
-                    "name \"" + member.name() + "\": expected one that member " + other + " does not have");
+                    "name \"" + member.name() + "\" is already used by member " + other);
         });
-        checkPlaces(member);
+        checkUrls(member);
         State next = state.with(member, changes);
         save(state, next);
         try {
@@ -280,13 +279,13 @@ final class Membership {
         }
     }
 
-    private void checkPlaces(RelayMember member) {
+    private void checkUrls(RelayMember member) {
         for (RelayMember other : all()) {
             if (!other.id().equals(member.id())) {
                 checkDistinct(member, other);
             }
         }
-        checkLeadsElsewhere(member);
+        checkNoLoop(member);
     }
 
     private void checkDistinct(RelayMember member, RelayMember other) {
@@ -297,32 +296,29 @@ final class Membership {
         for (URI url : topology.listens(other)) {
             if (topology.listens(member).contains(url)) {
                 throw new IllegalArgumentException(
-                        "URL \"" + url + "\": expected one where the relay has no proxy for member " + other.id() + " ("
+                        "URL \"" + url + "\" is already used by member " + other.id() + " ("
                                 + other.name() + ")");
             }
         }
     }
 
     /** Rejects a next hop that resolves to one of the relay's own listen addresses. */
-    private void checkLeadsElsewhere(RelayMember member) {
+    private void checkNoLoop(RelayMember member) {
         List<URI> frontends = topology.listens(member);
-        checkLeadsElsewhere(member, frontends);
-        checkLeadsElsewhere(member, List.of(api));
+        checkNoLoop(member, frontends);
+        checkNoLoop(member, List.of(api));
         for (RelayMember other : all()) {
             if (!other.id().equals(member.id())) {
-                checkLeadsElsewhere(member, topology.listens(other));
-                checkLeadsElsewhere(other, frontends);
+                checkNoLoop(member, topology.listens(other));
+                checkNoLoop(other, frontends);
             }
         }
     }
 
-    private void checkLeadsElsewhere(RelayMember member, List<URI> listeners) {
+    private void checkNoLoop(RelayMember member, List<URI> listeners) {
         for (URI listener : listeners) {
             if (LocalAddresses.reaches(member.nextHop(), listener)) {
-                throw new IllegalArgumentException(topology.nextHopName(member.id()) + " \"" + member.nextHop()
-                        + "\" of member " + member.id()
-                        + ": expected a URL where the relay does not listen, as it does at "
-                        + listener);
+                throw new IllegalArgumentException("cannot use " + topology.nextHopName(member.id()) + " " + member.nextHop() + " for member " + member.id() + ": the relay itself listens on " + listener);
             }
         }
     }

@@ -42,7 +42,7 @@ final class MembershipWatcher implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MembershipWatcher.class);
 
     /** Rounds of polling the other relays after an unknown sender. Enough to also confirm a removal. */
-    private static final int CONSULT_ROUNDS = 5;
+    private static final int RELAY_POLL_ROUNDS = 5;
 
     /** Rounds without a response from the local member before the other relays are polled. Longer than a restart. */
     private static final int SILENT_ROUNDS = 3;
@@ -62,7 +62,7 @@ final class MembershipWatcher implements AutoCloseable {
     private final RateLimitedLogger failures = new RateLimitedLogger(MembershipWatcher.class);
 
     /** Error messages for the members whose target belongs to another cluster. */
-    private final Map<MemberId, String> foreign = new HashMap<>();
+    private final Map<MemberId, String> clusterMismatches = new HashMap<>();
 
     /** Uplinks reported by other relays in the current round. */
     private final Map<MemberId, URI> reportedUplinks = new HashMap<>();
@@ -70,7 +70,7 @@ final class MembershipWatcher implements AutoCloseable {
     /** The unknown member that triggered the current polling of other relays, if any. */
     private @Nullable MemberId unknownSender;
 
-    private int consultRounds;
+    private int relayPollRounds;
     private int silentRounds;
 
     private volatile Map<MemberId, ListedMember> listed = Map.of();
@@ -130,8 +130,8 @@ final class MembershipWatcher implements AutoCloseable {
     }
 
     private void round() {
-        Map<RelayMember, MemberList> lists = askTargets();
-        List<MemberList> unknownRelayLists = isConsultationDue(lists.isEmpty()) ? askOtherRelays(lists) : List.of();
+        Map<RelayMember, MemberList> lists = pollTargets();
+        List<MemberList> unknownRelayLists = isRelayPollDue(lists.isEmpty()) ? pollOtherRelays(lists) : List.of();
         if (!lists.isEmpty()) {
             removals.removeConfirmed(lists);
             Map<MemberId, ListedMember> all = merged(Stream.concat(lists.values().stream(), unknownRelayLists.stream())
@@ -139,7 +139,7 @@ final class MembershipWatcher implements AutoCloseable {
             // A former member returns only if every list contains it, as after a restore from a backup.
             all.keySet()
                     .removeIf(id -> membership.former().contains(id)
-                            && (membership.isRefused(id)
+                            && (membership.isRejected(id)
                                     || lists.values().stream()
                                             .anyMatch(list -> list.find(id).isEmpty())));
             listed = all;
@@ -157,13 +157,13 @@ final class MembershipWatcher implements AutoCloseable {
         }
     }
 
-    private boolean isConsultationDue(boolean isTargetSilent) {
+    private boolean isRelayPollDue(boolean isTargetSilent) {
         silentRounds = isTargetSilent ? Math.min(silentRounds + 1, SILENT_ROUNDS) : 0;
         reportedUplinks.clear();
         Optional<MemberId> sender = unknownSenders.get();
-        consultRounds = sender.isPresent() ? CONSULT_ROUNDS : Math.max(0, consultRounds - 1);
-        unknownSender = consultRounds == 0 ? null : sender.orElse(unknownSender);
-        return consultRounds > 0 || (topology.local().isPresent() && silentRounds == SILENT_ROUNDS);
+        relayPollRounds = sender.isPresent() ? RELAY_POLL_ROUNDS : Math.max(0, relayPollRounds - 1);
+        unknownSender = relayPollRounds == 0 ? null : sender.orElse(unknownSender);
+        return relayPollRounds > 0 || (topology.local().isPresent() && silentRounds == SILENT_ROUNDS);
     }
 
     /**
@@ -172,15 +172,15 @@ final class MembershipWatcher implements AutoCloseable {
      * @param lists receives the lists of known members
      * @return the lists from configured uplinks that belong to no known member
      */
-    private List<MemberList> askOtherRelays(Map<RelayMember, MemberList> lists) {
+    private List<MemberList> pollOtherRelays(Map<RelayMember, MemberList> lists) {
         Map<RelayMember, CompletableFuture<MemberListClient.Reply>> known = new LinkedHashMap<>();
         membership.all().stream()
                 .filter(member -> !topology.isLocal(member.id()))
-                .forEach(member -> known.put(member, client.askThrough(member.nextHop(), Optional.of(member.id()))));
+                .forEach(member -> known.put(member, client.fetchViaUplink(member.nextHop(), Optional.of(member.id()))));
         List<CompletableFuture<MemberListClient.Reply>> others = discovery.uplinks().values().stream()
                 .filter(url -> known.keySet().stream()
                         .noneMatch(member -> member.nextHop().equals(url)))
-                .map(client::askThrough)
+                .map(client::fetchViaUplink)
                 .toList();
         known.forEach((member, reply) -> accept(reply.join()).ifPresent(list -> lists.put(member, list)));
         return others.stream().flatMap(reply -> accept(reply.join()).stream()).toList();
@@ -192,16 +192,16 @@ final class MembershipWatcher implements AutoCloseable {
         return list;
     }
 
-    private Map<RelayMember, MemberList> askTargets() {
-        Map<RelayMember, CompletableFuture<MemberListClient.Reply>> asked = new LinkedHashMap<>();
+    private Map<RelayMember, MemberList> pollTargets() {
+        Map<RelayMember, CompletableFuture<MemberListClient.Reply>> requests = new LinkedHashMap<>();
         for (RelayMember member : membership.all()) {
             if (topology.isDirect(member.id())) {
-                asked.put(member, client.askTarget(member.nextHop(), Optional.of(member.id())));
+                requests.put(member, client.fetchFromTarget(member.nextHop(), Optional.of(member.id())));
             }
         }
-        foreign.clear();
+        clusterMismatches.clear();
         Map<RelayMember, MemberList> lists = new LinkedHashMap<>();
-        asked.forEach((member, pending) -> {
+        requests.forEach((member, pending) -> {
             MemberListClient.Reply reply = pending.join();
             Optional<MemberList> list = reply.of(topology.cluster());
             if (list.isPresent()) {
@@ -210,9 +210,9 @@ final class MembershipWatcher implements AutoCloseable {
                     router.switchTarget(member, listed);
                 }
             } else if (!router.switchTarget(member, listed)) {
-                String reason = "target " + reply.url() + ": " + reply.whyNotOf(topology.cluster());
+                String reason = "target " + reply.url() + ": " + reply.failureFor(topology.cluster());
                 LOG.debug("cannot get the member list from member {}: {}", member.id(), reason);
-                reply.list().ifPresent(other -> foreign.put(member.id(), reason + NEW_CLUSTER));
+                reply.list().ifPresent(other -> clusterMismatches.put(member.id(), reason + NEW_CLUSTER));
             }
         });
         return lists;
@@ -240,7 +240,7 @@ final class MembershipWatcher implements AutoCloseable {
         for (ListedMember member : listed.values()) {
             router.route(member, reportedUplinks).ifPresent(failure -> found.put(member.id(), failure));
         }
-        foreign.forEach((id, reason) -> membership
+        clusterMismatches.forEach((id, reason) -> membership
                 .find(id)
                 .ifPresent(member -> found.put(
                         id,

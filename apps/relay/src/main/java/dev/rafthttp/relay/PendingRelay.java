@@ -9,15 +9,15 @@ import java.util.function.Function;
 /** Creates and starts a relay once its {@link Identity} is known. Must be started and closed by the same thread. */
 public final class PendingRelay implements Service {
     private final IdentityLookup lookup;
-    private final Function<Identity, Relay> make;
+    private final Function<Identity, Relay> factory;
     private final Duration grace;
     private final CountDownLatch stop;
     private Optional<Relay> relay = Optional.empty();
 
     /** @param stop cancels the lookup when counted down */
-    public PendingRelay(IdentityLookup lookup, Function<Identity, Relay> make, Duration grace, CountDownLatch stop) {
+    public PendingRelay(IdentityLookup lookup, Function<Identity, Relay> factory, Duration grace, CountDownLatch stop) {
         this.lookup = lookup;
-        this.make = make;
+        this.factory = factory;
         this.grace = grace;
         this.stop = stop;
     }
@@ -26,7 +26,7 @@ public final class PendingRelay implements Service {
     @Override
     public void start() {
         try {
-            relay = lookup.await(stop).map(make);
+            relay = lookup.await(stop).map(factory);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

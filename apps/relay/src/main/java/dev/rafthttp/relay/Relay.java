@@ -13,6 +13,7 @@ import dev.rafthttp.admin.state.StateFileException;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.relay.discovery.MemberListClient;
 import dev.rafthttp.relay.proxy.MemberProxies;
+import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.relay.proxy.TargetVerifier;
 import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.relay.threads.RelayThreads;
@@ -37,7 +38,7 @@ public final class Relay implements Service {
     private static final Logger LOG = LoggerFactory.getLogger(Relay.class);
 
     private final RelayOptions options;
-    private final Directories folders;
+    private final Directories directories;
     private final RelayThreads threads = new RelayThreads();
     private final Instruments instruments;
     private final Traffic traffic;
@@ -57,12 +58,12 @@ public final class Relay implements Service {
     }
 
     /** @param observer called for every message on the forwarding path; must not block */
-    public Relay(RelayOptions given, Consumer<Message> watch) {
+    public Relay(RelayOptions initialOptions, Consumer<Message> observer) {
         Map<MemberId, String> names = new ConcurrentHashMap<>();
-        options = given.withTopology(given.topology().withMemberNames(id -> names.getOrDefault(id, id.toString())));
-        folders = new Directories("the relay of cluster " + options.topology().cluster());
+        options = initialOptions.withTopology(initialOptions.topology().withMemberNames(id -> names.getOrDefault(id, id.toString())));
+        directories = new Directories("the relay of cluster " + options.topology().cluster());
         instruments = Instruments.of(
-                options.experiment(), options.topology().local(), routed -> watch.accept(routed.message()));
+                options.experiment(), options.topology().local(), routed -> observer.accept(routed.message()));
         traffic = new Traffic(instruments);
         Topology topology = options.topology();
         memberLists = new MemberListClient(
@@ -116,11 +117,11 @@ public final class Relay implements Service {
             return Optional.empty();
         }
         try {
-            folders.lock(Directories.STATE_DIR, options.storage().stateDir());
+            directories.lock(Directories.STATE_DIR, options.storage().stateDir());
             return Optional.of(new FileSnapshotStore(
-                    folders.lock(Directories.SNAPSHOT_DIR, options.storage().snapshotDir()), quota));
+                    directories.lock(Directories.SNAPSHOT_DIR, options.storage().snapshotDir()), quota));
         } catch (RuntimeException e) {
-            folders.close();
+            directories.close();
             throw e;
         }
     }
@@ -130,10 +131,10 @@ public final class Relay implements Service {
             return new Membership(
                     names,
                     options,
-                    folders.lock(Directories.STATE_DIR, options.storage().stateDir()),
+                    directories.lock(Directories.STATE_DIR, options.storage().stateDir()),
                     proxies);
         } catch (CannotRunException e) {
-            folders.close();
+            directories.close();
             proxies.close();
             throw e;
         }
@@ -152,16 +153,15 @@ public final class Relay implements Service {
         membership.start();
         watcher.ifPresent(MembershipWatcher::start);
         api.start();
-        folders.keep();
+        directories.keep();
         LOG.info(
-                "relay of cluster {} {}, members {}, API at {}",
+                "relay started for cluster {} ({}), members {}, API at {}",
                 options.topology().cluster(),
                 options.topology()
                         .local()
-                        .map(local -> "beside member " + local)
-                        .orElse("in front of all members"),
-                membership.all(),
-                options.api().listen());
+                        .map(local -> "local member " + local)
+                        .orElse("standalone"),
+                membership.all().stream().map(RelayMember::name).toList(), options.api().listen());
     }
 
     @Override
@@ -186,7 +186,7 @@ public final class Relay implements Service {
      * @throws IllegalArgumentException if the plan is invalid; the message lists every error
      */
     public void addFaults(JsonObject plan) {
-        instruments.faults().orElseThrow().add(plan, membership::named);
+        instruments.faults().orElseThrow().add(plan, membership::findByName);
     }
 
     /** Removes all fault injection rules. */
@@ -224,6 +224,6 @@ public final class Relay implements Service {
         proxies.close();
         memberLists.close();
         threads.close();
-        folders.close();
+        directories.close();
     }
 }

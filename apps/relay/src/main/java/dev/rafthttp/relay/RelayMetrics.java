@@ -44,16 +44,16 @@ final class RelayMetrics {
         return List.of(
                 metrics.types(
                         "rafthttp_relay_sent_messages_total",
-                        "Messages that were passed on to the receiver",
+                        "Messages forwarded to the receiver",
                         TypeCounts::out),
                 metrics.drops(),
                 metrics.directions(
                         "rafthttp_relay_in_doubt_messages_total",
-                        "Messages that were passed on to a stream that broke before the receiver had them",
+                        "Messages written to a stream that failed before delivery was confirmed",
                         DirectionCounts::inDoubtSum),
                 Collectors.gauge(
                         "rafthttp_relay_unrouted_members",
-                        "Members of the cluster whose messages cannot pass the relay until somebody acts",
+                        "Cluster members that the relay cannot route without operator action",
                         () -> unrouted.get().size()),
                 Collectors.refusedConnections(() -> sum(proxies, MemberProxy::refusedConnections)));
     }
@@ -91,7 +91,7 @@ final class RelayMetrics {
     private Collector drops() {
         return Collectors.counter(
                 "rafthttp_relay_dropped_messages_total",
-                "Messages that the relay dropped",
+                "Messages dropped by the relay",
                 counter -> forEach((from, to, counts) -> counts.types()
                         .forEach((type, ofType) -> ofType.dropped()
                                 .forEach((reason, messages) ->

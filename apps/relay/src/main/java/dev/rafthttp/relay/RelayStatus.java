@@ -60,7 +60,7 @@ final class RelayStatus implements AdminApi.Subject {
             Map<Integer, Long> refused,
             List<Counts> directions,
             Counts others,
-            List<OneProxy> proxies) {}
+            List<ProxyStatus> proxies) {}
 
     private record Counts(
             Optional<MemberId> from,
@@ -80,15 +80,15 @@ final class RelayStatus implements AdminApi.Subject {
         }
     }
 
-    private record OneProxy(
+    private record ProxyStatus(
             MemberId member,
             String name,
             Optional<String> version,
             Map<String, Long> refusedConnections,
             Map<Integer, Long> refusedPeerRequests,
             List<PeerDocument> peers) {
-        static OneProxy of(MemberProxy proxy) {
-            return new OneProxy(
+        static ProxyStatus of(MemberProxy proxy) {
+            return new ProxyStatus(
                     proxy.member().id(),
                     proxy.member().name(),
                     proxy.version().map(ServerVersion::toString),
@@ -136,7 +136,7 @@ final class RelayStatus implements AdminApi.Subject {
 
     @Override
     public Optional<MemberId> named(String name) {
-        return membership.named(name);
+        return membership.findByName(name);
     }
 
     @Override
@@ -168,7 +168,7 @@ final class RelayStatus implements AdminApi.Subject {
                 refused,
                 directions,
                 others,
-                proxies.all().stream().map(OneProxy::of).toList());
+                proxies.all().stream().map(ProxyStatus::of).toList());
     }
 
     private List<Problem> problems(RaftStatus raft, List<Unrouted> withoutRoute) {

@@ -40,7 +40,7 @@ final class RemovalDetector {
     void removeConfirmed(Map<RelayMember, MemberList> lists) {
         Set<MemberId> known = new LinkedHashSet<>(membership.former());
         membership.all().forEach(member -> known.add(member.id()));
-        known.removeIf(id -> topology.isLocal(id) || membership.isRefused(id));
+        known.removeIf(id -> topology.isLocal(id) || membership.isRejected(id));
         Map<Absence, Integer> counted = new LinkedHashMap<>();
         lists.forEach((witness, list) -> known.stream()
                 .filter(id -> !id.equals(witness.id()) && list.find(id).isEmpty())
@@ -51,7 +51,7 @@ final class RemovalDetector {
             // Skip the first round: the witness may be replaying its log, or lag by a moment.
             boolean isDue = count > 1 && (Integer.bitCount(count) == 1 || count % MAX_BACKOFF_ROUNDS == 0);
             if (isDue
-                    && !membership.isRefused(absence.member())
+                    && !membership.isRejected(absence.member())
                     && client.confirmsRemoval(absence.witness(), topology, absence.member())
                             .join()) {
                 membership.removeConfirmed(absence.member(), absence.witness().id());

@@ -28,7 +28,7 @@ record Unrouted(MemberId id, String name, List<URI> peerUrls, String reason) {
                 sender,
                 sender.toString(),
                 List.of(),
-                "it connects to this relay, but no reachable relay has a route to it; add its relay to --uplinks, or use PUT "
+                "unknown to all reachable relays; add its relay to --uplinks, or use PUT "
                         + MembersApi.PATH + "/" + sender);
     }
 }

@@ -41,7 +41,7 @@ public class BlockDecoderFuzzTest {
 
     @ParameterizedTest
     @ArgumentsSource(FuzzCorpus.class)
-    void shouldKeepItsContractWhateverArrives(byte[] input) {
+    void shouldDecodeConsistentlyForAnyInput(byte[] input) {
         fuzzerTestOneInput(input);
     }
 
@@ -55,15 +55,15 @@ public class BlockDecoderFuzzTest {
                 .isEqualTo(decode(hasChecksums, List.of(stream), false));
     }
 
-    private static Outcome decode(boolean hasChecksums, List<byte[]> pieces, boolean pauses) {
+    private static Outcome decode(boolean hasChecksums, List<byte[]> chunks, boolean pauses) {
         MemoryBudget budget = MemoryBudget.unlimited();
         Digest frames = new Digest(pauses);
         AtomicInteger mismatches = new AtomicInteger();
         String end;
         try (BlockDecoder decoder =
                 new BlockDecoder(frames, hasChecksums, Optional.of(ZSTD), budget, mismatches::incrementAndGet)) {
-            for (byte[] piece : pieces) {
-                ByteBuffer in = ByteBuffer.wrap(piece);
+            for (byte[] chunk : chunks) {
+                ByteBuffer in = ByteBuffer.wrap(chunk);
                 do {
                     frames.isPaused = false;
                     decoder.decode(in, frames);
@@ -103,7 +103,7 @@ public class BlockDecoderFuzzTest {
                 in.position(in.position() + count);
                 bytes += count;
                 if (bytes > MAX_BYTES) {
-                    throw new FrameTooLargeException("enough");
+                    throw new FrameTooLargeException("output limit reached");
                 }
                 if (!out.message(Message.getDefaultInstance(), count)) {
                     return;

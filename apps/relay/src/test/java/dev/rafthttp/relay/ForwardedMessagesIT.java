@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ForwardedMessagesIT {
     private static final List<MessageType> FORWARDED =
             List.of(MessageType.MsgProp, MessageType.MsgReadIndex, MessageType.MsgTransferLeader);
-    private static final Duration LIMIT = Duration.ofMinutes(1);
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     private final List<AutoCloseable> running = new ArrayList<>();
 
@@ -51,7 +51,7 @@ class ForwardedMessagesIT {
     private final RecordingCallback inboxOfA = new RecordingCallback();
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @AfterEach
     void close() throws Exception {
@@ -61,7 +61,7 @@ class ForwardedMessagesIT {
     }
 
     @Test
-    void shouldLeaveByTheSendersUplinkWhenTheRelayIsBesideTheSender() {
+    void shouldRouteBySenderOverUplink() {
         Map<MemberId, URI> uplinks =
                 Map.of(Relays.A, Relays.freeUrl(), Relays.B, Relays.freeUrl(), Relays.C, Relays.freeUrl());
         Relay besideA = beside(Relays.A, uplinks);
@@ -74,14 +74,14 @@ class ForwardedMessagesIT {
     }
 
     @Test
-    void shouldLeaveByTheSendersProxyWhenTheRelayIsAlone() {
+    void shouldRouteBySenderWhenRelayIsStandalone() {
         Map<MemberId, URI> frontends = frontends();
         Relay alone = start(new Relay(new RelayOptions(
                 Relays.alone(),
                 members(frontends, targets),
                 ApiSettings.plain(Relays.freeUrl()),
                 Duration.ofSeconds(2),
-                folder,
+                directory,
                 TransportSettings.DEFAULT,
                 Experiment.NONE)));
         frontendsOfA = frontends;
@@ -111,7 +111,7 @@ class ForwardedMessagesIT {
                 members,
                 ApiSettings.plain(Relays.freeUrl()),
                 Duration.ofSeconds(2),
-                folder.resolve(local.toString()),
+                directory.resolve(local.toString()),
                 TransportSettings.DEFAULT,
                 Experiment.NONE)));
     }
@@ -150,11 +150,11 @@ class ForwardedMessagesIT {
         JettyRaftTransport a = member(Relays.A, frontendsOfA, inboxOfA);
         JettyRaftTransport c = member(Relays.C, frontendsOfC, new RecordingCallback());
         // Wait for the streams, so that no message is posted.
-        await().atMost(LIMIT).until(() -> isAttached(c) && isAttached(a));
+        await().atMost(TIMEOUT).until(() -> isAttached(c) && isAttached(a));
         // Under load, the first stream may time out and lose its messages.
-        await().atMost(LIMIT).until(() -> {
+        await().atMost(TIMEOUT).until(() -> {
             c.send(heartbeat(1));
-            return hasCome(heartbeat(1));
+            return wasReceived(heartbeat(1));
         });
         for (MessageType type : FORWARDED) {
             c.send(Message.newBuilder()
@@ -165,7 +165,7 @@ class ForwardedMessagesIT {
         }
         // This heartbeat follows them on the same stream, so it arrives last.
         c.send(heartbeat(2));
-        await().atMost(LIMIT).until(() -> hasCome(heartbeat(2)));
+        await().atMost(TIMEOUT).until(() -> wasReceived(heartbeat(2)));
     }
 
     private static Message heartbeat(long term) {
@@ -177,7 +177,7 @@ class ForwardedMessagesIT {
                 .build();
     }
 
-    private boolean hasCome(Message message) {
+    private boolean wasReceived(Message message) {
         return inboxOfA.processed().contains(message);
     }
 
@@ -188,7 +188,7 @@ class ForwardedMessagesIT {
 
     /** Asserts that the messages are attributed to c. Order is not checked, because MsgProp has its own queue. */
     private void assertForwarded(Relay relay) {
-        await().atMost(LIMIT)
+        await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(
                                 relay.traffic().of(Relays.C, Relays.A).types())
                         .containsAllEntriesOf(Map.of(
@@ -196,7 +196,7 @@ class ForwardedMessagesIT {
                                 MessageType.MsgReadIndex, new DirectionCounts.TypeCounts(1, 1, Map.of()),
                                 MessageType.MsgTransferLeader, new DirectionCounts.TypeCounts(1, 1, Map.of()))));
         assertThat(relay.traffic().of(Relays.B, Relays.A).types()).isEmpty();
-        await().atMost(LIMIT)
+        await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(inboxOfA.processed())
                         .filteredOn(message -> message.getFrom() == Relays.B.value())
                         .extracting(Message::getType)

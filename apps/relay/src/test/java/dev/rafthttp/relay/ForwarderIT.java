@@ -44,7 +44,7 @@ class ForwarderIT {
     }
 
     @Test
-    void shouldPassTheHeadersOnUnchangedWhenAMemberAsks() {
+    void shouldForwardHeadersUnchanged() {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send(
                     "GET /members?x=%2Fy&z HTTP/1.1\nHost: somewhere\nX-Etcd-Cluster-ID: cafe\nX-Twice: 1\nX-Twice: 2\n\n");
@@ -66,7 +66,7 @@ class ForwarderIT {
     }
 
     @Test
-    void shouldKeepBothConnectionsWhenOneRequestFollowsAnother() {
+    void shouldReuseConnectionsForSequentialRequests() {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send("GET /version HTTP/1.1\nHost: a\n\n");
             try (RawConnection next = origin.accept()) {
@@ -100,7 +100,7 @@ class ForwarderIT {
 
     /** etcd closes idle connections, so the frontend must do the same. */
     @Test
-    void shouldCloseTheUnusedConnectionButNotTheOneThatWaitsWhenBothAreSilent() {
+    void shouldCloseIdleConnectionUnlessRequestIsPending() {
         try (RawConnection waiting = RawConnection.to(frontend);
                 RawConnection unused = RawConnection.to(frontend)) {
             waiting.send("GET /slow HTTP/1.1\nHost: a\n\n");
@@ -113,7 +113,7 @@ class ForwarderIT {
                     assertThat(unused.headers()).startsWith("HTTP/1.1 204");
                 }
 
-                assertThat(unused.isHungUpOn()).isTrue();
+                assertThat(unused.isClosedByPeer()).isTrue();
 
                 slow.send("HTTP/1.1 204 No Content\nX-Etcd-Cluster-ID: cafe\n\n");
                 assertThat(waiting.headers()).startsWith("HTTP/1.1 204");
@@ -122,7 +122,7 @@ class ForwarderIT {
     }
 
     @Test
-    void shouldDropWhatIsForOneHopOnlyWhenItPassesHeaders() {
+    void shouldStripHopByHopHeaders() {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send("GET /members HTTP/1.1\nHost: a\nConnection: keep-alive, X-Mine\nX-Mine: 1\nTE: trailers\n\n");
             try (RawConnection next = origin.accept()) {
@@ -138,7 +138,7 @@ class ForwarderIT {
     }
 
     @Test
-    void shouldPassTheWholeRequestAndEachPieceOfTheResponseWhenBothAreSlow() {
+    void shouldBufferRequestAndStreamResponse() {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send("POST /other HTTP/1.1\nHost: a\nExpect: 100-continue\nContent-Length: 5\n\n");
             assertThat(client.headers()).startsWith("HTTP/1.1 100 ");
@@ -158,7 +158,7 @@ class ForwarderIT {
 
     /** The client writes the entire request before it reads the response. */
     @Test
-    void shouldBeHeardToRespond413WhenTheWholeBodyIsWrittenFirst() {
+    void shouldDeliver413WhenClientWritesEntireBodyFirst() {
         byte[] body = new byte[32 << 20];
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send("POST /other HTTP/1.1\nHost: a\nContent-Length: " + body.length + "\n\n")
@@ -169,7 +169,7 @@ class ForwarderIT {
     }
 
     @Test
-    void shouldRespondWithoutABodyWhenItIsAHeadRequest() {
+    void shouldOmitBodyForHeadRequest() {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send("HEAD /version HTTP/1.1\nHost: a\n\n");
             try (RawConnection next = origin.accept()) {
@@ -183,7 +183,7 @@ class ForwarderIT {
     }
 
     @Test
-    void shouldPassTheWholeBodyWhenItIsLarge() {
+    void shouldForwardLargeResponseBody() {
         byte[] body = new byte[5_000_000];
         for (int i = 0; i < body.length; i++) {
             body[i] = (byte) (i * 31 >>> 3);
@@ -202,41 +202,41 @@ class ForwarderIT {
     }
 
     @Test
-    void shouldHangUpWhenTheNextHopRefusesConnections() {
+    void shouldCloseConnectionWhenNextHopIsDown() {
         origin.close();
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send("GET /raft/probing HTTP/1.1\nHost: a\n\n");
-            assertThat(client.isHungUpOn()).isTrue();
+            assertThat(client.isClosedByPeer()).isTrue();
         }
     }
 
     /** With the default election timeout, etcd's dial timeout is 2 s. */
     @Test
-    void shouldHangUpNoSoonerThanEtcdWouldWhenTheNextHopIgnoresConnections() throws IOException {
+    void shouldWaitLongerThanEtcdDialTimeoutWhenConnectStalls() throws IOException {
         origin.fillBacklog();
-        long began = System.nanoTime();
+        long startNanos = System.nanoTime();
 
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send("GET /members HTTP/1.1\nHost: a\n\n");
 
-            assertThat(client.isHungUpOn()).isTrue();
+            assertThat(client.isClosedByPeer()).isTrue();
         }
-        assertThat(Duration.ofNanos(System.nanoTime() - began)).isGreaterThan(Duration.ofSeconds(2));
+        assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isGreaterThan(Duration.ofSeconds(2));
     }
 
     @Test
-    void shouldHangUpWhenTheNextHopClosesWithoutAResponse() {
+    void shouldCloseConnectionWhenNextHopClosesWithoutResponse() {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send("GET /version HTTP/1.1\nHost: a\n\n");
             try (RawConnection next = origin.accept()) {
                 next.headers();
             }
-            assertThat(client.isHungUpOn()).isTrue();
+            assertThat(client.isClosedByPeer()).isTrue();
         }
     }
 
     @Test
-    void shouldCutTheResponseWhenTheNextHopBreaksWithinIt() {
+    void shouldAbortResponseWhenNextHopDisconnectsMidBody() {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send("GET /members HTTP/1.1\nHost: a\n\n");
             try (RawConnection next = origin.accept()) {
@@ -245,16 +245,16 @@ class ForwarderIT {
                 client.headers();
                 assertThat(client.text(6)).isEqualTo("3\nabc");
             }
-            assertThat(client.rest()).as("not the last chunk").doesNotContain("0\r\n");
+            assertThat(client.rest()).as("truncated response").doesNotContain("0\r\n");
         }
     }
 
     @Test
-    void shouldNotReachTheMemberWhenTheSenderBreaksWithinItsBody() {
+    void shouldNotForwardRequestWhenBodyIsTruncated() {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send("POST /other HTTP/1.1\nHost: a\nContent-Length: 10\n\nabc")
                     .endOutput();
-            assertThat(client.isHungUpOn()).isTrue();
+            assertThat(client.isClosedByPeer()).isTrue();
         }
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send("GET /version HTTP/1.1\nHost: a\n\n");
@@ -265,7 +265,7 @@ class ForwarderIT {
     }
 
     @Test
-    void shouldNotWarnForEachRequestWhenTheNextHopIsDown() {
+    void shouldNotWarnPerRequestWhenNextHopIsDown() {
         origin.close();
         try (LogLines log = LogLines.of(Forwarder.class);
                 LogLines jetty = LogLines.of(Response.class)) {
@@ -282,7 +282,7 @@ class ForwarderIT {
     }
 
     @Test
-    void shouldReachTheNewNextHopWhenTheMemberHasMoved() {
+    void shouldUseNewNextHopWhenMemberMoves() {
         origin.close();
         try (ScriptedOrigin moved = new ScriptedOrigin();
                 RawConnection client = RawConnection.to(frontend)) {

@@ -76,7 +76,7 @@ class GoldenRelayIT {
             }
             try {
                 respond(next, golden, raft);
-            } catch (IllegalStateException | UncheckedIOException givenUp) {
+            } catch (IllegalStateException | UncheckedIOException aborted) {
                 next.close();
             }
         }
@@ -105,7 +105,7 @@ class GoldenRelayIT {
 
     @ParameterizedTest
     @MethodSource("streams")
-    void shouldGiveTheReaderWhatEtcdWroteOnAStream(GoldenStream golden) {
+    void shouldForwardCapturedStreamUnchanged(GoldenStream golden) {
         RecordingCallback raft = new RecordingCallback();
         Thread writing = new Thread(() -> write(golden, raft), "writer");
         writing.start();
@@ -121,29 +121,29 @@ class GoldenRelayIT {
 
             // Captures include messages that Raft never sends to a peer.
             MessageRules rules = new MessageRules(READER, removed -> false, false);
-            List<Message> passing = golden.messages().stream()
+            List<Message> expected = golden.messages().stream()
                     .filter(message -> rules.checkReceived(message, WRITER, golden.lane()) == null)
                     .toList();
-            await().atMost(Duration.ofMinutes(1)).until(() -> raft.processed().size() >= passing.size());
+            await().atMost(Duration.ofMinutes(1)).until(() -> raft.processed().size() >= expected.size());
             // Proposals, and messages posted before a stream opens, may be reordered.
-            assertThat(raft.processed()).containsExactlyInAnyOrderElementsOf(passing);
+            assertThat(raft.processed()).containsExactlyInAnyOrderElementsOf(expected);
         }
     }
 
     @ParameterizedTest
     @FieldSource("FOLDERS")
-    void shouldPassTheSameBytesWhenEtcdPostsAMessage(String folder) {
-        passes("/raft", GoldenStream.read(folder + "/raft.bin"));
+    void shouldForwardCapturedPostUnchanged(String directory) {
+        assertForwardedUnchanged("/raft", GoldenStream.read(directory + "/raft.bin"));
     }
 
     @ParameterizedTest
     @FieldSource("FOLDERS")
-    void shouldPassTheSameBytesWhenEtcdPostsASnapshot(String folder) {
-        passes("/raft/snapshot", GoldenStream.read(folder + "/raft-snapshot.bin"));
+    void shouldForwardCapturedSnapshotUnchanged(String directory) {
+        assertForwardedUnchanged("/raft/snapshot", GoldenStream.read(directory + "/raft-snapshot.bin"));
     }
 
     /** Posts the body through the relay and asserts that the target receives it unchanged. */
-    private void passes(String path, byte[] body) {
+    private void assertForwardedUnchanged(String path, byte[] body) {
         try (ScriptedOrigin target = new ScriptedOrigin();
                 RawConnection client = RawConnection.to(frontendOfReader)) {
             relay.membership().put(Relays.member(READER, frontendOfReader, target.url()));

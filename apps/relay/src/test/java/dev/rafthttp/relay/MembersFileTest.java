@@ -23,15 +23,15 @@ class MembersFileTest {
     private static final Topology ALONE = alone("c1");
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private static Topology alone(String cluster) {
         return new Topology(ClusterId.parse(cluster), Optional.empty(), Optional.empty(), Optional.empty());
     }
 
     @Test
-    void shouldReadWhatWasWrittenWhenTheFolderIsNew() {
-        Path state = folder.resolve("new/state");
+    void shouldRoundTripChangesInNewDirectory() {
+        Path state = directory.resolve("new/state");
         RelayMember member =
                 Relays.member(Relays.B, URI.create("http://127.0.0.1:11381"), URI.create("http://127.0.0.1:21381"));
         ChangesFile.Changes<RelayMember> changes =
@@ -44,26 +44,26 @@ class MembersFileTest {
     }
 
     @Test
-    void shouldCallTheNextHopInTheFileAsTheApiDoes() throws IOException {
+    void shouldUseApiFieldNameForNextHop() throws IOException {
         ChangesFile.Changes<RelayMember> changes = ChangesFile.Changes.<RelayMember>none()
                 .with(
                         Relays.B,
                         Relays.member(
                                 Relays.B, URI.create("http://127.0.0.1:11381"), URI.create("http://127.0.0.1:21381")));
 
-        MemberDocument.file(folder, ALONE).write(changes);
+        MemberDocument.file(directory, ALONE).write(changes);
 
-        assertThat(Files.readString(folder.resolve("members.json")).replaceAll("\\s", ""))
+        assertThat(Files.readString(directory.resolve("members.json")).replaceAll("\\s", ""))
                 .contains("\"target\":\"http://127.0.0.1:21381\"");
     }
 
     @Test
-    void shouldTakeAnHttpsNextHopBesideAPlainFrontendWhenTlsIsOnlyForDialling() {
-        Topology dialling = new Topology(
+    void shouldAcceptHttpsNextHopWhenListenersArePlain() {
+        Topology dialOnlyTls = new Topology(
                 ALONE.cluster(),
                 Optional.empty(),
                 Optional.empty(),
-                Optional.of(PeerTls.trustOnly(folder)),
+                Optional.of(PeerTls.trustOnly(directory)),
                 PeerPaths.ETCD,
                 true,
                 Optional.empty());
@@ -72,44 +72,44 @@ class MembersFileTest {
                         Relays.B,
                         Relays.member(Relays.B, URI.create("http://127.0.0.1:11381"), URI.create("https://b:443")));
 
-        MemberDocument.file(folder, dialling).write(changes);
+        MemberDocument.file(directory, dialOnlyTls).write(changes);
 
-        assertThat(MemberDocument.file(folder, dialling).read()).isEqualTo(changes);
+        assertThat(MemberDocument.file(directory, dialOnlyTls).read()).isEqualTo(changes);
     }
 
     @Test
-    void shouldBeEmptyWhenThereIsNoFile() {
-        assertThat(MemberDocument.file(folder, ALONE).read()).isEqualTo(ChangesFile.Changes.none());
+    void shouldReturnNoChangesWhenFileIsMissing() {
+        assertThat(MemberDocument.file(directory, ALONE).read()).isEqualTo(ChangesFile.Changes.none());
     }
 
     @Test
-    void shouldNameTheFileWhenItCannotBeRead() throws IOException {
+    void shouldReportPathWhenFileIsInvalid() throws IOException {
         Files.writeString(
-                folder.resolve("members.json"), "{\"cluster\":\"c1\",\"put\":[{\"id\":\"zz\"}],\"removed\":[]}");
+                directory.resolve("members.json"), "{\"cluster\":\"c1\",\"put\":[{\"id\":\"zz\"}],\"removed\":[]}");
 
         assertThatExceptionOfType(StateFileException.class)
-                .isThrownBy(() -> MemberDocument.file(folder, ALONE).read())
+                .isThrownBy(() -> MemberDocument.file(directory, ALONE).read())
                 .withMessageContaining("members.json")
                 .withMessageContaining("repair or move the file");
     }
 
     @Test
-    void shouldSayWhereWhenTheFileHasANameTwice() throws IOException {
+    void shouldReportDuplicateJsonKey() throws IOException {
         Files.writeString(
-                folder.resolve("members.json"), "{\"cluster\":\"c1\",\"put\":[],\"removed\":[\"a\"],\"removed\":[]}");
+                directory.resolve("members.json"), "{\"cluster\":\"c1\",\"put\":[],\"removed\":[\"a\"],\"removed\":[]}");
 
         assertThatExceptionOfType(StateFileException.class)
-                .isThrownBy(() -> MemberDocument.file(folder, ALONE).read())
+                .isThrownBy(() -> MemberDocument.file(directory, ALONE).read())
                 .withMessageContaining("it has $.removed twice");
     }
 
     @Test
-    void shouldNameTheFileItsClusterAndOursWhenItIsAnotherClusters() {
-        MemberDocument.file(folder, alone("c2")).write(ChangesFile.Changes.none());
+    void shouldRejectFileFromDifferentCluster() {
+        MemberDocument.file(directory, alone("c2")).write(ChangesFile.Changes.none());
 
         assertThatExceptionOfType(StateFileException.class)
-                .isThrownBy(() -> MemberDocument.file(folder, ALONE).read())
-                .withMessage(folder.resolve("members.json") + " belongs to cluster c2, not c1; use a different"
+                .isThrownBy(() -> MemberDocument.file(directory, ALONE).read())
+                .withMessage(directory.resolve("members.json") + " belongs to cluster c2, not c1; use a different"
                         + " --state-dir or move the file");
     }
 }

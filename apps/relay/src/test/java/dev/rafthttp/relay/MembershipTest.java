@@ -60,7 +60,7 @@ class MembershipTest {
 
     /** A change holds the lock during DNS lookups, which can block for seconds. */
     @Test
-    void shouldRespondWhileAChangeIsUnderWay() throws Exception {
+    void shouldNotBlockReadersDuringChange() throws Exception {
         List<RelayMember> all;
         synchronized (membership) {
             all = CompletableFuture.supplyAsync(membership::all).get(20, TimeUnit.SECONDS);
@@ -72,7 +72,7 @@ class MembershipTest {
     }
 
     @Test
-    void shouldStayAsTheyWereToWhomTheyWereShownWhenMembersChange() {
+    void shouldNotModifyReturnedListWhenMembersChange() {
         List<RelayMember> before = membership.all();
 
         membership.remove(Relays.A);
@@ -84,7 +84,7 @@ class MembershipTest {
 
     /** The name determines which certificate is accepted for the member. */
     @Test
-    void shouldKeepTheNameOfAMemberWhenItsNewFrontendCannotBeBound() throws Exception {
+    void shouldRestoreMemberNameWhenBindFails() throws Exception {
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             URI frontend = URI.create("http://127.0.0.1:" + taken.getLocalPort());
             RelayMember moved = new RelayMember(Relays.A, "other", List.of(frontend), MEMBER.nextHop());
@@ -101,7 +101,7 @@ class MembershipTest {
     }
 
     @Test
-    void shouldSayWhatToDoWhenAMemberOfTheOptionsIsRemovedInTheFile() {
+    void shouldWarnWhenConfiguredMemberIsRecordedAsRemoved() {
         file().write(ChangesFile.Changes.<RelayMember>none().without(Relays.A).without(Relays.B));
 
         try (LogLines log = LogLines.of(ChangesFile.class)) {
@@ -116,7 +116,7 @@ class MembershipTest {
     }
 
     @Test
-    void shouldChangeNothingWhenTheFileCannotBeWritten() throws IOException {
+    void shouldKeepMembershipWhenWriteFails() throws IOException {
         Path obstacle = Files.createDirectory(options.storage().stateDir().resolve("members.json.new"));
         RelayMember added = Relays.member(Relays.B, Relays.freeUrl(), Relays.freeUrl());
 
@@ -132,7 +132,7 @@ class MembershipTest {
     }
 
     @Test
-    void shouldLeaveTheFileAsItWasWhenAFrontendCannotBeBound() throws IOException {
+    void shouldRollBackFileWhenBindFails() throws IOException {
         membership.remove(Relays.B);
         ChangesFile.Changes<RelayMember> before = file().read();
 

@@ -49,20 +49,20 @@ class MembershipWatcherIT {
     @TempDir
     private Path state;
 
-    private FollowingRelay relay;
+    private DiscoveringRelay relay;
 
     private DiscoveryOptions discovery(OptionalInt offset) {
-        return FollowingRelay.discovery(
+        return DiscoveringRelay.discovery(
                 Map.of("member-a", List.of(a.url()), "member-b", List.of(b.url(), otherTargetOfB)), offset, Map.of());
     }
 
     private void start(OptionalInt offset) {
         bothList(listedA, listedB);
-        Identity identity = FollowingRelay.derived(
+        Identity identity = DiscoveringRelay.derived(
                 Relays.alone(),
                 Relays.member(A, listedA.peerUrls().get(0), a.url()),
                 Relays.member(B, listedB.peerUrls().get(0), b.url()));
-        relay = new FollowingRelay(Relays.alone(), discovery(offset), identity, state);
+        relay = new DiscoveringRelay(Relays.alone(), discovery(offset), identity, state);
     }
 
     private void bothList(ListedMember... members) {
@@ -86,7 +86,7 @@ class MembershipWatcherIT {
     }
 
     @Test
-    void shouldFollowAMemberWhenItIsAddedPromotedAndMoved() {
+    void shouldTrackMemberAdditionPromotionAndMove() {
         start(OptionalInt.empty());
         a.lists(listedA, listedB, added(C, frontendOfC));
         URI target = Relays.freeUrl();
@@ -103,7 +103,7 @@ class MembershipWatcherIT {
         URI moved = Relays.freeUrl();
         a.lists(listedA, listedB, voter(C, moved));
         await().untilAsserted(() -> assertThat(relay.member(C))
-                .as("while b, which is behind, looks for it at the old URL")
+                .as("member c while b still lists the old URL")
                 .contains(new RelayMember(C, "member-c", List.of(moved, frontendOfC), target, false)));
 
         b.lists(listedA, listedB, voter(C, moved));
@@ -111,7 +111,7 @@ class MembershipWatcherIT {
     }
 
     @Test
-    void shouldFindTheTargetByTheRuleAndKeepItWhenTheRelayRestartsWithoutMembers() {
+    void shouldPersistTargetDerivedFromPortOffset() {
         start(OptionalInt.of(OFFSET));
         // Use an unusual loopback address to avoid port conflicts with other processes.
         URI peerUrl = URI.create("http://127.0.0.77:" + frontendOfC.getPort());
@@ -135,7 +135,7 @@ class MembershipWatcherIT {
     }
 
     @Test
-    void shouldForwardPostsOnlyWhileTheAddresseeListensAtItsTarget() {
+    void shouldRejectPostsWhileWrongMemberListensAtTarget() {
         start(OptionalInt.empty());
         a.is(B);
 
@@ -164,7 +164,7 @@ class MembershipWatcherIT {
     }
 
     @Test
-    void shouldReassignTargetWhenMemberMovesWhileDownAndItsUrlIsReused() {
+    void shouldReassignTargetWhenUrlOfStoppedMemberIsReused() {
         start(OptionalInt.of(OFFSET));
         URI reused = URI.create("http://127.0.0.77:" + frontendOfC.getPort());
         URI moved = URI.create("http://127.0.0.78:" + frontendOfC.getPort());
@@ -190,7 +190,7 @@ class MembershipWatcherIT {
     }
 
     @Test
-    void shouldRemoveAMemberOnlyWhenAnotherOneConfirmsIt() {
+    void shouldRemoveMemberOnlyWhenPeerConfirms() {
         start(OptionalInt.empty());
         a.lists(listedA);
         b.lists();
@@ -213,7 +213,7 @@ class MembershipWatcherIT {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void shouldAskAgainAboutARemovedMemberWhenItRestarts(boolean isRestored) {
+    void shouldReconfirmRemovalAfterRestart(boolean isRestored) {
         start(OptionalInt.empty());
         a.lists(listedA);
         a.hasRemoved(B);
@@ -236,20 +236,20 @@ class MembershipWatcherIT {
     }
 
     @Test
-    void shouldBelieveNothingWhenATargetBelongsToAnotherCluster() {
+    void shouldIgnoreTargetFromDifferentCluster() {
         start(OptionalInt.of(OFFSET));
 
         b.lists(ClusterId.parse("beef"), listedB, voter(C, frontendOfC));
         b.hasRemoved(A);
 
-        relay.awaitUnrouted(B, "it belongs to cluster beef, not to cafe");
+        relay.awaitUnrouted(B, "cluster ID mismatch (expected cafe, got beef)");
         b.awaitRounds();
         assertThat(relay.member(A)).isPresent();
         assertThat(relay.member(C)).isEmpty();
     }
 
     @Test
-    void shouldKeepTheFrontendWhenTheNewPeerUrlIsTaken() throws IOException {
+    void shouldKeepFrontendWhenNewPeerUrlIsInUse() throws IOException {
         start(OptionalInt.empty());
         URI moved = Relays.freeUrl();
 
@@ -264,7 +264,7 @@ class MembershipWatcherIT {
     }
 
     @Test
-    void shouldLearnAllFromTheTargetsAndTakeAPeerUrlWhenItsMemberLeavesIt() throws InterruptedException {
+    void shouldDiscoverClusterAndBindPeerUrlOnceReleased() throws InterruptedException {
         ListedMember direct = voter(B, b.url());
         bothList(listedA, direct);
         DiscoveryOptions discovery = discovery(OptionalInt.empty());
@@ -272,7 +272,7 @@ class MembershipWatcherIT {
                 discovery, Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), state);
         Identity identity = lookup.await(new CountDownLatch(1)).orElseThrow();
         assertThat(identity.cluster()).isEqualTo(Relays.CLUSTER);
-        relay = new FollowingRelay(Relays.alone(), discovery, identity, state);
+        relay = new DiscoveringRelay(Relays.alone(), discovery, identity, state);
         assertThat(relay.member(A)).contains(Relays.member(A, listedA.peerUrls().get(0), a.url()));
         relay.awaitUnrouted(B, "bypass the relay");
 
@@ -287,11 +287,11 @@ class MembershipWatcherIT {
         assertThat(lookup.await(new CountDownLatch(0)).map(Identity::cluster)).contains(Relays.CLUSTER);
         assertThatExceptionOfType(StateFileException.class)
                 .isThrownBy(() -> new ClusterFile(state).identity(Optional.of("member-a"), Optional.empty()))
-                .withMessageContaining("is of a relay that is alone, not of one beside member member-a");
+                .withMessageContaining("belongs to a standalone relay, not the relay of member member-a");
     }
 
     @Test
-    void shouldWaitAndSayWhyWhenTheTargetsDisagreeAboutTheCluster() throws InterruptedException {
+    void shouldWarnWhenTargetsReportDifferentClusters() throws InterruptedException {
         a.lists(listedA);
         b.lists(ClusterId.parse("beef"), listedB);
         IdentityLookup lookup = new IdentityLookup(
@@ -307,7 +307,7 @@ class MembershipWatcherIT {
             assertThat(log.warnings())
                     .singleElement()
                     .asString()
-                    .contains(b.url() + " belongs to cluster beef", "expected the members of one cluster");
+                    .contains(b.url() + " belongs to cluster beef", "conflicting cluster IDs");
         }
     }
 }

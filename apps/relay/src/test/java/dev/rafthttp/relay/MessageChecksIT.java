@@ -48,16 +48,16 @@ class MessageChecksIT {
     private RawConnection writer;
 
     @BeforeEach
-    void openTheStream() {
+    void openStream() {
         relay.start();
         relay.addFaults(JsonParser.parseString("{\"rules\":[{\"action\":\"delay\",\"delay\":\"1ms\"}]}")
                 .getAsJsonObject());
         reader = RawConnection.to(frontendOfB)
                 .send("GET /raft/stream/message/a HTTP/1.1\nHost: b\nX-Server-From: a\nX-Raft-To: b\n"
-                        + Relays.OF_CLUSTER + "\n");
+                        + Relays.CLUSTER_HEADERS + "\n");
         writer = b.accept();
         writer.headers();
-        writer.send("HTTP/1.1 200 OK\n" + Relays.OF_CLUSTER + "Transfer-Encoding: chunked\n\n");
+        writer.send("HTTP/1.1 200 OK\n" + Relays.CLUSTER_HEADERS + "Transfer-Encoding: chunked\n\n");
         assertThat(reader.headers()).startsWith("HTTP/1.1 200 ");
         // The first link heartbeat shows that the stream is attached.
         reader.bytes(1);
@@ -72,7 +72,7 @@ class MessageChecksIT {
         b.close();
     }
 
-    private static byte[] message(MessageType type, String context, String moreInHex) {
+    private static byte[] message(MessageType type, String context, String suffixHex) {
         return Message.newBuilder()
                 .setType(type)
                 .setFrom(Relays.B.value())
@@ -80,7 +80,7 @@ class MessageChecksIT {
                 .setContext(ByteString.copyFromUtf8(context))
                 .build()
                 .toByteString()
-                .concat(ByteString.fromHex(moreInHex))
+                .concat(ByteString.fromHex(suffixHex))
                 .toByteArray();
     }
 
@@ -91,19 +91,19 @@ class MessageChecksIT {
                 .array();
     }
 
-    private void assertResponse(int status, String path, String context, UnaryOperator<String> edit, String moreInHex) {
+    private void assertResponse(int status, String path, String context, UnaryOperator<String> edit, String suffixHex) {
         byte[] body = path.equals("/raft")
-                ? message(MessageType.MsgHeartbeat, context, moreInHex)
-                : framed(message(MessageType.MsgSnap, context, moreInHex));
+                ? message(MessageType.MsgHeartbeat, context, suffixHex)
+                : framed(message(MessageType.MsgSnap, context, suffixHex));
         String headers = edit.apply(Relays.headersOfB("POST " + path, body.length));
         try (RawConnection client = RawConnection.to(frontendOfA)) {
             assertThat(client.send(headers).send(body).headers())
-                    .as(headers + moreInHex)
+                    .as(headers + suffixHex)
                     .startsWith("HTTP/1.1 " + status + " ");
         }
     }
 
-    private void assertOnlyTheValidMessagePassed() {
+    private void assertOnlyValidMessageForwarded() {
         StringBuilder stream = new StringBuilder();
         while (stream.indexOf(VALID) < 0) {
             stream.append(reader.text(1));
@@ -112,35 +112,35 @@ class MessageChecksIT {
         assertThat(tapped).containsExactly(VALID);
     }
 
-    private void assertOnlyTheNextPostPasses() {
+    private void assertOnlyNextPostForwarded() {
         assertResponse(204, "/raft", VALID, headers -> headers, "");
-        assertOnlyTheValidMessagePassed();
+        assertOnlyValidMessageForwarded();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"/raft", "/raft/snapshot"})
-    void shouldRefuseAPostWhenItIsOfAnotherClusterOrVersion(String path) {
+    void shouldRejectPostWithWrongClusterOrVersion(String path) {
         assertResponse(412, path, INVALID, headers -> headers.replace("cafe", "beef"), "");
         assertResponse(412, path, INVALID, headers -> headers.replace("X-Etcd-Cluster-ID: cafe\n", ""), "");
         assertResponse(412, path, INVALID, headers -> headers.replace("3.6.0", "2.3.0"), "");
         assertResponse(
                 412, path, INVALID, headers -> headers.replace("\n\n", "\nX-Min-Cluster-Version: 9.0.0\n\n"), "");
 
-        assertOnlyTheNextPostPasses();
+        assertOnlyNextPostForwarded();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"/raft", "/raft/snapshot"})
-    void shouldRefuseAPostWhenEtcdWouldReadItsMessageDifferently(String path) {
-        for (String more : List.of(TERM_AS_BYTES, UNKNOWN_TYPE_TOO)) {
-            assertResponse(400, path, INVALID, headers -> headers, more);
+    void shouldRejectPostWithAmbiguousEncoding(String path) {
+        for (String suffixHex : List.of(TERM_AS_BYTES, UNKNOWN_TYPE_TOO)) {
+            assertResponse(400, path, INVALID, headers -> headers, suffixHex);
         }
 
-        assertOnlyTheNextPostPasses();
+        assertOnlyNextPostForwarded();
     }
 
     @Test
-    void shouldDropAMessageOfTheMessageStreamWhenEtcdWouldReadItDifferently() {
+    void shouldDropStreamedMessageWithAmbiguousEncoding() {
         for (byte[] message : List.of(
                 message(MessageType.MsgHeartbeat, INVALID, TERM_AS_BYTES),
                 message(MessageType.MsgHeartbeat, INVALID, UNKNOWN_TYPE_TOO),
@@ -150,7 +150,7 @@ class MessageChecksIT {
                     .send("\n");
         }
 
-        assertOnlyTheValidMessagePassed();
+        assertOnlyValidMessageForwarded();
         assertThat(relay.traffic()
                         .of(Relays.B, Relays.A)
                         .types()

@@ -44,7 +44,7 @@ class PostIT extends RelayFixture {
 
     private static String headers(String length) {
         return "POST /raft HTTP/1.1\nHost: a\nX-Server-From: b\nContent-Type: application/protobuf\n"
-                + Relays.OF_CLUSTER + length + "\n\n";
+                + Relays.CLUSTER_HEADERS + length + "\n\n";
     }
 
     private static String withLength() {
@@ -57,7 +57,7 @@ class PostIT extends RelayFixture {
     }
 
     @Test
-    void shouldTakeTheChecksumAwayWhenItMatches() {
+    void shouldStripVerifiedChecksum() {
         String digest = UploadHeaders.crc32c(List.of(ByteBuffer.wrap(MESSAGE)));
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send(headers("Content-Digest: " + digest + "\nContent-Length: " + MESSAGE.length))
@@ -70,7 +70,7 @@ class PostIT extends RelayFixture {
     }
 
     @Test
-    void shouldPassTheSameBytesAndResponseOnWhenTheMemberTakesThem() {
+    void shouldForwardMessageAndResponseUnchanged() {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send(withLength()).send(MESSAGE);
             try (RawConnection next = origin.accept()) {
@@ -91,7 +91,7 @@ class PostIT extends RelayFixture {
     }
 
     @Test
-    void shouldShowTheMessageToWhoTaps() {
+    void shouldPublishMessageToTap() {
         try (RawConnection tap = RawConnection.to(options.api().listen());
                 RawConnection client = RawConnection.to(frontend)) {
             // Use HTTP/1.0 to avoid chunked encoding.
@@ -106,7 +106,7 @@ class PostIT extends RelayFixture {
     }
 
     @Test
-    void shouldPassTheMessageOnWholeWhenItComesInChunksAfterAnExpectation() {
+    void shouldBufferChunkedMessageAfterExpectContinue() {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send(headers("Transfer-Encoding: chunked\nExpect: 100-continue"));
             assertThat(client.headers()).startsWith("HTTP/1.1 100 ");
@@ -128,7 +128,7 @@ class PostIT extends RelayFixture {
     }
 
     @Test
-    void shouldPassTheRefusalOnWhenTheMemberRefuses() {
+    void shouldForwardRejectionFromMember() {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send(withLength()).send(MESSAGE);
             try (RawConnection next = origin.accept()) {
@@ -164,7 +164,7 @@ class PostIT extends RelayFixture {
     }
 
     @Test
-    void shouldPassTheRemovalOnWhenTheMemberSaysItsWords() {
+    void shouldForward403WhenMemberReportsRemoval() {
         assertThat(responseTo403("cannot process message from removed member\n"))
                 .startsWith("HTTP/1.1 403 ")
                 .contains("X-Etcd-Cluster-ID: cafe\n")
@@ -175,16 +175,16 @@ class PostIT extends RelayFixture {
     /** WIRE: etcd shuts down permanently if a post receives 403. */
     @ParameterizedTest
     @ValueSource(strings = {"RBAC: access denied", "", "cannot process message to mismatch member\n"})
-    void shouldRespond502WithItsWordsWhenAProxyForbids(String words) {
-        assertThat(responseTo403(words))
+    void shouldRespond502WhenProxyResponds403(String text) {
+        assertThat(responseTo403(text))
                 .startsWith("HTTP/1.1 502 ")
                 .contains("X-Etcd-Cluster-ID: cafe\n")
-                .contains("\n\nthe next hop is not a member of this cluster (it answered 403", words.strip());
+                .contains("\n\nthe next hop is not a member of this cluster (it answered 403", text.strip());
         awaitCounts(1, 0, Map.of("refused", 1L));
     }
 
     @Test
-    void shouldRespond400AsEtcdWhenTheBodyIsNoMessage() {
+    void shouldRespond400WhenBodyIsUndecodable() {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send(headers("Content-Length: 3")).send(new byte[] {0x0a, 0x7f, 0x01});
             assertThat(client.headers()).startsWith("HTTP/1.1 400 ").contains("X-Etcd-Cluster-ID: cafe\n");
@@ -195,7 +195,7 @@ class PostIT extends RelayFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"/raft", "/raft/snapshot"})
-    void shouldRespond415WhenTheBodyIsEncoded(String path) {
+    void shouldRespond415WhenContentEncodingIsUnsupported(String path) {
         try (RawConnection client = RawConnection.to(frontend)) {
             String encoded = withLength().replace("/raft", path).replace("\n\n", "\nContent-Encoding: gzip\n\n");
             client.send(encoded).send(MESSAGE);
@@ -207,7 +207,7 @@ class PostIT extends RelayFixture {
     }
 
     @Test
-    void shouldPassTheMessageOnWhenItsEncodingIsIdentity() {
+    void shouldAcceptIdentityContentEncoding() {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send(withLength().replace("\n\n", "\nContent-Encoding: identity\n\n"))
                     .send(MESSAGE);
@@ -221,7 +221,7 @@ class PostIT extends RelayFixture {
     }
 
     @Test
-    void shouldRespondAndNotHandOnWhatIsForOrFromAnotherMember() {
+    void shouldRejectMessageWithWrongSenderOrRecipient() {
         byte[] forC = message().setTo(Relays.C.value()).build().toByteArray();
         byte[] fromC = message().setFrom(Relays.C.value()).build().toByteArray();
         try (RawConnection client = RawConnection.to(frontend)) {
@@ -237,7 +237,7 @@ class PostIT extends RelayFixture {
             try (RawConnection next = origin.accept()) {
                 next.headers();
                 assertThat(next.bytes(MESSAGE.length))
-                        .as("the first message that is handed on")
+                        .as("first forwarded message")
                         .isEqualTo(MESSAGE);
                 next.send("HTTP/1.1 204 No Content\nX-Etcd-Cluster-ID: cafe\n\n");
             }
@@ -247,7 +247,7 @@ class PostIT extends RelayFixture {
     }
 
     @Test
-    void shouldHandOnWhatTheSenderForwardsForAnotherMember() {
+    void shouldAcceptProposalForwardedForAnotherMember() {
         byte[] proposal = message()
                 .setType(MessageType.MsgProp)
                 .setFrom(Relays.C.value())
@@ -265,7 +265,7 @@ class PostIT extends RelayFixture {
     }
 
     @Test
-    void shouldRespond413BeforeTheBodyWhenItIsAnnouncedAboveTheLimit() {
+    void shouldRespond413WhenContentLengthExceedsLimit() {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send(headers("Content-Length: " + (MemoryBudget.ofProcess().maxMessageBytes() + 1)));
             assertThat(client.headers()).startsWith("HTTP/1.1 413 ");
@@ -273,7 +273,7 @@ class PostIT extends RelayFixture {
     }
 
     @Test
-    void shouldTakeTheLimitOfItsOptions() {
+    void shouldApplyConfiguredMessageLimit() {
         URI other = Relays.freeUrl();
         RelayMember otherB = Relays.member(Relays.B, Relays.freeUrl(), Relays.freeUrl());
         TransportSettings limits = TransportSettings.DEFAULT.with(builder -> builder.maxMessageBytes(1 << 10));
@@ -281,9 +281,9 @@ class PostIT extends RelayFixture {
             limited.start();
             try (RawConnection above = RawConnection.to(other)) {
                 above.send(headers("Content-Length: 1025"));
-                String refused = above.headers();
-                assertThat(refused).startsWith("HTTP/1.1 413 ");
-                int length = Integer.parseInt(refused.replaceAll("(?s).*Content-Length: (\\d+).*", "$1"));
+                String response = above.headers();
+                assertThat(response).startsWith("HTTP/1.1 413 ");
+                int length = Integer.parseInt(response.replaceAll("(?s).*Content-Length: (\\d+).*", "$1"));
                 assertThat(above.text(length)).contains("the limit is 1024 bytes");
             }
             try (RawConnection within = RawConnection.to(other)) {
@@ -298,7 +298,7 @@ class PostIT extends RelayFixture {
     }
 
     @Test
-    void shouldSayOnceHowManyPostsWereNoMessages() {
+    void shouldRateLimitWarningsForUndecodablePosts() {
         int posts = 10;
         try (LogLines log = LogLines.named("dev.rafthttp.internal.server.ClusterGuard")) {
             for (int i = 0; i < posts; i++) {
@@ -316,30 +316,30 @@ class PostIT extends RelayFixture {
     }
 
     @Test
-    void shouldHangUpWhenTheMemberIsGone() {
+    void shouldCloseConnectionWhenMemberIsDown() {
         origin.close();
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send(withLength()).send(MESSAGE);
-            assertThat(client.isHungUpOn()).isTrue();
+            assertThat(client.isClosedByPeer()).isTrue();
         }
         awaitCounts(1, 0, Map.of("unreachable", 1L));
     }
 
     @Test
-    void shouldCountTheMessageAsInDoubtWhenTheMemberBreaksBeforeItsResponse() {
+    void shouldCountInDoubtWhenMemberDisconnectsBeforeResponding() {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send(withLength()).send(MESSAGE);
             try (RawConnection next = origin.accept()) {
                 next.headers();
                 next.bytes(MESSAGE.length);
             }
-            assertThat(client.isHungUpOn()).isTrue();
+            assertThat(client.isClosedByPeer()).isTrue();
         }
         await().untilAsserted(() -> assertThat(counts().inDoubtSum()).isEqualTo(1));
     }
 
     @Test
-    void shouldNotReachTheMemberWhenTheSenderBreaksWithinItsMessage() {
+    void shouldNotForwardTruncatedMessage() {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send(withLength()).send(new byte[] {MESSAGE[0]});
             client.reset();
@@ -354,7 +354,7 @@ class PostIT extends RelayFixture {
     }
 
     @Test
-    void shouldRefuseWhenTheSenderIsNoMember() {
+    void shouldRejectUnknownSender() {
         byte[] untrusted = Message.newBuilder()
                 .setType(MessageType.MsgHeartbeat)
                 .setFrom(0x99)
@@ -384,7 +384,7 @@ class PostIT extends RelayFixture {
         "POST /raft/snapshot, X-Server-From: 99, 404",
         "POST /raft/snapshot, X-Server-From: a, 404",
     })
-    void shouldRefuseARequestThatWouldReachTheMemberUnchecked(String line, String header, int status) {
+    void shouldRejectAttemptsToBypassValidation(String line, String header, int status) {
         try (RawConnection client = RawConnection.to(frontend)) {
             String version = header.startsWith("X-Server-Version") ? "" : "X-Server-Version: 3.6.0\n";
             client.send(line + " HTTP/1.1\nHost: a\nX-Etcd-Cluster-ID: cafe\n" + version + header + "\nContent-Length: "
@@ -402,7 +402,7 @@ class PostIT extends RelayFixture {
         "POST /leases/internal, Content-Length: 4097",
         "POST /members/promote/1, Content-Length: 4097",
     })
-    void shouldRefuseALongBodyWhenTheMemberWouldKeepAllOfIt(String line, String length) {
+    void shouldRejectLargeBodyForPeerApi(String line, String length) {
         try (RawConnection client = RawConnection.to(frontend)) {
             assertThat(client.send(line + " HTTP/1.1\nHost: a\n" + length + "\n\n")
                             .headers())
@@ -412,7 +412,7 @@ class PostIT extends RelayFixture {
 
     @ParameterizedTest
     @CsvSource({"403, 'X-Etcd-Cluster-ID: beef'", "403, 'Server: other'", "410, 'Server: other'"})
-    void shouldRespond502WhenAnotherServerSaysTheWordsOfARemoval(int status, String header) {
+    void shouldRespond502WhenNonMemberReportsRemoval(int status, String header) {
         assertThat(responseTo(status + " No\n" + header, "cannot process message from removed member\n"))
                 .startsWith("HTTP/1.1 502 ");
     }
@@ -420,7 +420,7 @@ class PostIT extends RelayFixture {
     /** WIRE: a malformed version crashes etcd, and etcd posts to the URLs that an unknown sender advertises. */
     @ParameterizedTest
     @ValueSource(strings = {"/raft", "/raft/snapshot"})
-    void shouldGiveTheMemberNoHeaderThatTheSenderHasChosen(String path) {
+    void shouldNotForwardSenderHeaders(String path) {
         byte[] body = path.equals("/raft") ? MESSAGE : Relays.snapshotHeader();
         String chosen = "v3.8.0\nX-PeerURLs: http://evil.example:1\nX-Server-From: c\nx-etcd-cluster-id: beef\n"
                 + "Connection: X-Server-From\nX-Other: evil\n";
@@ -441,7 +441,7 @@ class PostIT extends RelayFixture {
     }
 
     @Test
-    void shouldGiveTheMemberWhatWasValidatedWhenGoWouldReadTheBytesDifferently() {
+    void shouldReencodeAmbiguousMessage() {
         // The tag exceeds 32 bits, so Java decodes "from" as b, and Go as c.
         byte[] ambiguous = ByteString.copyFrom(MESSAGE)
                 .concat(ByteString.fromHex("180c98808080100b"))
@@ -458,7 +458,7 @@ class PostIT extends RelayFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"200 OK", "204 No Content", "204 No Content\nX-Etcd-Cluster-ID: beef"})
-    void shouldRespond502AndCountInDoubtWhenAnotherServerAcceptsTheMessage(String response) {
+    void shouldRespond502AndCountInDoubtWhenNonMemberAcceptsMessage(String response) {
         assertThat(responseTo(response, "")).startsWith("HTTP/1.1 502 ");
 
         awaitCounts(1, 1, Map.of());
@@ -467,7 +467,7 @@ class PostIT extends RelayFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"Content-Length: 0", "Accept: */*"})
-    void shouldRespond400WhenASnapshotHasNoBody(String header) {
+    void shouldRespond400WhenSnapshotBodyIsEmpty(String header) {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send(headers(header).replace("/raft", "/raft/snapshot"));
 

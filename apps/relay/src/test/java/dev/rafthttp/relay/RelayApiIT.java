@@ -73,7 +73,7 @@ class RelayApiIT {
         target.close();
     }
 
-    private HttpResponse<String> ask(String method, String path, String body) throws IOException, InterruptedException {
+    private HttpResponse<String> request(String method, String path, String body) throws IOException, InterruptedException {
         return http.send(
                 HttpRequest.newBuilder(options.api().listen().resolve(path))
                         .method(method, BodyPublishers.ofString(body))
@@ -106,7 +106,7 @@ class RelayApiIT {
     }
 
     /** Returns whether a request to the frontend reaches the member. */
-    private static boolean passes(URI frontend, ScriptedOrigin member) {
+    private static boolean isForwarded(URI frontend, ScriptedOrigin member) {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send("GET /version HTTP/1.1\nHost: a\n\n");
             while (true) {
@@ -133,7 +133,7 @@ class RelayApiIT {
     }
 
     @Test
-    void shouldAskForTheTokenAtItsSocketWhenItHasOne() throws Exception {
+    void shouldRequireTokenOnUnixSocket() throws Exception {
         Path file = Files.writeString(state.resolve("token"), "s3cret");
         URI socket = URI.create("unix:" + state.toAbsolutePath().resolve("api.sock"));
         RelayMember other = Relays.member(Relays.B, Relays.freeUrl(), target.url());
@@ -167,36 +167,36 @@ class RelayApiIT {
     }
 
     @Test
-    void shouldTellWhoTheMembersAreWhenAsked() throws Exception {
-        JsonObject status = json(ask("GET", "/v1/status", ""));
+    void shouldServeStatusMembersAndVersion() throws Exception {
+        JsonObject status = json(request("GET", "/v1/status", ""));
 
         assertThat(status.get("cluster").getAsString()).isEqualTo("cafe");
         assertThat(status.get("form").getAsString()).isEqualTo("alone");
         assertThat(status.get("decodeErrors").getAsLong()).isZero();
         assertThat(status.get("corrupt").getAsLong()).isZero();
         assertThat(status.getAsJsonArray("directions")).isEmpty();
-        assertThat(json(ask("GET", "/v1/members", "")))
+        assertThat(json(request("GET", "/v1/members", "")))
                 .isEqualTo(JsonParser.parseString("{\"members\":[{\"id\":\"a\",\"name\":\"member-a\",\"frontend\":[\""
                         + frontend + "\"],\"target\":\"" + target.url() + "\"}]}"));
-        JsonObject version = json(ask("GET", "/version", ""));
+        JsonObject version = json(request("GET", "/version", ""));
         assertThat(version.keySet()).containsExactly("etcdserver", "etcdcluster", "rafthttp");
         assertThat(version.get("etcdserver").getAsString()).isEqualTo("3.6.0");
-        assertThat(ask("GET", "/healthz", "").statusCode()).isEqualTo(200);
-        assertThat(ask("GET", "/readyz", "").statusCode()).isEqualTo(200);
+        assertThat(request("GET", "/healthz", "").statusCode()).isEqualTo(200);
+        assertThat(request("GET", "/readyz", "").statusCode()).isEqualTo(200);
     }
 
     @Test
-    void shouldProxyForAMemberWhenItIsAddedAtRunTime() throws Exception {
+    void shouldProxyMemberAddedAtRunTime() throws Exception {
         URI frontendOfB = Relays.freeUrl();
         try (ScriptedOrigin targetOfB = new ScriptedOrigin()) {
-            assertThat(ask("PUT", "/v1/members/b", member("b", frontendOfB, targetOfB.url()))
+            assertThat(request("PUT", "/v1/members/b", member("b", frontendOfB, targetOfB.url()))
                             .statusCode())
                     .isEqualTo(200);
 
-            assertThat(passes(frontendOfB, targetOfB)).isTrue();
-            assertThat(ids(json(ask("GET", "/v1/members", "")).getAsJsonArray("members")))
+            assertThat(isForwarded(frontendOfB, targetOfB)).isTrue();
+            assertThat(ids(json(request("GET", "/v1/members", "")).getAsJsonArray("members")))
                     .containsExactly("a", "b");
-            JsonObject proxy = json(ask("GET", "/v1/status", ""))
+            JsonObject proxy = json(request("GET", "/v1/status", ""))
                     .getAsJsonArray("proxies")
                     .get(1)
                     .getAsJsonObject();
@@ -206,7 +206,7 @@ class RelayApiIT {
     }
 
     @Test
-    void shouldListenAtTheNewFrontendOnlyAndKeepConnectionsToOthersWhenAMemberMoves() throws Exception {
+    void shouldCloseOnlyRemovedFrontendsOnUpdate() throws Exception {
         URI other = Relays.freeUrl();
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send("GET /version HTTP/1.1\nHost: a\n\n");
@@ -218,18 +218,18 @@ class RelayApiIT {
                 String both = "{\"name\":\"a\",\"frontend\":[\"" + frontend + "\",\"" + other + "\"],\"target\":\""
                         + target.url() + "\"}";
 
-                assertThat(ask("PUT", "/v1/members/a", both).statusCode()).isEqualTo(200);
+                assertThat(request("PUT", "/v1/members/a", both).statusCode()).isEqualTo(200);
                 assertThat(isBound(other)).isTrue();
                 client.send("GET /members HTTP/1.1\nHost: a\n\n");
                 try (RawConnection second = target.accept()) {
                     assertThat(second.headers())
-                            .as("on the client's same connection")
+                            .as("second request on the same client connection")
                             .startsWith("GET /members ");
                     second.send("HTTP/1.1 200 OK\nContent-Length: 0\n\n");
                 }
                 client.headers();
 
-                assertThat(ask("PUT", "/v1/members/a", member("a", other, target.url()))
+                assertThat(request("PUT", "/v1/members/a", member("a", other, target.url()))
                                 .statusCode())
                         .isEqualTo(200);
                 assertThat(client.rest()).isEmpty();
@@ -240,42 +240,42 @@ class RelayApiIT {
     }
 
     @Test
-    void shouldChangeNothingWhenAFrontendIsTaken() throws Exception {
-        try (ScriptedOrigin squatter = new ScriptedOrigin()) {
+    void shouldRespond409WhenFrontendIsInUse() throws Exception {
+        try (ScriptedOrigin occupant = new ScriptedOrigin()) {
             HttpResponse<String> httpResponse =
-                    ask("PUT", "/v1/members/b", member("b", squatter.url(), Relays.freeUrl()));
+                    request("PUT", "/v1/members/b", member("b", occupant.url(), Relays.freeUrl()));
             assertThat(httpResponse.statusCode()).isEqualTo(409);
             assertThat(error(httpResponse))
-                    .isEqualTo("cannot listen on " + squatter.url() + ": Address already in use");
+                    .isEqualTo("cannot listen on " + occupant.url() + ": Address already in use");
 
-            httpResponse = ask("PUT", "/v1/members/a", member("a", squatter.url(), target.url()));
+            httpResponse = request("PUT", "/v1/members/a", member("a", occupant.url(), target.url()));
             assertThat(httpResponse.statusCode()).isEqualTo(409);
-            assertThat(passes(frontend, target)).isTrue();
-            assertThat(ids(json(ask("GET", "/v1/members", "")).getAsJsonArray("members")))
+            assertThat(isForwarded(frontend, target)).isTrue();
+            assertThat(ids(json(request("GET", "/v1/members", "")).getAsJsonArray("members")))
                     .containsExactly("a");
         }
     }
 
     @Test
-    void shouldRefuseAMemberThatWasRemovedBeforeItWasKnown() throws Exception {
-        assertThat(ask("DELETE", "/v1/members/b", "").statusCode()).isEqualTo(204);
+    void shouldRejectUnknownMemberAfterDelete() throws Exception {
+        assertThat(request("DELETE", "/v1/members/b", "").statusCode()).isEqualTo(204);
 
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send("GET /raft/stream/msgapp/b HTTP/1.1\nHost: a\nX-Server-From: b\nX-Raft-To: a\n"
                     + "X-Server-Version: 3.4.23\nX-Min-Cluster-Version: 3.0.0\nX-Etcd-Cluster-ID: cafe\n\n");
             assertThat(client.headers()).startsWith("HTTP/1.1 410 ");
         }
-        HttpResponse<String> unknown = ask("GET", "/v1/members/b", "");
+        HttpResponse<String> unknown = request("GET", "/v1/members/b", "");
         assertThat(unknown.statusCode()).isEqualTo(404);
         assertThat(error(unknown)).contains("unknown member b");
     }
 
     @Test
-    void shouldProxyNoMoreWhenAMemberIsRemoved() throws Exception {
+    void shouldStopProxyingRemovedMember() throws Exception {
         URI frontendOfB = Relays.freeUrl();
-        ask("PUT", "/v1/members/b", member("b", frontendOfB, Relays.freeUrl()));
+        request("PUT", "/v1/members/b", member("b", frontendOfB, Relays.freeUrl()));
 
-        assertThat(ask("DELETE", "/v1/members/b", "").statusCode()).isEqualTo(204);
+        assertThat(request("DELETE", "/v1/members/b", "").statusCode()).isEqualTo(204);
 
         assertThat(isBound(frontendOfB)).isFalse();
         try (RawConnection client = RawConnection.to(frontend)) {
@@ -283,7 +283,7 @@ class RelayApiIT {
                     + "X-Server-Version: 3.4.23\nX-Min-Cluster-Version: 3.0.0\nX-Etcd-Cluster-ID: cafe\n\n");
             assertThat(client.headers()).startsWith("HTTP/1.1 410 ");
         }
-        assertThat(ask("DELETE", "/v1/members/b", "").statusCode()).isEqualTo(204);
+        assertThat(request("DELETE", "/v1/members/b", "").statusCode()).isEqualTo(204);
     }
 
     /** Requests b's stream as member a, responds as b, and returns the status that a receives. */
@@ -300,65 +300,65 @@ class RelayApiIT {
     }
 
     @Test
-    void shouldNotTakeAMemberForRemovedWhenAProxyForbidsItsStream() throws Exception {
+    void shouldNotRecordRemovalWhenProxyResponds403() throws Exception {
         URI frontendOfB = Relays.freeUrl();
         try (ScriptedOrigin b = new ScriptedOrigin()) {
-            ask("PUT", "/v1/members/b", member("b", frontendOfB, b.url()));
+            request("PUT", "/v1/members/b", member("b", frontendOfB, b.url()));
 
             assertThat(streamStatusOfA(
                             frontendOfB, b, "HTTP/1.1 403 Forbidden\nContent-Length: 19\n\nRBAC: access denied"))
                     .isEqualTo(502);
 
-            assertThat(json(ask("GET", "/v1/status", "")).getAsJsonArray("removed"))
+            assertThat(json(request("GET", "/v1/status", "")).getAsJsonArray("removed"))
                     .isEmpty();
         }
     }
 
     @Test
-    void shouldTellWhoIsRemovedSinceWhenAndWhyAndTakeItBackWhenItIsPut() throws Exception {
+    void shouldListRemovalUntilMemberIsAddedAgain() throws Exception {
         URI frontendOfB = Relays.freeUrl();
-        ask("PUT", "/v1/members/c", member("c", Relays.freeUrl(), Relays.freeUrl()));
-        ask("DELETE", "/v1/members/c", "");
+        request("PUT", "/v1/members/c", member("c", Relays.freeUrl(), Relays.freeUrl()));
+        request("DELETE", "/v1/members/c", "");
         try (ScriptedOrigin b = new ScriptedOrigin()) {
-            ask("PUT", "/v1/members/b", member("b", frontendOfB, b.url()));
+            request("PUT", "/v1/members/b", member("b", frontendOfB, b.url()));
 
             assertThat(streamStatusOfA(
                             frontendOfB,
                             b,
-                            "HTTP/1.1 410 Gone\n" + Relays.OF_CLUSTER + "Content-Length: 15\n\nremoved member\n"))
+                            "HTTP/1.1 410 Gone\n" + Relays.CLUSTER_HEADERS + "Content-Length: 15\n\nremoved member\n"))
                     .isEqualTo(410);
 
             await().untilAsserted(() -> assertThat(
-                            json(ask("GET", "/v1/status", "")).getAsJsonArray("removed"))
+                            json(request("GET", "/v1/status", "")).getAsJsonArray("removed"))
                     .satisfiesExactly(
-                            told -> assertThat(told.toString())
+                            reported -> assertThat(reported.toString())
                                     .startsWith("{\"member\":\"a\",\"reportedBy\":\"b\",\"since\":\"20")
                                     .contains("peer b at " + b.url()),
                             deleted -> assertThat(deleted.toString())
                                     .startsWith("{\"member\":\"c\",\"since\":\"20")
                                     .contains("\"reason\":\"DELETE /v1/members/c\"")));
 
-            assertThat(ask("PUT", "/v1/members/a", member("a", frontend, target.url()))
+            assertThat(request("PUT", "/v1/members/a", member("a", frontend, target.url()))
                             .statusCode())
                     .isEqualTo(200);
-            assertThat(ids(json(ask("GET", "/v1/status", "")).getAsJsonArray("removed"), "member"))
+            assertThat(ids(json(request("GET", "/v1/status", "")).getAsJsonArray("removed"), "member"))
                     .containsExactly("c");
         }
     }
 
     @Test
-    void shouldKnowWhatWasChangedWhenItIsStartedAgain() throws Exception {
+    void shouldPersistChangesAcrossRestart() throws Exception {
         URI frontendOfB = Relays.freeUrl();
-        ask("PUT", "/v1/members/b", member("b", frontendOfB, Relays.freeUrl()));
-        ask("PUT", "/v1/members/c", member("c", Relays.freeUrl(), Relays.freeUrl()));
-        ask("DELETE", "/v1/members/c", "");
+        request("PUT", "/v1/members/b", member("b", frontendOfB, Relays.freeUrl()));
+        request("PUT", "/v1/members/c", member("c", Relays.freeUrl(), Relays.freeUrl()));
+        request("DELETE", "/v1/members/c", "");
         relay.close();
 
         relay = new Relay(options);
         relay.start();
 
         assertThat(isBound(frontendOfB)).isTrue();
-        assertThat(ids(json(ask("GET", "/v1/members", "")).getAsJsonArray("members")))
+        assertThat(ids(json(request("GET", "/v1/members", "")).getAsJsonArray("members")))
                 .containsExactly("a", "b");
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send("GET /raft/stream/msgapp/c HTTP/1.1\nHost: a\nX-Server-From: c\nX-Raft-To: a\n"
@@ -368,51 +368,49 @@ class RelayApiIT {
     }
 
     @Test
-    void shouldNameTheValueAndWhatIsExpectedWhenTheInputIsWrong() throws Exception {
-        assertBad("/v1/members/xyz", "{}", "invalid member ID \"xyz\"");
-        assertBad("/v1/members/b", "nonsense", "expected a JSON object with name, frontend and target");
-        assertBad("/v1/members/b", "[1]", "expected a JSON object with name, frontend and target");
-        assertBad(
+    void shouldDescribeErrorWhenInputIsInvalid() throws Exception {
+        assertBadRequest("/v1/members/xyz", "{}", "invalid member ID \"xyz\"");
+        assertBadRequest("/v1/members/b", "nonsense", "expected a JSON object with name, frontend and target");
+        assertBadRequest("/v1/members/b", "[1]", "expected a JSON object with name, frontend and target");
+        assertBadRequest(
                 "/v1/members/b",
                 "{\"name\":\"b\"",
                 "not JSON: there is an error at or after $.name; expected a JSON object with name, frontend and target");
-        assertBad(
+        assertBadRequest(
                 "/v1/members/b",
                 "{\"name\":\"\",\"frontend\":\"ftp://x:1\",\"target\":7,\"uplink\":\"x\"}",
                 "uplink is unknown: expected only id, name, frontend, learner, target;"
                         + " name \"\": expected a name without '=' and ',';"
                         + " frontend \"ftp://x:1\": expected http://HOST:PORT; its scheme is neither http nor https; target"
                         + " 7: expected http://HOST:PORT; the scheme must be http or https");
-        assertBad(
+        assertBadRequest(
                 "/v1/members/b",
                 "{\"name\":\"b\"}",
                 "frontend is missing: expected http://HOST:PORT; target is missing: expected http://HOST:PORT");
-        assertBad("/v1/members/b", member("member-a", Relays.freeUrl(), Relays.freeUrl()), "name \"member-a\"");
-        assertBad("/v1/members/b", member("b", frontend, Relays.freeUrl()), "URL \"" + frontend + "\"");
+        assertBadRequest("/v1/members/b", member("member-a", Relays.freeUrl(), Relays.freeUrl()), "name \"member-a\"");
+        assertBadRequest("/v1/members/b", member("b", frontend, Relays.freeUrl()), "URL \"" + frontend + "\"");
         for (String host : List.of("127.0.0.1", "localhost", "0.0.0.0")) {
             URI loop = URI.create("http://" + host + ":" + frontend.getPort());
-            assertBad(
+            assertBadRequest(
                     "/v1/members/b",
                     member("b", Relays.freeUrl(), loop),
-                    "target \"" + loop
-                            + "\" of member b: expected a URL where the relay does not listen, as it does at "
+                    "cannot use target " + loop + " for member b: the relay itself listens on "
                             + frontend);
         }
         URI frontendAtTarget = URI.create("http://localhost:" + target.url().getPort());
-        assertBad(
+        assertBadRequest(
                 "/v1/members/b",
                 member("b", frontendAtTarget, Relays.freeUrl()),
-                "target \"" + target.url()
-                        + "\" of member a: expected a URL where the relay does not listen, as it does at "
+                "cannot use target " + target.url() + " for member a: the relay itself listens on "
                         + frontendAtTarget);
-        assertThat(ask("POST", "/v1/members/b", "").statusCode()).isEqualTo(405);
-        assertThat(ask("POST", "/v1/status", "").statusCode()).isEqualTo(405);
-        assertThat(ask("GET", "/v1/members/b", "").statusCode()).isEqualTo(404);
-        assertThat(error(ask("GET", "/v1/nothing", ""))).contains("404");
+        assertThat(request("POST", "/v1/members/b", "").statusCode()).isEqualTo(405);
+        assertThat(request("POST", "/v1/status", "").statusCode()).isEqualTo(405);
+        assertThat(request("GET", "/v1/members/b", "").statusCode()).isEqualTo(404);
+        assertThat(error(request("GET", "/v1/nothing", ""))).contains("404");
     }
 
-    private void assertBad(String path, String body, String message) throws IOException, InterruptedException {
-        HttpResponse<String> httpResponse = ask("PUT", path, body);
+    private void assertBadRequest(String path, String body, String message) throws IOException, InterruptedException {
+        HttpResponse<String> httpResponse = request("PUT", path, body);
         assertThat(httpResponse.statusCode()).as(body).isEqualTo(400);
         assertThat(error(httpResponse)).contains(message);
     }

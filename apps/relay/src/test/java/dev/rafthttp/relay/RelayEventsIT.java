@@ -40,7 +40,7 @@ class RelayEventsIT {
     private final Map<MemberId, URI> frontends = Map.of(Relays.A, Relays.freeUrl(), Relays.B, Relays.freeUrl());
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private Relay relay;
     private URI api = Relays.freeUrl();
@@ -52,13 +52,13 @@ class RelayEventsIT {
         }
     }
 
-    private void startRelayOfBoth() {
+    private void startRelay() {
         relay = new Relay(new RelayOptions(
                 Relays.alone(),
                 List.of(atTarget(Relays.A), atTarget(Relays.B)),
                 ApiSettings.plain(api),
                 Duration.ofSeconds(2),
-                folder,
+                directory,
                 TransportSettings.DEFAULT,
                 Experiment.NONE));
         running.add(relay);
@@ -92,7 +92,7 @@ class RelayEventsIT {
         return reader;
     }
 
-    private HttpResponse<String> ask(String method, String path, String body) throws Exception {
+    private HttpResponse<String> request(String method, String path, String body) throws Exception {
         return http.send(
                 HttpRequest.newBuilder(api.resolve(path))
                         .method(method, BodyPublishers.ofString(body))
@@ -102,8 +102,8 @@ class RelayEventsIT {
     }
 
     @Test
-    void shouldStayAttachedButNotReadyWhileItDrainsUntilTheMemberLeaves() throws Exception {
-        startRelayOfBoth();
+    void shouldRemainAttachedButNotReadyWhileDraining() throws Exception {
+        startRelay();
         startMember(Relays.A, targets.get(Relays.A));
         EventReader events = events("");
         JettyRaftTransport b = startMember(Relays.B, targets.get(Relays.B));
@@ -112,16 +112,16 @@ class RelayEventsIT {
         relay.drain();
 
         events.await("draining", "\"graceSeconds\":2.0");
-        assertThat(ask("GET", "/readyz", "").statusCode()).isEqualTo(503);
-        assertThat(ask("GET", "/healthz", "").statusCode()).isEqualTo(200);
+        assertThat(request("GET", "/readyz", "").statusCode()).isEqualTo(503);
+        assertThat(request("GET", "/healthz", "").statusCode()).isEqualTo(200);
         assertThat(relay.isAttached()).isTrue();
         b.close();
         await().until(() -> !relay.isAttached());
     }
 
     @Test
-    void shouldTellThatLanesAreAttachedAndWhyTheyAreDetached() throws Exception {
-        startRelayOfBoth();
+    void shouldPublishLaneAttachedAndDetachedEvents() throws Exception {
+        startRelay();
         startMember(Relays.A, targets.get(Relays.A));
         EventReader events = events("");
 
@@ -138,8 +138,8 @@ class RelayEventsIT {
     }
 
     @Test
-    void shouldTellOfRejectedStreamsWhenATargetIsUnreachable() throws Exception {
-        startRelayOfBoth();
+    void shouldPublishRejectionWhenTargetIsUnreachable() throws Exception {
+        startRelay();
         EventReader events = events("");
 
         startMember(Relays.A, targets.get(Relays.A));
@@ -148,7 +148,7 @@ class RelayEventsIT {
                 .contains("\"from\":\"a\"", "\"status\":503", "\"reason\":\"peer unreachable\"");
     }
 
-    private static String ids(EventReader events) throws Exception {
+    private static String awaitRunId(EventReader events) throws Exception {
         return JsonParser.parseString(events.await("run"))
                 .getAsJsonObject()
                 .get("run")
@@ -156,18 +156,18 @@ class RelayEventsIT {
     }
 
     @Test
-    void shouldTellWhichMembersAreAddedUpdatedAndRemoved() throws Exception {
-        startRelayOfBoth();
+    void shouldPublishMembershipEvents() throws Exception {
+        startRelay();
         EventReader events = events("");
-        String run = ids(events);
+        String run = awaitRunId(events);
         URI frontend = Relays.freeUrl();
         String c = "{\"name\":\"carl\",\"frontend\":\"" + frontend + "\",\"target\":\"";
 
-        ask("PUT", "/v1/members/c", c + "http://127.0.0.1:1\"}");
-        ask("PUT", "/v1/members/c", c + "http://127.0.0.1:2\"}");
-        ask("DELETE", "/v1/members/c", "");
-        ask("DELETE", "/v1/members/c", "");
-        ask("DELETE", "/v1/members/d", "");
+        request("PUT", "/v1/members/c", c + "http://127.0.0.1:1\"}");
+        request("PUT", "/v1/members/c", c + "http://127.0.0.1:2\"}");
+        request("DELETE", "/v1/members/c", "");
+        request("DELETE", "/v1/members/c", "");
+        request("DELETE", "/v1/members/d", "");
 
         assertThat(events.await("member-added"))
                 .contains("{\"member\":\"c\",\"name\":\"carl\",\"frontend\":[\"" + frontend
@@ -176,12 +176,12 @@ class RelayEventsIT {
         assertThat(events.await("member-removed"))
                 .contains("{\"member\":\"c\",\"reason\":\"DELETE /v1/members/c\",\"time\":");
         assertThat(events.await("member-removed")).contains("\"member\":\"d\"");
-        assertThat(ask("GET", "/v1/status", "").body()).contains("\"run\": \"" + run + "\"");
+        assertThat(request("GET", "/v1/status", "").body()).contains("\"run\": \"" + run + "\"");
     }
 
     @Test
-    void shouldTellThatAMemberIsDuplicatedWhenTwoProcessesTakeEachOthersStreams() throws Exception {
-        startRelayOfBoth();
+    void shouldPublishDuplicateMemberEventWhenProcessesShareId() throws Exception {
+        startRelay();
         startMember(Relays.B, targets.get(Relays.B));
         EventReader events = events("");
 
@@ -193,10 +193,10 @@ class RelayEventsIT {
     }
 
     @Test
-    void shouldEndTheResponsesWhenTheRelayEnds() throws Exception {
-        startRelayOfBoth();
+    void shouldCloseEventStreamWhenRelayStops() throws Exception {
+        startRelay();
         EventReader events = events("");
-        ids(events);
+        awaitRunId(events);
 
         running.remove(running.size() - 1).close();
 

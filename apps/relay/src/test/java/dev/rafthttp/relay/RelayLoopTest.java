@@ -27,7 +27,7 @@ class RelayLoopTest {
     private Relay relay;
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @BeforeEach
     void start() {
@@ -37,7 +37,7 @@ class RelayLoopTest {
                 List.of(Relays.member(Relays.A, frontend, itself), Relays.member(Relays.B, frontendOfB, memberB.url())),
                 ApiSettings.plain(Relays.freeUrl()),
                 Duration.ofSeconds(2),
-                folder,
+                directory,
                 TransportSettings.DEFAULT,
                 Experiment.NONE));
         relay.start();
@@ -50,7 +50,7 @@ class RelayLoopTest {
     }
 
     @Test
-    void shouldRespondThatThereIsALoopWhenARequestComesBack() {
+    void shouldRespond508WhenRequestLoops() {
         assertLoop("GET /version HTTP/1.1\nHost: a\n\n", new byte[0]);
         byte[] snapshot = Relays.snapshotHeader();
         assertLoop(Relays.headersOfB("POST /raft/snapshot", snapshot.length), snapshot);
@@ -62,14 +62,14 @@ class RelayLoopTest {
                 .build()
                 .toByteArray();
         assertLoop(
-                "POST /raft HTTP/1.1\nHost: a\nX-Server-From: b\n" + Relays.OF_CLUSTER + "Content-Length: "
+                "POST /raft HTTP/1.1\nHost: a\nX-Server-From: b\n" + Relays.CLUSTER_HEADERS + "Content-Length: "
                         + message.length + "\n\n",
                 message);
     }
 
     @Test
-    void shouldBeHeardToSayThatThereIsALoopWhenTheWholeSnapshotIsWrittenFirst() {
-        String via = viaOfTheRelay();
+    void shouldDeliver508WhenClientWritesEntireSnapshotFirst() {
+        String via = captureViaHeader();
         byte[] snapshotData = new byte[64 << 20];
         assertLoop(
                 "POST /raft/snapshot HTTP/1.1\nHost: a\nVia: " + via + "\nContent-Length: " + snapshotData.length
@@ -77,9 +77,9 @@ class RelayLoopTest {
                 snapshotData);
     }
 
-    private String viaOfTheRelay() {
+    private String captureViaHeader() {
         try (RawConnection client = RawConnection.to(frontendOfB);
-                RawConnection next = askForVersion(client)) {
+                RawConnection next = requestVersion(client)) {
             return next.headers()
                     .lines()
                     .filter(line -> line.startsWith("Via: "))
@@ -89,7 +89,7 @@ class RelayLoopTest {
         }
     }
 
-    private RawConnection askForVersion(RawConnection client) {
+    private RawConnection requestVersion(RawConnection client) {
         client.send("GET /version HTTP/1.1\nHost: b\n\n");
         return memberB.accept();
     }
@@ -99,7 +99,7 @@ class RelayLoopTest {
             client.send(headers).send(body);
 
             assertThat(client.headers()).as(headers).startsWith("HTTP/1.1 508 ");
-            String line = "the relay's next hop is the relay itself, at the frontend of member a";
+            String line = "forwarding loop detected at the frontend of member a";
             assertThat(client.text(line.length())).isEqualTo(line);
         }
     }

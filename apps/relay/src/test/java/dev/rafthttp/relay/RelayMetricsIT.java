@@ -21,7 +21,7 @@ class RelayMetricsIT extends RelayFixture {
     }
 
     @Test
-    void shouldTellWhatPassedBetweenPresentMembersAndWhatTheDocumentSays() throws Exception {
+    void shouldExportTrafficOnlyForCurrentMembers() throws Exception {
         relay.membership().put(Relays.member(Relays.B, Relays.freeUrl(), Relays.freeUrl()));
         counts().in(MessageType.MsgApp, 2);
         counts().out(MessageType.MsgApp, 1);

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Verifies that malformed headers never cause a 5xx response from the API or a frontend. */
 class RelayOddHeadersIT {
     /** Without these headers, a post is rejected before its other headers are parsed. */
-    private static final String OF_CLUSTER = "\nX-Etcd-Cluster-ID: cafe\nX-Server-Version: 3.6.0";
+    private static final String CLUSTER_HEADERS = "\nX-Etcd-Cluster-ID: cafe\nX-Server-Version: 3.6.0";
 
     private final URI frontend = Relays.freeUrl();
     private HttpServer member;
@@ -50,7 +50,7 @@ class RelayOddHeadersIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"GET /v1/status", "GET /v1/events", "GET /v1/tap", "PUT /v1/members/c"})
-    void shouldBlameTheClientWhenARequestToTheApiHasAnOddHeader(String request) throws Exception {
+    void shouldNotRespond5xxWhenApiHeaderIsMalformed(String request) throws Exception {
         assertThat(OddHeaders.findServerErrors(node, request)).isEmpty();
     }
 
@@ -61,10 +61,10 @@ class RelayOddHeadersIT {
                 "POST /raft",
                 "POST /raft/snapshot",
                 "GET /raft/stream/message/b",
-                "POST /raft" + OF_CLUSTER,
-                "POST /raft/snapshot" + OF_CLUSTER
+                "POST /raft" + CLUSTER_HEADERS,
+                "POST /raft/snapshot" + CLUSTER_HEADERS
             })
-    void shouldBlameTheClientWhenARequestToAFrontendHasAnOddHeader(String request) throws Exception {
+    void shouldNotRespond5xxWhenFrontendHeaderIsMalformed(String request) throws Exception {
         assertThat(OddHeaders.findServerErrors(frontend, request)).isEmpty();
     }
 }

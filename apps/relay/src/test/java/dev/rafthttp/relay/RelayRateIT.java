@@ -23,12 +23,12 @@ class RelayRateIT {
     private static final byte[] NO_BODY = {};
 
     /** Allows four unauthenticated connections, and a rate too low to recover during a test. */
-    private static final AccessLimits FEW = new AccessLimits(16, 8, Duration.ofSeconds(30), 0, 1);
+    private static final AccessLimits LIMITS = new AccessLimits(16, 8, Duration.ofSeconds(30), 0, 1);
 
     private final RespondingOrigin origin = new RespondingOrigin();
     private final URI frontend = Relays.freeUrl();
     private final RelayOptions options = Relays.options(
-            TransportSettings.DEFAULT.withAccess(FEW),
+            TransportSettings.DEFAULT.withAccess(LIMITS),
             Relays.member(Relays.A, frontend, origin.url()),
             Relays.member(Relays.B, Relays.freeUrl(), Relays.freeUrl()));
     private final Relay relay = new Relay(options);
@@ -44,7 +44,7 @@ class RelayRateIT {
         origin.close();
     }
 
-    private long tooFast() {
+    private long rateLimitedCount() {
         JsonObject refused = Relays.status(options)
                 .getAsJsonArray("proxies")
                 .get(0)
@@ -60,17 +60,17 @@ class RelayRateIT {
     }
 
     /** Each undecodable body counts as 100 requests. */
-    private void useTheRateUp() {
+    private void exhaustRateLimit() {
         for (int i = 0; i < 11; i++) {
             assertResponse(400, Relays.headersOfB("POST /raft", 1), new byte[] {-1});
         }
     }
 
     @Test
-    void shouldNotDelayMembersWhenAnotherClientAtTheirAddressHasUsedTheRateUp() {
+    void shouldNotDelayMembersWhenRateLimitIsExhaustedFromSameAddress() {
         byte[] message = Relays.heartbeatOfB();
         byte[] snapshot = Relays.snapshotHeader();
-        useTheRateUp();
+        exhaustRateLimit();
 
         assertResponse(204, "POST /leases HTTP/1.1\nHost: a\nContent-Length: 2\n\n", new byte[] {8, 1});
         assertResponse(204, "GET /version HTTP/1.1\nHost: a\n\n", NO_BODY);
@@ -78,17 +78,17 @@ class RelayRateIT {
         assertResponse(204, Relays.headersOfB("POST /raft", message.length), message);
         assertResponse(204, Relays.headersOfB("POST /raft/snapshot", snapshot.length), snapshot);
         await().untilAsserted(() -> assertResponse(502, Relays.streamRequest(), NO_BODY));
-        assertThat(tooFast()).isZero();
+        assertThat(rateLimitedCount()).isZero();
 
         await().untilAsserted(() -> {
-            useTheRateUp();
+            exhaustRateLimit();
             assertResponse(404, "GET /garbage HTTP/1.1\nHost: a\n\n", NO_BODY);
-            assertThat(tooFast()).isPositive();
+            assertThat(rateLimitedCount()).isPositive();
         });
     }
 
     @Test
-    void shouldNotDelayLeaseRenewalsWhenOneConnectionBringsMoreThanMayComeInARow() {
+    void shouldNotRateLimitLeaseRenewals() {
         try (RawConnection client = RawConnection.to(frontend)) {
             for (int i = 0; i < 1_200; i++) {
                 client.send("POST /leases HTTP/1.1\nHost: a\nContent-Length: 2\n\n\b\1");
@@ -96,26 +96,26 @@ class RelayRateIT {
             }
         }
 
-        assertThat(tooFast()).isZero();
+        assertThat(rateLimitedCount()).isZero();
     }
 
     @Test
-    void shouldGiveTheOldestRequestUpWhenTooManyWithoutASenderAreUnderWay() {
+    void shouldAbortOldestAnonymousRequestWhenLimitIsExceeded() {
         List<RawConnection> clients = new ArrayList<>();
         List<RawConnection> forwarded = new ArrayList<>();
         try (ScriptedOrigin silent = new ScriptedOrigin()) {
             relay.membership().put(Relays.member(Relays.A, frontend, silent.url()));
-            for (int i = 0; i <= FEW.unauthenticatedConnections(); i++) {
+            for (int i = 0; i <= LIMITS.unauthenticatedConnections(); i++) {
                 clients.add(RawConnection.to(frontend).send("POST /leases HTTP/1.1\nHost: a\nContent-Length: 2\n\nab"));
                 forwarded.add(nextRenewal(silent));
                 forwarded.get(i).bytes(2);
             }
 
-            assertThat(forwarded.get(0).isHungUpOn()).isTrue();
+            assertThat(forwarded.get(0).isClosedByPeer()).isTrue();
             forwarded
-                    .get(FEW.unauthenticatedConnections())
+                    .get(LIMITS.unauthenticatedConnections())
                     .send("HTTP/1.1 204 No Content\nX-Etcd-Cluster-ID: cafe\n\n");
-            assertThat(clients.get(FEW.unauthenticatedConnections()).headers()).startsWith("HTTP/1.1 204 ");
+            assertThat(clients.get(LIMITS.unauthenticatedConnections()).headers()).startsWith("HTTP/1.1 204 ");
         } finally {
             clients.forEach(RawConnection::close);
             forwarded.forEach(RawConnection::close);

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Rotates the CA while messages flow through relays. Like etcd, the members never renew their streams. */
 class RelayRotationIT {
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final Duration NEVER = Duration.ofDays(10_000);
 
     private final TestCa old = new TestCa("old");
@@ -51,7 +51,7 @@ class RelayRotationIT {
     private final List<Relay> relays = new ArrayList<>();
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private JettyRaftTransport a;
     private JettyRaftTransport b;
@@ -76,27 +76,27 @@ class RelayRotationIT {
     }
 
     @Test
-    void shouldLoseOnlyWhatIsCountedWhenTheCaOfOneRelayIsChanged() throws IOException {
+    void shouldAccountForAllMessagesDuringCaRotation() throws IOException {
         relay(Optional.empty(), Optional.empty(), a.urls().get(0), b.urls().get(0));
 
-        changeCa(0);
+        rotateCa(0);
     }
 
     @Test
-    void shouldLoseOnlyWhatIsCountedWhenTheCaOfRelaysWithUplinksIsChanged() throws IOException {
+    void shouldAccountForAllMessagesDuringCaRotationWithUplinks() throws IOException {
         URI uplinkOfA = secureUrl();
         URI uplinkOfB = secureUrl();
         relay(Optional.of(Relays.A), Optional.of(uplinkOfA), a.urls().get(0), uplinkOfB);
         relay(Optional.of(Relays.B), Optional.of(uplinkOfB), uplinkOfA, b.urls().get(0));
 
-        changeCa(4);
+        rotateCa(4);
     }
 
-    private void changeCa(int uplinkStreams) throws IOException {
-        await().atMost(LIMIT).until(() -> isAttached(a) && isAttached(b));
-        sendSome();
+    private void rotateCa(int uplinkStreams) throws IOException {
+        await().atMost(TIMEOUT).until(() -> isAttached(a) && isAttached(b));
+        sendBatch();
         // Messages may have been lost while the initial streams were replaced.
-        long unexplained = Math.max(0, unexplained());
+        long unaccounted = Math.max(0, unaccounted());
         Optional<Instant> since = peerOf(a).activeSince();
 
         for (RotatingFiles each : files) {
@@ -104,19 +104,19 @@ class RelayRotationIT {
         }
         String withNew = ".* certificate CN=new-relay.* peer's CN=new-";
         sendUntil(() -> lines("^closing" + withNew) >= 4 && lines("^reopened" + withNew + "relay") >= uplinkStreams);
-        sendSome();
+        sendBatch();
         // Every member and member proxy reloads the files a second time.
         int transports = 2 + 2 * relays.size();
         for (RotatingFiles each : files) {
             each.trust(next);
         }
         sendUntil(() -> lines("^new connections use") >= 2L * transports);
-        sendSome();
+        sendBatch();
 
         assertThat(peerOf(a).activeSince())
                 .as(() -> String.join("\n", log.texts()))
                 .isEqualTo(since);
-        await().atMost(LIMIT).untilAsserted(() -> assertThat(unexplained()).isLessThanOrEqualTo(unexplained));
+        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(unaccounted()).isLessThanOrEqualTo(unaccounted));
     }
 
     private long lines(String pattern) {
@@ -126,7 +126,7 @@ class RelayRotationIT {
     }
 
     /** Returns the number of messages that were neither delivered nor counted as dropped or in doubt. */
-    private long unexplained() {
+    private long unaccounted() {
         long counted = peerOf(a).lanes().values().stream()
                 .mapToLong(lane -> lane.inDoubt() + sum(lane.dropped()))
                 .sum();
@@ -144,15 +144,15 @@ class RelayRotationIT {
         return counts.values().stream().mapToLong(Long::longValue).sum();
     }
 
-    private void sendSome() {
-        int enough = inboxOfB.processed().size() + 200;
-        sendUntil(() -> inboxOfB.processed().size() >= enough);
+    private void sendBatch() {
+        int targetCount = inboxOfB.processed().size() + 200;
+        sendUntil(() -> inboxOfB.processed().size() >= targetCount);
     }
 
     private void sendUntil(BooleanSupplier isDone) {
         await().pollInSameThread()
                 .pollInterval(Duration.ofMillis(2))
-                .atMost(LIMIT)
+                .atMost(TIMEOUT)
                 .until(() -> {
                     if (isDone.getAsBoolean()) {
                         return true;
@@ -180,21 +180,21 @@ class RelayRotationIT {
     }
 
     private PeerTls tls(String process, Duration renewal) throws IOException {
-        RotatingFiles its = new RotatingFiles(folder, process, old);
-        its.trust(old, next);
-        files.add(its);
-        return its.files().withRenewal(renewal);
+        RotatingFiles processFiles = new RotatingFiles(directory, process, old);
+        processFiles.trust(old, next);
+        files.add(processFiles);
+        return processFiles.files().withRenewal(renewal);
     }
 
-    private JettyRaftTransport member(MemberId id, MemberId other, URI itsFrontend, RecordingCallback inbox)
+    private JettyRaftTransport member(MemberId id, MemberId other, URI peerFrontend, RecordingCallback inbox)
             throws IOException {
         JettyRaftTransport transport = JettyRaftTransport.builder(id, Relays.CLUSTER)
                 .peerDialect(Dialect.ETCD)
                 .tls(tls("member-" + id, NEVER))
-                .unreachableTimeout(LIMIT)
+                .unreachableTimeout(TIMEOUT)
                 .listen("127.0.0.1", 0)
                 .build(inbox);
-        transport.addPeer(other, List.of(itsFrontend));
+        transport.addPeer(other, List.of(peerFrontend));
         transport.start();
         return transport;
     }
@@ -204,7 +204,7 @@ class RelayRotationIT {
         Relay relay = new Relay(Relays.options(
                 new Topology(Relays.CLUSTER, local, uplink, Optional.of(tls)),
                 // Prevent streams from timing out under load.
-                TransportSettings.DEFAULT.with(builder -> builder.unreachableTimeout(LIMIT)),
+                TransportSettings.DEFAULT.with(builder -> builder.unreachableTimeout(TIMEOUT)),
                 Experiment.NONE,
                 Relays.member(Relays.A, frontendOfA, toA),
                 Relays.member(Relays.B, frontendOfB, toB)));

@@ -31,7 +31,7 @@ class RelaySafetyIT {
                 Relays.member(Relays.A, Relays.freeUrl(), URI.create("http://127.0.0.1:9")));
     }
 
-    private HttpResponse<String> ask(String method, RelayOptions options, String path)
+    private HttpResponse<String> request(String method, RelayOptions options, String path)
             throws IOException, InterruptedException {
         return http.send(
                 HttpRequest.newBuilder(options.api().listen().resolve(path))
@@ -51,11 +51,11 @@ class RelaySafetyIT {
     }
 
     private JsonObject safety(RelayOptions options) throws IOException, InterruptedException {
-        return JsonParser.parseString(ask("GET", options, "/v1/safety").body()).getAsJsonObject();
+        return JsonParser.parseString(request("GET", options, "/v1/safety").body()).getAsJsonObject();
     }
 
     @Test
-    void shouldTellOfAViolationEverywhereWhenATermHasTwoLeaders() throws Exception {
+    void shouldReportViolationWhenTermHasTwoLeaders() throws Exception {
         RelayOptions options = options(new Experiment(true, true));
         try (Relay relay = new Relay(options);
                 LogLines log = LogLines.of(SafetyWatch.class)) {
@@ -78,26 +78,26 @@ class RelaySafetyIT {
                     .singleElement()
                     .asString()
                     .contains("election-safety violated: term 7 has two leaders, a and b; first: MsgHeartbeat");
-            String metrics = ask("GET", options, "/metrics").body();
+            String metrics = request("GET", options, "/metrics").body();
             assertThat(metrics).contains("rafthttp_safety_violations_total{property=\"election-safety\"} 1.0");
 
-            assertThat(ask("DELETE", options, "/v1/safety").statusCode()).isEqualTo(204);
+            assertThat(request("DELETE", options, "/v1/safety").statusCode()).isEqualTo(204);
             assertThat(safety(options).get("count").getAsLong()).isZero();
         }
     }
 
     @Test
-    void shouldNameTheOptionWhenNothingIsChecked() throws Exception {
+    void shouldRespond403WhenSafetyCheckIsDisabled() throws Exception {
         RelayOptions options = options(Experiment.NONE);
         try (Relay relay = new Relay(options)) {
             relay.start();
 
             for (String method : new String[] {"GET", "DELETE"}) {
-                HttpResponse<String> response = ask(method, options, "/v1/safety");
+                HttpResponse<String> response = request(method, options, "/v1/safety");
                 assertThat(response.statusCode()).isEqualTo(403);
                 assertThat(response.body()).contains("--check-safety");
             }
-            assertThat(ask("GET", options, "/metrics").body()).doesNotContain("rafthttp_safety_");
+            assertThat(request("GET", options, "/metrics").body()).doesNotContain("rafthttp_safety_");
         }
     }
 }

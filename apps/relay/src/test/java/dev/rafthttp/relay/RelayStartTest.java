@@ -22,7 +22,7 @@ class RelayStartTest {
     private static final String SELF = "process " + ProcessHandle.current().pid();
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private RelayOptions options(URI frontendOfB, URI target, URI node, String state) {
         return new RelayOptions(
@@ -32,19 +32,19 @@ class RelayStartTest {
                         Relays.member(Relays.B, frontendOfB, Relays.freeUrl())),
                 ApiSettings.plain(node),
                 Duration.ofSeconds(2),
-                folder.resolve(state),
+                directory.resolve(state),
                 TransportSettings.DEFAULT,
                 Experiment.NONE);
     }
 
-    private static void fail(RelayOptions options) {
+    private static void startAndClose(RelayOptions options) {
         try (Relay relay = new Relay(options)) {
             relay.start();
         }
     }
 
     @Test
-    void shouldDialNobodyWhenAFrontendOrTheApiIsTaken() throws IOException {
+    void shouldNotDialWhenPortIsInUse() throws IOException {
         URI frontend = Relays.freeUrl();
         URI node = Relays.freeUrl();
         try (DialWatch target = new DialWatch();
@@ -53,10 +53,10 @@ class RelayStartTest {
             URI real = target.url();
 
             assertThatExceptionOfType(CannotRunException.class)
-                    .isThrownBy(() -> fail(options(frontend, real, Relays.freeUrl(), "second")))
+                    .isThrownBy(() -> startAndClose(options(frontend, real, Relays.freeUrl(), "second")))
                     .withMessage("cannot listen on " + frontend + ": Address already in use");
             assertThatExceptionOfType(CannotRunException.class)
-                    .isThrownBy(() -> fail(options(Relays.freeUrl(), real, node, "second")))
+                    .isThrownBy(() -> startAndClose(options(Relays.freeUrl(), real, node, "second")))
                     .withMessage("cannot listen on " + node + ": Address already in use");
 
             assertThat(target.wasDialed()).isFalse();
@@ -64,13 +64,13 @@ class RelayStartTest {
     }
 
     @Test
-    void shouldNameTheFolderAndItsHolderWhenTwoRelaysShareIt() throws IOException {
+    void shouldReportLockHolderWhenStateDirectoryIsInUse() throws IOException {
         try (Relay first = new Relay(options(Relays.freeUrl(), Relays.freeUrl(), Relays.freeUrl(), "state"))) {
             first.start();
-            Path state = folder.resolve("state");
+            Path state = directory.resolve("state");
 
             assertThatExceptionOfType(CannotRunException.class)
-                    .isThrownBy(() -> fail(options(Relays.freeUrl(), Relays.freeUrl(), Relays.freeUrl(), "state")))
+                    .isThrownBy(() -> startAndClose(options(Relays.freeUrl(), Relays.freeUrl(), Relays.freeUrl(), "state")))
                     .withMessage("--state-dir \"" + state + "\": cannot lock the directory: " + state.toRealPath()
                             + " is in use by the relay of cluster cafe, " + SELF);
         }

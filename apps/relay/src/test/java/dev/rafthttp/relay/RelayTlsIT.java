@@ -47,7 +47,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests a relay between two members with mutual TLS on all connections. */
 class RelayTlsIT {
-    private static final Duration LIMIT = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private final TestCa ca = new TestCa("ca");
     private final URI frontendOfA = secureUrl();
@@ -56,7 +56,7 @@ class RelayTlsIT {
     private final LogLines handshakes = LogLines.named("dev.rafthttp.internal.server.connector.RefusedHandshakes");
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private final URI node = Relays.freeUrl();
     private Relay relay;
@@ -80,28 +80,28 @@ class RelayTlsIT {
                         Relays.CLUSTER,
                         Optional.empty(),
                         Optional.empty(),
-                        Optional.of(ca.mutual(folder, "relay", "127.0.0.1").withBinding(binding))),
+                        Optional.of(ca.mutual(directory, "relay", "127.0.0.1").withBinding(binding))),
                 List.of(
                         Relays.member(Relays.A, frontendOfA, a.urls().get(0)),
                         Relays.member(Relays.B, frontendOfB, b.urls().get(0))),
                 ApiSettings.plain(node),
                 Duration.ofSeconds(2),
-                folder.resolve("state"),
+                directory.resolve("state"),
                 TransportSettings.DEFAULT,
                 Experiment.NONE));
         relay.start();
     }
 
     private JettyRaftTransport member(
-            MemberId id, URI frontend, MemberId other, URI itsFrontend, RecordingCallback inbox) {
+            MemberId id, URI frontend, MemberId other, URI peerFrontend, RecordingCallback inbox) {
         JettyRaftTransport transport = JettyRaftTransport.builder(id, Relays.CLUSTER)
                 .advertisedUrls(List.of(frontend))
                 .peerDialect(Dialect.ETCD)
-                .tls(ca.mutual(folder, "member-" + id, "127.0.0.1"))
+                .tls(ca.mutual(directory, "member-" + id, "127.0.0.1"))
                 .unreachableTimeout(Duration.ofSeconds(10))
                 .listen("127.0.0.1", 0)
                 .build(inbox);
-        transport.addPeer(other, List.of(itsFrontend));
+        transport.addPeer(other, List.of(peerFrontend));
         transport.start();
         return transport;
     }
@@ -123,7 +123,7 @@ class RelayTlsIT {
                 .build();
     }
 
-    private HttpResponse<String> ask(URI url, PeerTls certificate) throws Exception {
+    private HttpResponse<String> get(URI url, PeerTls certificate) throws Exception {
         HttpClient http = HttpClient.newBuilder()
                 .sslContext(TlsMaterial.load(certificate).newContext())
                 .build();
@@ -131,13 +131,13 @@ class RelayTlsIT {
     }
 
     @Test
-    void shouldCarryStreamsPostsAndOtherRequestsWhenAllSpeakTls() throws Exception {
-        await().atMost(LIMIT)
+    void shouldForwardAllTrafficOverTls() throws Exception {
+        await().atMost(TIMEOUT)
                 .until(() -> a.status().peers().get(0).lanes().get(Lane.MESSAGE).attached()
                         && a.status().peers().get(0).lanes().get(Lane.MSGAPP).attached());
 
         // Retry as Raft does, because etcd's dialect loses messages when a stream is replaced.
-        await().atMost(LIMIT).untilAsserted(() -> {
+        await().atMost(TIMEOUT).untilAsserted(() -> {
             a.send(message(MessageType.MsgHeartbeat));
             a.send(message(MessageType.MsgApp));
             a.send(message(MessageType.MsgSnap));
@@ -145,28 +145,28 @@ class RelayTlsIT {
                     .extracting(Message::getType)
                     .contains(MessageType.MsgHeartbeat, MessageType.MsgApp, MessageType.MsgSnap);
         });
-        assertThat(ask(frontendOfB.resolve("/raft/probing"), ca.mutual(folder, "client", "127.0.0.1"))
+        assertThat(get(frontendOfB.resolve("/raft/probing"), ca.mutual(directory, "client", "127.0.0.1"))
                         .statusCode())
                 .isEqualTo(200);
         assertThat(relay.traffic().of(Relays.A, Relays.B).types()).containsKey(MessageType.MsgSnap);
     }
 
     @Test
-    void shouldRefuseAClientWhenItShowsNoCertificateOfTheCa() {
-        PeerTls untrusted = new TestCa("other").mutual(folder, "untrusted", "127.0.0.1");
-        PeerTls trusting = PeerTls.mutual(untrusted.certFile(), untrusted.keyFile(), folder.resolve("relay-ca.pem"));
+    void shouldRejectUntrustedClientCertificate() {
+        PeerTls untrusted = new TestCa("other").mutual(directory, "untrusted", "127.0.0.1");
+        PeerTls trusting = PeerTls.mutual(untrusted.certFile(), untrusted.keyFile(), directory.resolve("relay-ca.pem"));
 
-        assertThatThrownBy(() -> ask(frontendOfB.resolve("/version"), trusting)).isInstanceOf(IOException.class);
+        assertThatThrownBy(() -> get(frontendOfB.resolve("/version"), trusting)).isInstanceOf(IOException.class);
 
-        await().atMost(LIMIT)
+        await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(handshakes.warnings())
                         .anySatisfy(line ->
                                 assertThat(line).contains("comes from the CA \"CN=other\", which is not trusted")));
     }
 
     @Test
-    void shouldRefuseAPostWhenItsSenderHasTheCertificateOfAnotherMember() throws Exception {
-        PeerTls other = ca.mutual(folder, "other", "192.0.2.9");
+    void shouldRejectPostWhenCertificateDoesNotMatchSender() throws Exception {
+        PeerTls other = ca.mutual(directory, "other", "192.0.2.9");
         HttpClient http = HttpClient.newBuilder()
                 .sslContext(TlsMaterial.load(other).newContext())
                 .build();
@@ -188,9 +188,9 @@ class RelayTlsIT {
     }
 
     @Test
-    void shouldRefuseAnUploadWhenItsSenderHasTheCertificateOfAnotherMember() throws Exception {
+    void shouldRejectUploadWhenCertificateDoesNotMatchSender() throws Exception {
         URI uplink = secureUrl();
-        PeerTls tls = ca.mutual(folder, "beside", "127.0.0.1").withBinding(MemberBinding.BY_HOST);
+        PeerTls tls = ca.mutual(directory, "beside", "127.0.0.1").withBinding(MemberBinding.BY_HOST);
         RelayOptions besideB = Relays.options(
                 new Topology(Relays.CLUSTER, Optional.of(Relays.B), Optional.of(uplink), Optional.of(tls)),
                 TransportSettings.DEFAULT,
@@ -213,7 +213,7 @@ class RelayTlsIT {
             beside.start();
 
             HttpResponse<String> response = HttpClient.newBuilder()
-                    .sslContext(TlsMaterial.load(ca.mutual(folder, "other", "192.0.2.9"))
+                    .sslContext(TlsMaterial.load(ca.mutual(directory, "other", "192.0.2.9"))
                             .newContext())
                     .build()
                     .send(offer, BodyHandlers.ofString());
@@ -242,24 +242,24 @@ class RelayTlsIT {
 
     /** Stopping the old connector must not stop the TLS context that it shares with the new one. */
     @Test
-    void shouldSpeakTlsAtTheNewFrontendWhenAMemberMoves() throws Exception {
+    void shouldServeTlsOnNewFrontendWhenMemberMoves() throws Exception {
         URI moved = secureUrl();
-        PeerTls client = ca.mutual(folder, "client", "127.0.0.1");
+        PeerTls client = ca.mutual(directory, "client", "127.0.0.1");
 
         relay.membership().put(Relays.member(Relays.B, moved, b.urls().get(0)));
 
-        assertThat(ask(moved.resolve("/raft/probing"), client).statusCode()).isEqualTo(200);
-        assertThatThrownBy(() -> ask(frontendOfB.resolve("/raft/probing"), client))
+        assertThat(get(moved.resolve("/raft/probing"), client).statusCode()).isEqualTo(200);
+        assertThatThrownBy(() -> get(frontendOfB.resolve("/raft/probing"), client))
                 .isInstanceOf(IOException.class);
     }
 
     @Test
-    void shouldSayWhichUrlIsWrongWhenAMemberIsPutWithoutTls() {
+    void shouldRejectHttpTargetWhenTlsIsEnabled() {
         Topology topology = new Topology(
                 Relays.CLUSTER,
                 Optional.empty(),
                 Optional.empty(),
-                Optional.of(ca.mutual(folder, "relay", "127.0.0.1")));
+                Optional.of(ca.mutual(directory, "relay", "127.0.0.1")));
 
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> MemberDocument.parse(
@@ -273,7 +273,7 @@ class RelayTlsIT {
     }
 
     /** Requests a's stream as member b. */
-    private RawConnection askForStream(PeerTls certificate) throws IOException {
+    private RawConnection requestStream(PeerTls certificate) throws IOException {
         return new RawConnection(TlsMaterial.load(certificate)
                         .newContext()
                         .getSocketFactory()
@@ -282,8 +282,8 @@ class RelayTlsIT {
     }
 
     @Test
-    void shouldNotNameTheNextHopWhenAStreamIsRefusedForItsCertificate() throws IOException {
-        try (RawConnection other = askForStream(ca.mutual(folder, "other", "192.0.2.9"))) {
+    void shouldNotDiscloseNextHopWhenCertificateIsRejected() throws IOException {
+        try (RawConnection other = requestStream(ca.mutual(directory, "other", "192.0.2.9"))) {
             assertThat(other.rest())
                     .startsWith("HTTP/1.1 412 ")
                     .contains("certificate of another member")
@@ -294,7 +294,7 @@ class RelayTlsIT {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void shouldCloseTheStreamOfTheOldCertificateWhenAMemberGetsAnotherHostOrName(boolean byName) throws IOException {
+    void shouldCloseStreamWhenCertificateNoLongerMatchesMember(boolean byName) throws IOException {
         URI target = b.urls().get(0);
         RelayMember changed = Relays.member(Relays.B, frontendOfB, URI.create("https://127.0.0.2:" + target.getPort()));
         if (byName) {
@@ -303,15 +303,15 @@ class RelayTlsIT {
             changed = new RelayMember(Relays.B, "renamed", List.of(frontendOfB), target);
         }
         b.close();
-        PeerTls old = ca.mutual(folder, "member-b", "127.0.0.1");
+        PeerTls old = ca.mutual(directory, "member-b", "127.0.0.1");
 
-        try (RawConnection stream = await().atMost(LIMIT)
-                .until(() -> askForStream(old), each -> each.headers().startsWith("HTTP/1.1 200 "))) {
+        try (RawConnection stream = await().atMost(TIMEOUT)
+                .until(() -> requestStream(old), each -> each.headers().startsWith("HTTP/1.1 200 "))) {
             relay.membership().put(changed);
 
-            assertThat(CompletableFuture.supplyAsync(stream::rest)).succeedsWithin(LIMIT);
+            assertThat(CompletableFuture.supplyAsync(stream::rest)).succeedsWithin(TIMEOUT);
         }
-        try (RawConnection again = askForStream(old)) {
+        try (RawConnection again = requestStream(old)) {
             assertThat(again.headers()).startsWith("HTTP/1.1 412 ");
         }
     }

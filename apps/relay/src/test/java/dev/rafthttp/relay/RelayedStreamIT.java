@@ -32,15 +32,15 @@ class RelayedStreamIT {
         a.close();
     }
 
-    private RawConnection ask(String version) {
+    private RawConnection requestStream(String version) {
         return RawConnection.to(frontend)
                 .send("GET /raft/stream/message/b HTTP/1.1\nHost: a\nX-Server-From: b\nX-Server-Version: " + version
                         + "\nX-Min-Cluster-Version: 3.0.0\nX-Etcd-Cluster-ID: cafe\nX-Raft-To: a\n\n");
     }
 
     @Test
-    void shouldTellEachMemberTheVersionOfTheOtherWhenAStreamIsOpened() {
-        try (RawConnection b = ask("3.5.30");
+    void shouldForwardVersionsInBothDirections() {
+        try (RawConnection b = requestStream("3.5.30");
                 RawConnection responding = a.accept()) {
             assertThat(responding.headers()).contains("X-Server-From: b\n", "X-Server-Version: 3.5.30\n");
             responding.send(
@@ -51,9 +51,9 @@ class RelayedStreamIT {
     }
 
     @Test
-    void shouldTellTheNewVersionWhenTheMemberHasBeenUpgraded() {
+    void shouldForwardNewVersionAfterUpgrade() {
         for (String version : new String[] {"3.5.30", "3.6.16"}) {
-            try (RawConnection b = ask(version);
+            try (RawConnection b = requestStream(version);
                     RawConnection responding = a.accept()) {
                 assertThat(responding.headers()).contains("X-Server-Version: " + version + "\n");
                 // Prevent the relay from reusing this connection, which is about to close.
@@ -64,9 +64,9 @@ class RelayedStreamIT {
     }
 
     @Test
-    void shouldPassTheRefusalOnWordForWordWhenTheMemberRefuses() {
+    void shouldForwardRejectionVerbatim() {
         String body = "error sender not found\n";
-        try (RawConnection b = ask("3.6.16");
+        try (RawConnection b = requestStream("3.6.16");
                 RawConnection responding = a.accept()) {
             responding.headers();
             responding
@@ -94,8 +94,8 @@ class RelayedStreamIT {
 
     @ParameterizedTest
     @CsvSource({"3.x, 3.6.0", "v3.8.0, 3.8.0"})
-    void shouldPassOnlyAVersionThatEtcdSurvivesWhenTheNextHopRefuses(String version, String passed) {
-        try (RawConnection b = ask("3.6.16");
+    void shouldSanitizeVersionInRejection(String version, String passed) {
+        try (RawConnection b = requestStream("3.6.16");
                 RawConnection responding = a.accept()) {
             responding.headers();
             responding.send("HTTP/1.1 404 Not Found\nX-Etcd-Cluster-ID: cafe\nX-Server-Version: " + version

@@ -24,8 +24,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests genuine and spurious removal responses from a's target to b's stream requests. */
 class RemovalIT {
-    private static final Duration LIMIT = Duration.ofSeconds(30);
-    private static final Map<String, String> OF_MEMBER =
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final Map<String, String> MEMBER_HEADERS =
             Map.of("X-Etcd-Cluster-ID", "cafe", "X-Server-Version", "3.6.0");
 
     private final RespondingOrigin a = new RespondingOrigin();
@@ -41,7 +41,7 @@ class RemovalIT {
     private void start(Topology topology, URI frontend, URI nextHopOfA, URI nextHopOfB) {
         RelayOptions options = Relays.options(
                 topology,
-                TransportSettings.DEFAULT.with(builder -> builder.unreachableTimeout(LIMIT)),
+                TransportSettings.DEFAULT.with(builder -> builder.unreachableTimeout(TIMEOUT)),
                 Experiment.NONE,
                 Relays.member(Relays.A, frontend, nextHopOfA),
                 Relays.member(Relays.B, Relays.freeUrl(), nextHopOfB));
@@ -54,15 +54,15 @@ class RemovalIT {
         return new Topology(Relays.CLUSTER, Optional.of(local), Optional.of(uplink), Optional.empty());
     }
 
-    private String ask() {
+    private String requestStream() {
         try (RawConnection b = RawConnection.to(frontendOfA)) {
             return b.send(Relays.streamRequest()).headers();
         }
     }
 
     /** Retries on 503, because a dial may time out under load. */
-    private String askUntilDialled() {
-        return await().until(this::ask, headers -> !headers.startsWith("HTTP/1.1 503 "));
+    private String requestStreamUntilDialed() {
+        return await().until(this::requestStream, headers -> !headers.startsWith("HTTP/1.1 503 "));
     }
 
     /** Returns the removals in each relay's status, formatted as "b by a". */
@@ -76,26 +76,26 @@ class RemovalIT {
     }
 
     @Test
-    void shouldRespond502AndListNoRemovalWhenAnotherServerIsAtTheTarget() {
+    void shouldNotRecordRemovalWhenTargetIsNotMember() {
         start(Relays.alone(), frontendOfA, a.url(), Relays.freeUrl());
 
         for (int status : new int[] {410, 403, 200}) {
             for (Map<String, String> headers : List.of(
                     Map.<String, String>of(), Map.of("X-Etcd-Cluster-ID", "beef", "X-Server-Version", "3.6.0"))) {
                 a.respond(status, headers);
-                assertThat(askUntilDialled()).as("%d with %s", status, headers).startsWith("HTTP/1.1 502 ");
+                assertThat(requestStreamUntilDialed()).as("%d with %s", status, headers).startsWith("HTTP/1.1 502 ");
             }
         }
         a.respond(410, Map.of("X-Etcd-Cluster-ID", "cafe"));
-        assertThat(askUntilDialled()).as("without a version").startsWith("HTTP/1.1 502 ");
+        assertThat(requestStreamUntilDialed()).as("without a version").startsWith("HTTP/1.1 502 ");
 
         assertThat(removals()).isEmpty();
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void shouldPassARemovalOnOnlyAsLongAsTheMemberRepeatsIt(boolean hasUplinks) {
-        a.respond(410, OF_MEMBER);
+    void shouldForwardRemovalOnlyWhileMemberResponds410(boolean hasUplinks) {
+        a.respond(410, MEMBER_HEADERS);
         if (hasUplinks) {
             URI uplinkOfA = Relays.freeUrl();
             URI uplinkOfB = Relays.freeUrl();
@@ -105,15 +105,15 @@ class RemovalIT {
             start(Relays.alone(), frontendOfA, a.url(), Relays.freeUrl());
         }
 
-        await().atMost(LIMIT)
-                .untilAsserted(() -> assertThat(ask())
+        await().atMost(TIMEOUT)
+                .untilAsserted(() -> assertThat(requestStream())
                         .startsWith("HTTP/1.1 410 ")
                         .containsIgnoringCase("X-Etcd-Cluster-ID: cafe\n"));
         assertThat(removals()).hasSize(relays.size()).containsOnly("b by a");
 
-        a.respond(200, OF_MEMBER);
+        a.respond(200, MEMBER_HEADERS);
 
-        await().atMost(LIMIT).untilAsserted(() -> assertThat(ask()).startsWith("HTTP/1.1 200 "));
-        await().atMost(LIMIT).untilAsserted(() -> assertThat(removals()).isEmpty());
+        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(requestStream()).startsWith("HTTP/1.1 200 "));
+        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(removals()).isEmpty());
     }
 }

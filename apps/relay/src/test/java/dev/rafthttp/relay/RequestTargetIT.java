@@ -58,7 +58,7 @@ class RequestTargetIT {
         return responseTo(Relays.headersOfB(line, body.length), body);
     }
 
-    private void assertRefused(String status, String... lines) {
+    private void assertRejected(String status, String... lines) {
         for (String line : lines) {
             assertThat(responseTo(line)).as(line).containsPattern("^HTTP/1.1 " + status + " ");
         }
@@ -66,8 +66,8 @@ class RequestTargetIT {
     }
 
     @Test
-    void shouldForwardNothingWhenTheTargetIsNotInItsPlainForm() {
-        assertRefused(
+    void shouldRejectNonCanonicalTargets() {
+        assertRejected(
                 "40[04]",
                 "POST /raft/snapshot\u00ff",
                 "POST /raft\u00ff",
@@ -98,13 +98,13 @@ class RequestTargetIT {
     }
 
     @Test
-    void shouldPointToTheApiWhenAClientMistakesAFrontendForIt() {
+    void shouldSuggestApiAddressWhenFrontendReceivesApiRequest() {
         assertThat(responseTo("GET /v1/status")).startsWith("HTTP/1.1 404 ").contains("--listen-node");
     }
 
     @Test
-    void shouldRespond404WhenNoMemberAsksForThePath() {
-        assertRefused(
+    void shouldRespond404WhenPathIsUnknown() {
+        assertRejected(
                 "404",
                 "GET /",
                 "GET /metrics",
@@ -117,8 +117,8 @@ class RequestTargetIT {
     }
 
     @Test
-    void shouldRespond405WhenThePathTakesAnotherMethod() {
-        assertRefused(
+    void shouldRespond405WhenMethodIsNotAllowed() {
+        assertRejected(
                 "405",
                 "post /raft",
                 "Post /raft/snapshot",
@@ -133,7 +133,7 @@ class RequestTargetIT {
     }
 
     @Test
-    void shouldForwardTheSameTargetWhenEtcdOrAnOptionNamesIt() {
+    void shouldForwardAllowedTargetsUnchanged() {
         List<String> lines = List.of(
                 "POST /raft",
                 "POST /raft/snapshot",
@@ -153,7 +153,7 @@ class RequestTargetIT {
     }
 
     @Test
-    void shouldNotNameTheNextHopWhenJettyOrTheTransportRefuses() {
+    void shouldNotDiscloseNextHopInErrorResponses() {
         byte[] none = {};
         for (String line :
                 List.of("GET /version?a|b", "GET /version{", "GET /%", "GET /a b", "GET /" + "a".repeat(9000))) {

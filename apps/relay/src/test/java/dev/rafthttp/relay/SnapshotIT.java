@@ -34,7 +34,7 @@ class SnapshotIT extends RelayFixture {
             .setTo(Relays.A.value())
             .build();
     private static final String HEADERS = "POST /raft/snapshot HTTP/1.1\nHost: a\nX-Server-From: b\n"
-            + Relays.OF_CLUSTER + "Transfer-Encoding: chunked\n\n";
+            + Relays.CLUSTER_HEADERS + "Transfer-Encoding: chunked\n\n";
 
     private static RawConnection chunk(RawConnection client, byte[] bytes) {
         return client.send(Integer.toHexString(bytes.length) + "\n").send(bytes).send("\n");
@@ -72,7 +72,7 @@ class SnapshotIT extends RelayFixture {
                 .containsExactly(Map.entry(MessageType.MsgSnap, new DirectionCounts.TypeCounts(1, out, dropped))));
     }
 
-    private void assertNothingReachedTheMember() {
+    private void assertNothingForwarded() {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send("GET /version HTTP/1.1\nHost: a\n\n");
             try (RawConnection next = origin.accept()) {
@@ -82,7 +82,7 @@ class SnapshotIT extends RelayFixture {
     }
 
     @Test
-    void shouldShowASnapshotInTheTap() throws Exception {
+    void shouldPublishSnapshotToTap() throws Exception {
         HttpResponse<Stream<String>> tap = HttpClient.newHttpClient()
                 .send(
                         HttpRequest.newBuilder(options.api().listen().resolve("/v1/tap?type=MsgSnap"))
@@ -96,7 +96,7 @@ class SnapshotIT extends RelayFixture {
     }
 
     @Test
-    void shouldPassEachPieceOnAtOnceAndCountTheMessage() {
+    void shouldStreamChunksAndCountSnapshot() {
         try (RawConnection client = RawConnection.to(frontend);
                 RawConnection next = begin(client)) {
             chunk(client, new byte[] {1, 2, 3});
@@ -111,34 +111,34 @@ class SnapshotIT extends RelayFixture {
     }
 
     @Test
-    void shouldNotLookWholeToTheMemberWhenTheSenderBreaks() {
+    void shouldAbortRequestWhenSenderDisconnects() {
         try (RawConnection client = RawConnection.to(frontend);
                 RawConnection next = begin(client)) {
             client.reset();
 
-            assertThat(next.rest()).as("not the last chunk").doesNotContain("0\r\n");
+            assertThat(next.rest()).as("truncated request").doesNotContain("0\r\n");
         }
         await().untilAsserted(() -> assertThat(counts().inDoubtSum()).isEqualTo(1));
     }
 
     @Test
-    void shouldHangUpWhenTheMemberBreaks() {
+    void shouldCloseConnectionWhenMemberDisconnects() {
         try (RawConnection client = RawConnection.to(frontend);
                 RawConnection next = begin(client)) {
             next.reset();
             keepSending(client);
 
-            assertThat(client.isHungUpOn()).isTrue();
+            assertThat(client.isClosedByPeer()).isTrue();
         }
     }
 
     @Test
-    void shouldHangUpWhenTheMemberIsGone() {
+    void shouldCloseConnectionWhenMemberIsDown() {
         origin.close();
         try (RawConnection client = RawConnection.to(frontend)) {
             keepSending(chunk(client.send(HEADERS), snapshotHeader()));
 
-            assertThat(client.isHungUpOn()).isTrue();
+            assertThat(client.isClosedByPeer()).isTrue();
         }
         awaitCounts(0, Map.of("unreachable", 1L));
     }
@@ -150,11 +150,11 @@ class SnapshotIT extends RelayFixture {
         "403 Forbidden, RBAC: access denied, 502,"
                 + " the next hop is not a member of this cluster (it answered 403 \"RBAC: access denied\")"
     })
-    void shouldPassTheRefusalOnWhenItComesWithinTheBody(String given, String words, int status, String expected) {
+    void shouldForwardRejectionReceivedMidBody(String statusLine, String body, int status, String expected) {
         try (RawConnection client = RawConnection.to(frontend);
                 RawConnection next = begin(client)) {
-            next.send("HTTP/1.1 " + given + "\nX-Etcd-Cluster-ID: cafe\nContent-Length: " + words.length() + "\n\n"
-                    + words);
+            next.send("HTTP/1.1 " + statusLine + "\nX-Etcd-Cluster-ID: cafe\nContent-Length: " + body.length() + "\n\n"
+                    + body);
             keepSending(client);
 
             assertThat(client.headers()).startsWith("HTTP/1.1 " + status + " ");
@@ -164,7 +164,7 @@ class SnapshotIT extends RelayFixture {
     }
 
     @Test
-    void shouldRespondAndNotHandOnASnapshotForAnotherMember() {
+    void shouldRejectSnapshotWithWrongRecipient() {
         byte[] message = MESSAGE.toBuilder().setTo(Relays.C.value()).build().toByteArray();
         byte[] header = ByteBuffer.allocate(Long.BYTES + message.length)
                 .putLong(message.length)
@@ -176,14 +176,14 @@ class SnapshotIT extends RelayFixture {
             assertThat(client.headers()).startsWith("HTTP/1.1 412 ");
             assertThat(client.text(18)).isEqualTo("to field mismatch\n");
         }
-        assertNothingReachedTheMember();
+        assertNothingForwarded();
         awaitCounts(0, Map.of("to_mismatch", 1L));
     }
 
     /** The inputs are lengths of 1 TiB and 2^64 - 1, an invalid message, and a truncated message. */
     @ParameterizedTest
     @ValueSource(strings = {"000001000000000005", "ffffffffffffffff05", "0000000000000001ff", "000000000000000208"})
-    void shouldCountADecodeErrorAndNotHandOnASnapshotWhoseMessageCannotBeRead(String hex) {
+    void shouldRejectAndCountUndecodableSnapshot(String hex) {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send(HEADERS.replace("Transfer-Encoding: chunked", "Content-Length: 9"))
                     .send(HexFormat.of().parseHex(hex));
@@ -191,12 +191,12 @@ class SnapshotIT extends RelayFixture {
             assertThat(client.headers()).startsWith("HTTP/1.1 400 ");
             assertThat(client.text(31)).isEqualTo("failed to decode raft message (");
         }
-        assertNothingReachedTheMember();
+        assertNothingForwarded();
         assertThat(counts().undecodableSum()).isEqualTo(1);
     }
 
     @Test
-    void shouldRefuseASnapshotWhenItsSenderUsesAllOfItsSlots() {
+    void shouldRejectSnapshotWhenSenderHasNoFreeSlot() {
         List<RawConnection> held = new ArrayList<>();
         try {
             for (int i = 0; i < SnapshotSlots.PER_SENDER; i++) {

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests two relays that point to each other as the next hop of member a. */
 class StreamLoopIT {
     /** The number of requests that an etcd member sends in a few seconds. */
-    private static final int TRIES = 60;
+    private static final int ATTEMPTS = 60;
 
     private final URI frontendOfOne = Relays.freeUrl();
     private final URI frontendOfOther = Relays.freeUrl();
@@ -30,7 +30,7 @@ class StreamLoopIT {
     private Relay other;
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @BeforeEach
     void start() {
@@ -52,7 +52,7 @@ class StreamLoopIT {
                         Relays.member(Relays.B, Relays.freeUrl(), Relays.freeUrl())),
                 ApiSettings.plain(Relays.freeUrl()),
                 Duration.ofSeconds(2),
-                folder.resolve(name),
+                directory.resolve(name),
                 TransportSettings.DEFAULT,
                 Experiment.NONE));
         relay.start();
@@ -64,7 +64,7 @@ class StreamLoopIT {
     }
 
     /** Requests a's stream as member b, and returns the status line. */
-    private String ask(String lane) {
+    private String requestStream(String lane) {
         try (RawConnection client = RawConnection.to(frontendOfOne)) {
             client.send("GET /raft/stream/" + lane + "/b HTTP/1.1\nHost: a\nX-Server-From: b\nX-Server-Version: 3.6.0\n"
                     + "X-Min-Cluster-Version: 3.0.0\nX-Etcd-Cluster-ID: cafe\nX-Raft-To: a\n\n");
@@ -73,20 +73,20 @@ class StreamLoopIT {
     }
 
     @Test
-    void shouldEndEachStreamAndKeepNothingWhenTwoRelaysLeadToEachOther() {
+    void shouldRejectStreamsWithoutLeakWhenRelaysFormLoop() {
         for (String lane : List.of("msgapp", "message")) {
-            assertThat(ask(lane)).doesNotContain(" 200 ");
+            assertThat(requestStream(lane)).doesNotContain(" 200 ");
         }
         long before = openFiles();
 
-        for (int i = 0; i < TRIES / 2; i++) {
+        for (int i = 0; i < ATTEMPTS / 2; i++) {
             for (String lane : List.of("msgapp", "message")) {
-                assertThat(ask(lane)).doesNotContain(" 200 ");
+                assertThat(requestStream(lane)).doesNotContain(" 200 ");
             }
         }
 
         // A leak would retain two file descriptors per attempt.
         await().atMost(Duration.ofSeconds(30))
-                .untilAsserted(() -> assertThat(openFiles()).isLessThan(before + TRIES));
+                .untilAsserted(() -> assertThat(openFiles()).isLessThan(before + ATTEMPTS));
     }
 }

@@ -40,7 +40,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests checksums and compression on the uplink from b's relay to a's relay. */
 class UplinkEncodingIT {
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final byte[] POST = Relays.heartbeatOfB();
     private static final String DIGEST = "Content-Digest: " + UploadHeaders.crc32c(List.of(ByteBuffer.wrap(POST)));
 
@@ -60,18 +60,18 @@ class UplinkEncodingIT {
 
     @ParameterizedTest
     @EnumSource(Checksums.class)
-    void shouldGiveAPostAChecksumWhateverTheSetting(Checksums checksums) {
-        ScriptedOrigin otherRelay = keep(new ScriptedOrigin());
+    void shouldAlwaysAddChecksumToPost(Checksums checksums) {
+        ScriptedOrigin otherRelay = closeLater(new ScriptedOrigin());
         relay(B, uplinkOfB, otherRelay.url(), Relays.freeUrl(), new PeerEncoding(checksums, Optional.empty()));
 
-        keep(RawConnection.to(frontendOfA))
+        closeLater(RawConnection.to(frontendOfA))
                 .send(Relays.headersOfB("POST /raft", POST.length))
                 .send(POST);
 
-        RawConnection next = keep(otherRelay.accept());
+        RawConnection next = closeLater(otherRelay.accept());
         // Skip the relay's stream requests.
         while (next.beginsWith("POST /raft/stream/")) {
-            next = keep(otherRelay.accept());
+            next = closeLater(otherRelay.accept());
         }
         assertThat(next.headers()
                         .lines()
@@ -82,33 +82,33 @@ class UplinkEncodingIT {
     }
 
     @Test
-    void shouldRefuseAndCountAPostBeforeAnythingSeesItWhenItWasAltered() {
-        ScriptedOrigin member = keep(new ScriptedOrigin());
+    void shouldRejectAndCountPostWhenChecksumMismatches() {
+        ScriptedOrigin member = closeLater(new ScriptedOrigin());
         RelayOptions besideA = relay(A, uplinkOfA, member.url(), uplinkOfB, PeerEncoding.DEFAULT);
         String headers = Relays.headersOfB("POST /raft", POST.length).replace("\n\n", "\n" + DIGEST + "\n\n");
         byte[] altered = POST.clone();
         // Changes the type, but keeps the message valid.
         altered[1] ^= 1;
 
-        RawConnection refused = keep(RawConnection.to(uplinkOfA)).send(headers).send(altered);
+        RawConnection rejected = closeLater(RawConnection.to(uplinkOfA)).send(headers).send(altered);
 
-        assertThat(refused.headers()).startsWith("HTTP/1.1 400 ");
-        assertThat(refused.beginsWith("checksum mismatch")).isTrue();
+        assertThat(rejected.headers()).startsWith("HTTP/1.1 400 ");
+        assertThat(rejected.beginsWith("checksum mismatch")).isTrue();
         assertThat(tapped).isEmpty();
         assertThat(Relays.encoding(besideA, A, "pipeline")
                         .get("checksumMismatches")
                         .getAsLong())
                 .isOne();
 
-        keep(RawConnection.to(uplinkOfA)).send(headers).send(POST);
+        closeLater(RawConnection.to(uplinkOfA)).send(headers).send(POST);
 
-        RawConnection next = keep(member.accept());
+        RawConnection next = closeLater(member.accept());
         assertThat(next.headers()).doesNotContainIgnoringCase("digest");
         assertThat(next.bytes(POST.length)).isEqualTo(POST);
     }
 
     @Test
-    void shouldCompressBothLanesWhenBothRelaysHaveCompression() {
+    void shouldCompressBothLanesWhenEnabledOnBothRelays() {
         PeerEncoding zstd = new PeerEncoding(Checksums.AUTO, Optional.of(new ZstdCompression()));
         RecordingCallback inboxOfA = new RecordingCallback();
         JettyRaftTransport a = member(A, B, frontendOfB, inboxOfA);
@@ -127,7 +127,7 @@ class UplinkEncodingIT {
                             .addEntries(entry)
                             .build();
                     // Messages are posted until the streams open.
-                    await().atMost(LIMIT).untilAsserted(() -> {
+                    await().atMost(TIMEOUT).untilAsserted(() -> {
                         b.send(message);
                         JsonObject encoding = Relays.encoding(besideB, B, lane.label());
                         assertThat(encoding.get("bytesAfter").getAsLong())
@@ -139,18 +139,18 @@ class UplinkEncodingIT {
                 });
     }
 
-    private <T extends AutoCloseable> T keep(T opened) {
+    private <T extends AutoCloseable> T closeLater(T opened) {
         running.add(0, opened);
         return opened;
     }
 
-    private JettyRaftTransport member(MemberId id, MemberId other, URI itsFrontend, RecordingCallback inbox) {
-        JettyRaftTransport transport = keep(JettyRaftTransport.builder(id, Relays.CLUSTER)
+    private JettyRaftTransport member(MemberId id, MemberId other, URI peerFrontend, RecordingCallback inbox) {
+        JettyRaftTransport transport = closeLater(JettyRaftTransport.builder(id, Relays.CLUSTER)
                 .peerDialect(Dialect.ETCD)
-                .unreachableTimeout(LIMIT)
+                .unreachableTimeout(TIMEOUT)
                 .listen("127.0.0.1", 0)
                 .build(inbox));
-        transport.addPeer(other, List.of(itsFrontend));
+        transport.addPeer(other, List.of(peerFrontend));
         transport.start();
         return transport;
     }
@@ -159,12 +159,12 @@ class UplinkEncodingIT {
         RelayOptions options = Relays.options(
                 new Topology(Relays.CLUSTER, Optional.of(local), Optional.of(uplink), Optional.empty()),
                 TransportSettings.DEFAULT
-                        .with(builder -> builder.unreachableTimeout(LIMIT))
+                        .with(builder -> builder.unreachableTimeout(TIMEOUT))
                         .withEncoding(encoding),
                 Experiment.NONE,
                 Relays.member(A, frontendOfA, toA),
                 Relays.member(B, frontendOfB, toB));
-        keep(new Relay(options, tapped::add)).start();
+        closeLater(new Relay(options, tapped::add)).start();
         return options;
     }
 }

@@ -37,7 +37,7 @@ class UplinkMembershipIT {
     private final URI uplinkOfC = Relays.freeUrl();
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @AfterEach
     void close() throws Exception {
@@ -50,30 +50,30 @@ class UplinkMembershipIT {
      * Starts a relay configured with only {@code --local}, {@code --targets}, {@code --listen-uplink} and {@code
      * --uplinks}.
      */
-    private FollowingRelay start(String name, URI target, URI uplink, Map<String, URI> uplinks)
+    private DiscoveringRelay start(String name, URI target, URI uplink, Map<String, URI> uplinks)
             throws InterruptedException {
-        Path state = folder.resolve(name);
+        Path state = directory.resolve(name);
         DiscoveryOptions discovery =
-                FollowingRelay.discovery(Map.of(name, List.of(target)), OptionalInt.empty(), uplinks);
+                DiscoveringRelay.discovery(Map.of(name, List.of(target)), OptionalInt.empty(), uplinks);
         Identity identity = new IdentityLookup(
                         discovery, Optional.of(name), Optional.empty(), Optional.empty(), Optional.empty(), state)
                 .await(new CountDownLatch(1))
                 .orElseThrow();
         Topology topology = new Topology(identity.cluster(), identity.local(), Optional.of(uplink), Optional.empty());
-        FollowingRelay relay = new FollowingRelay(topology, discovery, identity, state);
+        DiscoveringRelay relay = new DiscoveringRelay(topology, discovery, identity, state);
         running.add(relay);
         return relay;
     }
 
     @Test
-    void shouldLearnTheClusterThroughAnUplinkWhenItsMemberHasNotStarted() throws InterruptedException {
+    void shouldDiscoverClusterViaUplinkWhenLocalMemberIsDown() throws InterruptedException {
         a.lists(listedA, listedB, listedC);
         URI uplinkOfB = Relays.freeUrl();
-        FollowingRelay ofA = start("member-a", a.url(), uplinkOfA, Map.of("member-b", uplinkOfB));
+        DiscoveringRelay ofA = start("member-a", a.url(), uplinkOfA, Map.of("member-b", uplinkOfB));
         assertThat(ofA.awaitMember(B).nextHop()).isEqualTo(uplinkOfB);
         ofA.awaitUnrouted(C, "no uplink in --uplinks; set one with PUT /v1/members/c");
 
-        FollowingRelay ofC = start("new", Relays.freeUrl(), uplinkOfC, Map.of("member-a", uplinkOfA, "b", uplinkOfB));
+        DiscoveringRelay ofC = start("new", Relays.freeUrl(), uplinkOfC, Map.of("member-a", uplinkOfA, "b", uplinkOfB));
         assertThat(ofC.awaitMember(C).name()).isEqualTo("new");
         assertThat(ofC.awaitMember(A).nextHop()).isEqualTo(uplinkOfA);
         assertThat(ofC.awaitMember(B).nextHop()).isEqualTo(uplinkOfB);
@@ -81,20 +81,20 @@ class UplinkMembershipIT {
 
     private void requestStreamAsC() {
         try (RawConnection c = RawConnection.to(uplinkOfA)) {
-            c.send("GET /raft/stream/message/c HTTP/1.1\nHost: a\nX-Server-From: c\n" + Relays.OF_CLUSTER + "\n")
+            c.send("GET /raft/stream/message/c HTTP/1.1\nHost: a\nX-Server-From: c\n" + Relays.CLUSTER_HEADERS + "\n")
                     .headers();
         }
     }
 
     @Test
-    void shouldLearnUnknownSenderFromOtherRelaysWhenItsAdditionWasMissed() throws InterruptedException {
+    void shouldDiscoverUnknownSenderFromOtherRelays() throws InterruptedException {
         URI uplinkOfB = Relays.freeUrl();
         a.lists(listedA, listedB);
-        FollowingRelay ofA = start("member-a", a.url(), uplinkOfA, Map.of("member-b", uplinkOfB));
+        DiscoveringRelay ofA = start("member-a", a.url(), uplinkOfA, Map.of("member-b", uplinkOfB));
         ofA.awaitMember(B);
         await().until(() -> {
             requestStreamAsC();
-            return ofA.status("unrouted").toString().contains("no reachable relay has a route to it");
+            return ofA.status("unrouted").toString().contains("unknown to all reachable relays");
         });
 
         ListingMember b = new ListingMember(Relays.freeUrl());
@@ -111,15 +111,15 @@ class UplinkMembershipIT {
     }
 
     @Test
-    void shouldPreferTheOptionToTheStateAndTheApiToBothWhenAnUplinkMoves() throws InterruptedException {
+    void shouldPreferApiThenOptionsThenSavedStateForUplink() throws InterruptedException {
         a.lists(listedA, listedB);
-        FollowingRelay before = start("member-a", a.url(), uplinkOfA, Map.of("member-b", Relays.freeUrl()));
+        DiscoveringRelay before = start("member-a", a.url(), uplinkOfA, Map.of("member-b", Relays.freeUrl()));
         before.awaitMember(B);
         running.remove(before);
         before.close();
 
         URI configured = Relays.freeUrl();
-        FollowingRelay relay = start("member-a", a.url(), uplinkOfA, Map.of("member-b", configured));
+        DiscoveringRelay relay = start("member-a", a.url(), uplinkOfA, Map.of("member-b", configured));
         await().until(() -> relay.awaitMember(B).nextHop().equals(configured));
 
         URI moved = Relays.freeUrl();

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests two relays connected through a forward proxy that blocks push streams. */
 class UplinkProxyIT {
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final TunnelProxy proxy = new TunnelProxy();
     private final URI frontendOfA = Relays.freeUrl();
@@ -47,18 +47,18 @@ class UplinkProxyIT {
     }
 
     @Test
-    void shouldPassAllMessagesInOrderWhenUplinksGoInBatches() {
+    void shouldDeliverMessagesInOrderWhenUplinksAreBatched() {
         proxy.blockStreams();
         JettyRaftTransport a = member(Relays.A, Relays.B, frontendOfB, new RecordingCallback());
         JettyRaftTransport b = member(Relays.B, Relays.A, frontendOfA, inboxOfB);
         RelayOptions besideA = relay(Relays.A, uplinkOfA, a.urls().get(0), uplinkOfB);
         relay(Relays.B, uplinkOfB, uplinkOfA, b.urls().get(0));
-        await().atMost(LIMIT).until(() -> isAttached(a) && isAttached(b));
+        await().atMost(TIMEOUT).until(() -> isAttached(a) && isAttached(b));
 
-        await().atMost(LIMIT).until(() -> Relays.status(besideA).toString().contains("\"batched\":true"));
+        await().atMost(TIMEOUT).until(() -> Relays.status(besideA).toString().contains("\"batched\":true"));
         await().pollInSameThread()
                 .pollInterval(Duration.ofMillis(5))
-                .atMost(LIMIT)
+                .atMost(TIMEOUT)
                 .until(() -> {
                     a.send(Message.newBuilder()
                             .setType(MessageType.MsgHeartbeat)
@@ -69,7 +69,7 @@ class UplinkProxyIT {
                     return sent >= 300;
                 });
 
-        await().atMost(LIMIT)
+        await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(inboxOfB.processed())
                         .extracting(Message::getCommit)
                         .isEqualTo(LongStream.range(0, sent).boxed().toList()));
@@ -83,14 +83,14 @@ class UplinkProxyIT {
         return member.status().peers().get(0).lanes().get(Lane.MESSAGE).attached();
     }
 
-    private JettyRaftTransport member(MemberId id, MemberId other, URI itsFrontend, RecordingCallback inbox) {
+    private JettyRaftTransport member(MemberId id, MemberId other, URI peerFrontend, RecordingCallback inbox) {
         JettyRaftTransport transport = JettyRaftTransport.builder(id, Relays.CLUSTER)
                 .peerDialect(Dialect.ETCD)
-                .unreachableTimeout(LIMIT)
+                .unreachableTimeout(TIMEOUT)
                 .listen("127.0.0.1", 0)
                 .build(inbox);
         running.add(0, transport);
-        transport.addPeer(other, List.of(itsFrontend));
+        transport.addPeer(other, List.of(peerFrontend));
         transport.start();
         return transport;
     }
@@ -105,7 +105,7 @@ class UplinkProxyIT {
                         PeerPaths.ETCD,
                         true,
                         Optional.of(proxy.url())),
-                TransportSettings.DEFAULT.with(builder -> builder.unreachableTimeout(LIMIT)),
+                TransportSettings.DEFAULT.with(builder -> builder.unreachableTimeout(TIMEOUT)),
                 Experiment.NONE,
                 Relays.member(Relays.A, frontendOfA, toA),
                 Relays.member(Relays.B, frontendOfB, toB));

@@ -56,7 +56,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests a snapshot that b posts to a, and that crosses the uplink as a resumable upload. */
 class UploadIT {
-    private static final TransportSettings LIMITS =
+    private static final TransportSettings SETTINGS =
             TransportSettings.DEFAULT.with(builder -> builder.unreachableTimeout(Duration.ofMinutes(1)));
     private static final Message MESSAGE = Message.newBuilder()
             .setType(MessageType.MsgSnap)
@@ -74,10 +74,10 @@ class UploadIT {
     private final List<AutoCloseable> running = new ArrayList<>();
     private final List<byte[]> posted = new CopyOnWriteArrayList<>();
     private final List<Message> tappedAtA = new CopyOnWriteArrayList<>();
-    private final RelayOptions besideB = beside(B, Relays.freeUrl(), LIMITS, uplinkOfA);
+    private final RelayOptions besideB = beside(B, Relays.freeUrl(), SETTINGS, uplinkOfA);
     private volatile int status = 204;
-    private volatile String words = "";
-    private volatile boolean namesCluster = true;
+    private volatile String responseBody = "";
+    private volatile boolean sendsClusterId = true;
     private URI targetOfA;
     private RelayOptions besideA;
 
@@ -94,21 +94,21 @@ class UploadIT {
     @BeforeEach
     void startMemberA() throws IOException {
         HttpServer member = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        member.createContext("/raft/snapshot", this::take);
+        member.createContext("/raft/snapshot", this::handleSnapshot);
         member.start();
         running.add(() -> member.stop(0));
         targetOfA = URI.create("http://127.0.0.1:" + member.getAddress().getPort());
-        besideA = beside(A, uplinkOfA, LIMITS, targetOfA);
+        besideA = beside(A, uplinkOfA, SETTINGS, targetOfA);
     }
 
-    private void take(HttpExchange exchange) throws IOException {
+    private void handleSnapshot(HttpExchange exchange) throws IOException {
         posted.add(exchange.getRequestBody().readAllBytes());
-        if (namesCluster) {
+        if (sendsClusterId) {
             exchange.getResponseHeaders().set("X-Etcd-Cluster-ID", "cafe");
         }
-        exchange.sendResponseHeaders(status, words.isEmpty() ? -1 : words.length());
-        if (!words.isEmpty()) {
-            exchange.getResponseBody().write(words.getBytes(StandardCharsets.US_ASCII));
+        exchange.sendResponseHeaders(status, responseBody.isEmpty() ? -1 : responseBody.length());
+        if (!responseBody.isEmpty()) {
+            exchange.getResponseBody().write(responseBody.getBytes(StandardCharsets.US_ASCII));
         }
         exchange.close();
     }
@@ -120,10 +120,10 @@ class UploadIT {
         }
     }
 
-    private RelayOptions beside(MemberId local, URI uplink, TransportSettings limits, URI toA) {
+    private RelayOptions beside(MemberId local, URI uplink, TransportSettings settings, URI toA) {
         return Relays.options(
                 new Topology(Relays.CLUSTER, Optional.of(local), Optional.of(uplink), Optional.empty()),
-                limits,
+                settings,
                 Experiment.NONE.withFaults(),
                 Relays.member(A, frontendOfA, toA),
                 Relays.member(B, frontendOfB, Relays.freeUrl()));
@@ -153,7 +153,7 @@ class UploadIT {
     }
 
     /** Returns the in-flight snapshots in the relay's status. */
-    private static List<JsonObject> underWay(RelayOptions relay) {
+    private static List<JsonObject> inFlight(RelayOptions relay) {
         return Relays.status(relay).getAsJsonArray("proxies").asList().stream()
                 .flatMap(proxy -> proxy.getAsJsonObject().getAsJsonArray("peers").asList().stream())
                 .flatMap(peer -> peer.getAsJsonObject().getAsJsonArray("snapshots").asList().stream())
@@ -161,8 +161,8 @@ class UploadIT {
                 .toList();
     }
 
-    private static void awaitUnderWay(RelayOptions relay, String direction) {
-        await().untilAsserted(() -> assertThat(underWay(relay)).anySatisfy(snapshot -> {
+    private static void awaitInFlight(RelayOptions relay, String direction) {
+        await().untilAsserted(() -> assertThat(inFlight(relay)).anySatisfy(snapshot -> {
             assertThat(snapshot.get("direction").getAsString()).isEqualTo(direction);
             assertThat(snapshot.get("index").getAsString()).isEqualTo("42");
             assertThat(snapshot.get("bytes").getAsLong()).isGreaterThan(HALF / 2);
@@ -186,12 +186,12 @@ class UploadIT {
     }
 
     @Test
-    void shouldPostTheSameBytesOnceWhenTheReceivingRelayRestartsInTheMiddle() throws IOException {
+    void shouldResumeUploadWhenReceivingRelayRestarts() throws IOException {
         Relay first = start(besideA);
         Relay sender = start(besideB);
         RawConnection b = post(BODY, HALF);
-        awaitUnderWay(besideB, "to");
-        awaitUnderWay(besideA, "from");
+        awaitInFlight(besideB, "to");
+        awaitInFlight(besideA, "from");
         assertThat(posted).isEmpty();
 
         running.remove(first);
@@ -211,9 +211,9 @@ class UploadIT {
     }
 
     @Test
-    void shouldCompressThePartsAndPostTheSameBytesWhenBothRelaysHaveCompression() {
+    void shouldCompressUploadWhenEnabledOnBothRelays() {
         TransportSettings zstd =
-                LIMITS.withEncoding(new PeerEncoding(Checksums.AUTO, Optional.of(new ZstdCompression())));
+                SETTINGS.withEncoding(new PeerEncoding(Checksums.AUTO, Optional.of(new ZstdCompression())));
         byte[] body = BODY.clone();
         Arrays.fill(body, 1024, body.length, (byte) 'x');
         RelayOptions sender = beside(B, Relays.freeUrl(), zstd, uplinkOfA);
@@ -229,18 +229,18 @@ class UploadIT {
     }
 
     @Test
-    void shouldForwardOneRequestAndShowItWhenTheReceivingRelayKeepsNothing() {
-        besideA = Relays.withQuota(beside(A, uplinkOfA, LIMITS, targetOfA), 0);
+    void shouldStreamSnapshotWhenQuotaIsZero() {
+        besideA = Relays.withQuota(beside(A, uplinkOfA, SETTINGS, targetOfA), 0);
         start(besideA);
         start(besideB);
         RawConnection b = post(BODY, HALF);
-        awaitUnderWay(besideA, "from");
+        awaitInFlight(besideA, "from");
         b.send(Arrays.copyOfRange(BODY, HALF, BODY.length));
 
         assertThat(b.headers()).startsWith("HTTP/1.1 204 ");
         assertThat(posted).containsExactly(BODY);
         assertThat(besideA.storage().snapshotDir()).doesNotExist();
-        await().until(() -> underWay(besideA).isEmpty());
+        await().until(() -> inFlight(besideA).isEmpty());
     }
 
     @ParameterizedTest
@@ -251,15 +251,15 @@ class UploadIT {
         "412, cluster ID mismatch, true, 412",
         "500, failed to save KV snapshot (full), true, 500"
     })
-    void shouldPassTheWordsOnAndMeanRemovalOnlyWhenTheMemberSaysSo(int given, String text, boolean isMember, int seen) {
-        status = given;
-        words = text;
-        namesCluster = isMember;
+    void shouldForwardRejectionAndReserve403ForRemoval(int memberStatus, String text, boolean isMember, int expectedStatus) {
+        status = memberStatus;
+        responseBody = text;
+        sendsClusterId = isMember;
         Relay receiver = start(besideA);
         Relay sender = start(besideB);
         RawConnection b = post();
 
-        assertThat(b.headers()).startsWith("HTTP/1.1 " + seen + " ");
+        assertThat(b.headers()).startsWith("HTTP/1.1 " + expectedStatus + " ");
         b.endOutput();
         assertThat(b.rest()).contains(text);
         // A response without the cluster ID is attributed to a proxy, so the snapshot is in doubt.
@@ -270,8 +270,8 @@ class UploadIT {
     }
 
     @Test
-    void shouldRespond507WhenTheSnapshotExceedsTheQuota() {
-        start(Relays.withQuota(beside(A, uplinkOfA, LIMITS, targetOfA), 1 << 20));
+    void shouldRespond507WhenSnapshotExceedsQuota() {
+        start(Relays.withQuota(beside(A, uplinkOfA, SETTINGS, targetOfA), 1 << 20));
         start(besideB);
 
         assertThat(post().headers()).startsWith("HTTP/1.1 507 ");
@@ -279,19 +279,19 @@ class UploadIT {
     }
 
     @Test
-    void shouldHangUpWhenTheOtherRelayIsGone() {
+    void shouldCloseConnectionWhenReceivingRelayIsDown() {
         Relay sender = start(besideB);
 
-        assertThat(post(BODY, 100).isHungUpOn()).isTrue();
+        assertThat(post(BODY, 100).isClosedByPeer()).isTrue();
         awaitCounts(sender, 0, Map.of("unreachable", 1L));
     }
 
     @Test
-    void shouldPostNothingWhenTheSenderBreaks() {
+    void shouldNotPostSnapshotWhenSenderDisconnects() {
         start(besideA);
         Relay sender = start(besideB);
         RawConnection b = post(BODY, HALF);
-        awaitUnderWay(besideB, "to");
+        awaitInFlight(besideB, "to");
         b.reset();
 
         awaitCounts(sender, 1, Map.of());
@@ -300,7 +300,7 @@ class UploadIT {
     }
 
     @Test
-    void shouldUploadNothingWhenTheMessageIsForAnotherMember() {
+    void shouldRejectSnapshotWithWrongRecipient() {
         Relay sender = start(besideB);
 
         assertThat(post(body(MESSAGE.toBuilder().setTo(Relays.C.value()).build()), 100)
@@ -310,9 +310,9 @@ class UploadIT {
     }
 
     @Test
-    void shouldShowNeitherTapNorMemberAnUploadWhenAFieldHasTheWrongWireType() {
+    void shouldRejectUploadWithWrongWireType() {
         Relay receiver = start(besideA);
-        JettyRaftTransport evil = LIMITS.builder(B, Relays.CLUSTER).build(new RecordingCallback());
+        JettyRaftTransport evil = SETTINGS.builder(B, Relays.CLUSTER).build(new RecordingCallback());
         running.add(0, evil);
         evil.addPeer(A, List.of(uplinkOfA), Dialect.PUSH);
         evil.start();
@@ -333,7 +333,7 @@ class UploadIT {
     }
 
     @Test
-    void shouldLoseAnUploadWhenAFaultSaysSo() {
+    void shouldDropUploadWhenFaultRuleMatches() {
         Relay receiver = start(besideA);
         receiver.addFaults(
                 JsonParser.parseString("{\"rules\":[{\"action\":\"drop\"}]}").getAsJsonObject());
@@ -344,20 +344,20 @@ class UploadIT {
     }
 
     @Test
-    void shouldRespondWithTheLoopWhenTheUplinkIsTheRelayItself() {
+    void shouldRespond508WhenUplinkLoops() {
         URI itself = URI.create("http://localhost:" + frontendOfA.getPort());
-        start(beside(B, Relays.freeUrl(), LIMITS, itself));
+        start(beside(B, Relays.freeUrl(), SETTINGS, itself));
         RawConnection b = post();
 
         assertThat(b.headers()).startsWith("HTTP/1.1 508 ");
         b.endOutput();
-        assertThat(b.rest()).contains("the relay's next hop is the relay itself");
+        assertThat(b.rest()).contains("forwarding loop detected");
     }
 
     @Test
-    void shouldTakeUploadsOnlyAtTheUplinkAndFromMembers() {
+    void shouldAcceptUploadsOnlyFromMembersOnUplink() {
         start(besideA);
-        String offer = "POST /raft/snapshot/uploads HTTP/1.0\n" + Relays.OF_CLUSTER;
+        String offer = "POST /raft/snapshot/uploads HTTP/1.0\n" + Relays.CLUSTER_HEADERS;
         try (RawConnection frontend = RawConnection.to(frontendOfB);
                 RawConnection uplink = RawConnection.to(uplinkOfA)) {
             assertThat(frontend.send(offer + "X-Server-From: a\nX-Raft-To: b\n\n")
@@ -370,7 +370,7 @@ class UploadIT {
     }
 
     @Test
-    void shouldChangeTheRateOfUplinksWhenItIsPut() {
+    void shouldUpdateSnapshotRateThroughApi() {
         start(besideB);
         String rate = "{\"bytesPerSecond\":50000}";
         try (RawConnection api = RawConnection.to(besideB.api().listen())) {

@@ -37,7 +37,7 @@ public record DiscoveryOptions(
         return Stream.of(
                         targets.getOrDefault(name, List.of()),
                         targets.getOrDefault(member.id().toString(), List.of()),
-                        byRule(member))
+                        offsetTargets(member))
                 .flatMap(List::stream)
                 .distinct()
                 .toList();
@@ -48,7 +48,7 @@ public record DiscoveryOptions(
         return Optional.ofNullable(uplinks.getOrDefault(id.toString(), uplinks.get(name)));
     }
 
-    private List<URI> byRule(ListedMember member) {
+    private List<URI> offsetTargets(ListedMember member) {
         return portOffset.stream()
                 .boxed()
                 .flatMap(offset -> member.peerUrls().stream().flatMap(url -> shifted(url, offset).stream()))

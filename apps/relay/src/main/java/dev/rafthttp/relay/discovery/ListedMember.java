@@ -17,7 +17,7 @@ public record ListedMember(MemberId id, Optional<String> name, List<URI> peerUrl
     }
 
     /** Returns whether the argument is this member's name or ID. */
-    public boolean isCalled(String given) {
-        return name.equals(Optional.of(given)) || id.toString().equals(given);
+    public boolean hasNameOrId(String nameOrId) {
+        return name.equals(Optional.of(nameOrId)) || id.toString().equals(nameOrId);
     }
 }

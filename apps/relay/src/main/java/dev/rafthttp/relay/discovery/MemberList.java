@@ -52,7 +52,7 @@ public record MemberList(ClusterId cluster, List<ListedMember> members) {
 
     private static List<ListedMember> members(@Nullable JsonElement array, String idField) {
         Map<MemberId, ListedMember> members = new LinkedHashMap<>();
-        for (JsonElement element : elements("the members", array)) {
+        for (JsonElement element : elements("the member list", array)) {
             JsonObject json = object("a member", element);
             ListedMember member = new ListedMember(
                     new MemberId(id(json, idField)),
@@ -68,22 +68,22 @@ public record MemberList(ClusterId cluster, List<ListedMember> members) {
         return List.copyOf(members.values());
     }
 
-    private static JsonObject object(String what, @Nullable JsonElement element) {
+    private static JsonObject object(String label, @Nullable JsonElement element) {
         if (element instanceof JsonObject object) {
             return object;
         }
-        throw new IllegalArgumentException(what + ": expected a JSON object");
+        throw new IllegalArgumentException(label + " must be a JSON object");
     }
 
     /** WIRE: Go encodes an empty list as null or omits it. */
-    private static List<JsonElement> elements(String what, @Nullable JsonElement element) {
+    private static List<JsonElement> elements(String label, @Nullable JsonElement element) {
         if (element == null || element.isJsonNull()) {
             return List.of();
         }
         if (element instanceof JsonArray array) {
             return array.asList();
         }
-        throw new IllegalArgumentException(what + ": expected a JSON array");
+        throw new IllegalArgumentException(label + " must be a JSON array");
     }
 
     private static long id(JsonObject json, String field) {
@@ -92,7 +92,7 @@ public record MemberList(ClusterId cluster, List<ListedMember> members) {
             return Long.parseUnsignedLong(text);
         } catch (NumberFormatException e) {
             throw new IllegalArgumentException(
-                    field + " " + LogText.quoted(text) + ": expected a decimal number of 64 bits", e);
+                    "invalid " + field + " " + LogText.quoted(text) + ": expected an unsigned 64-bit integer", e);
         }
     }
 

@@ -46,10 +46,10 @@ public final class MemberListClient implements AutoCloseable {
     public static final String UPLINKS = "X-Rafthttp-Uplinks";
 
     /** An ID that no member can have. */
-    private static final String NOBODY = "0";
+    private static final String NO_RECIPIENT = "0";
 
     /** The request tag for an unknown member. It is never checked against a certificate. */
-    private static final MemberId ANYBODY = new MemberId(1);
+    private static final MemberId UNKNOWN_MEMBER = new MemberId(1);
 
     private final Optional<PeerTls> tls;
     private final Optional<URI> forwardProxy;
@@ -58,12 +58,12 @@ public final class MemberListClient implements AutoCloseable {
     private final SystemScheduler timer;
 
     /** Created lazily. Guarded by this, as is {@link #closed}. */
-    private final Map<Way, HttpClient> clients = new HashMap<>();
+    private final Map<ClientKey, HttpClient> clients = new HashMap<>();
 
     private boolean closed;
 
     /** @param isBound whether the certificate must identify a specific member in addition to the host */
-    private record Way(boolean isBound, Optional<URI> forwardProxy) {}
+    private record ClientKey(boolean isBound, Optional<URI> forwardProxy) {}
 
     /**
      * The result of a member list request.
@@ -84,8 +84,8 @@ public final class MemberListClient implements AutoCloseable {
         }
 
         /** Returns the reason that {@link #of} is empty. */
-        public String whyNotOf(ClusterId cluster) {
-            return list.map(found -> "it belongs to cluster " + found.cluster() + ", not to " + cluster)
+        public String failureFor(ClusterId cluster) {
+            return list.map(found -> "cluster ID mismatch (expected " + cluster + ", got " + found.cluster() + ")")
                     .orElse(failure);
         }
     }
@@ -107,13 +107,13 @@ public final class MemberListClient implements AutoCloseable {
      *
      * @param member the member that the target's certificate must identify, if known
      */
-    public CompletableFuture<Reply> askTarget(URI target, Optional<MemberId> member) {
+    public CompletableFuture<Reply> fetchFromTarget(URI target, Optional<MemberId> member) {
         return list(target, request(target, Protocol.MEMBERS_PATH, member, isAlone));
     }
 
     /** Fetches the member list through another relay's uplink. Never completes exceptionally. */
-    public CompletableFuture<Reply> askThrough(URI uplink) {
-        return askThrough(uplink, Optional.empty());
+    public CompletableFuture<Reply> fetchViaUplink(URI uplink) {
+        return fetchViaUplink(uplink, Optional.empty());
     }
 
     /**
@@ -121,7 +121,7 @@ public final class MemberListClient implements AutoCloseable {
      *
      * @param member the member that the relay's certificate must identify, if known
      */
-    public CompletableFuture<Reply> askThrough(URI uplink, Optional<MemberId> member) {
+    public CompletableFuture<Reply> fetchViaUplink(URI uplink, Optional<MemberId> member) {
         return list(
                 uplink,
                 request(uplink, Protocol.MEMBERS_PATH, member, true).headers(headers -> headers.put(UPLINKS, "?1")));
@@ -135,7 +135,7 @@ public final class MemberListClient implements AutoCloseable {
      * listed ID.
      */
     public CompletableFuture<Verdict> identify(RelayMember member, ClusterId cluster) {
-        return askTarget(member.nextHop(), Optional.of(member.id()))
+        return fetchFromTarget(member.nextHop(), Optional.of(member.id()))
                 .thenCompose(reply -> reply.of(cluster)
                         .map(list -> identify(member, list))
                         .orElseGet(() -> CompletableFuture.completedFuture(
@@ -145,17 +145,17 @@ public final class MemberListClient implements AutoCloseable {
 
     private CompletableFuture<Verdict> identify(RelayMember member, MemberList list) {
         if (list.find(member.id()).isPresent()) {
-            return isItself(member, list.cluster(), member.id())
-                    .thenApply(isItself -> isItself ? Verdict.MATCH : Verdict.MISMATCH);
+            return respondsAs(member, list.cluster(), member.id())
+                    .thenApply(respondsAs -> respondsAs ? Verdict.MATCH : Verdict.MISMATCH);
         }
         // A member that restarts before it has applied its own addition does not list itself.
         return list.members().stream()
-                .map(other -> isItself(member, list.cluster(), other.id()))
+                .map(other -> respondsAs(member, list.cluster(), other.id()))
                 .reduce(CompletableFuture.completedFuture(false), (a, b) -> a.thenCombine(b, Boolean::logicalOr))
                 .thenApply(isOther -> isOther ? Verdict.MISMATCH : Verdict.MATCH);
     }
 
-    private CompletableFuture<Boolean> isItself(RelayMember at, ClusterId cluster, MemberId listed) {
+    private CompletableFuture<Boolean> respondsAs(RelayMember at, ClusterId cluster, MemberId listed) {
         return requestStream(at, cluster, listed, isAlone)
                 .thenApply(response -> response.getStatus() == Refusal.SENDER_NOT_FOUND.status());
     }
@@ -187,13 +187,13 @@ public final class MemberListClient implements AutoCloseable {
                         .put(Protocol.SERVER_FROM, from.toString())
                         .put(Protocol.SERVER_VERSION, ServerVersion.DEFAULT.toString())
                         .put(Protocol.MIN_CLUSTER_VERSION, ServerVersion.MIN_CLUSTER.toString())
-                        .put(Protocol.RAFT_TO, NOBODY)));
+                        .put(Protocol.RAFT_TO, NO_RECIPIENT)));
     }
 
     private Request request(URI url, String path, Optional<MemberId> member, boolean isProxied) {
-        Way way = new Way(member.isPresent() && tls.isPresent(), forwardProxy.filter(proxy -> isProxied));
-        return AnyHostClient.closingOnRefusal(client(way).newRequest(url.resolve(path)))
-                .tag(member.orElse(ANYBODY))
+        ClientKey key = new ClientKey(member.isPresent() && tls.isPresent(), forwardProxy.filter(proxy -> isProxied));
+        return AnyHostClient.closingOnRefusal(client(key).newRequest(url.resolve(path)))
+                .tag(member.orElse(UNKNOWN_MEMBER))
                 .timeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     }
 
@@ -210,7 +210,7 @@ public final class MemberListClient implements AutoCloseable {
     private static Reply reply(URI url, ContentResponse response) {
         String cluster = response.getHeaders().get(Protocol.CLUSTER_ID);
         if (response.getStatus() != HttpStatus.OK_200 || cluster == null) {
-            String failure = "it responded with " + response.getStatus() + ", and not with the members of a cluster";
+            String failure = "response is not a member list (status " + response.getStatus() + ")";
             return new Reply(url, true, Optional.empty(), Map.of(), failure);
         }
         return new Reply(
@@ -234,17 +234,17 @@ public final class MemberListClient implements AutoCloseable {
         return uplinks;
     }
 
-    private synchronized HttpClient client(Way way) {
+    private synchronized HttpClient client(ClientKey key) {
         if (closed) {
             throw new CancellationException("the client is closed");
         }
-        return clients.computeIfAbsent(way, this::start);
+        return clients.computeIfAbsent(key, this::start);
     }
 
-    private HttpClient start(Way way) {
+    private HttpClient start(ClientKey key) {
         Optional<TlsReloader> files =
-                tls.map(given -> reloader(way.isBound() ? given : given.withBinding(MemberBinding.NONE)));
-        HttpClient http = threads.newHttpClient(ClientTls.transport(files), TIMEOUT, way.forwardProxy());
+                tls.map(given -> reloader(key.isBound() ? given : given.withBinding(MemberBinding.NONE)));
+        HttpClient http = threads.newHttpClient(ClientTls.transport(files), TIMEOUT, key.forwardProxy());
         LifeCycle.start(http);
         files.ifPresent(TlsReloader::start);
         return http;
@@ -254,7 +254,7 @@ public final class MemberListClient implements AutoCloseable {
         try {
             return new TlsReloader(files, timer, threads.pool());
         } catch (TlsFilesException e) {
-            throw new CannotRunException("the files of TLS cannot be used: " + e.getMessage(), e);
+            throw new CannotRunException("cannot load TLS files: " + e.getMessage(), e);
         }
     }
 

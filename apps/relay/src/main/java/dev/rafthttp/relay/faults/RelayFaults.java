@@ -51,13 +51,13 @@ public final class RelayFaults {
     }
 
     /** Applies any matching fault to a posted message. If this returns true, the caller must acknowledge the post. */
-    public boolean takes(Message message, MemberId sender) {
+    public boolean intercepts(Message message, MemberId sender) {
         return faults.fault(RoutedMessage.of(message), Lane.PIPELINE, new FromSender(sender))
                 .isPresent();
     }
 
     /** Returns whether a fault rule drops the snapshot. */
-    public boolean loses(Message snapshot, MemberId sender) {
+    public boolean dropsSnapshot(Message snapshot, MemberId sender) {
         return faults.dropsSnapshot(RoutedMessage.of(snapshot), new FromSender(sender));
     }
 
@@ -82,7 +82,7 @@ public final class RelayFaults {
                             receiver,
                             type,
                             Direction.OUTBOUND,
-                            new IOException("cut on purpose, by " + FaultsApi.PATH)));
+                            new IOException("stream closed by fault injection (" + FaultsApi.PATH + ")")));
         }
 
         @Override

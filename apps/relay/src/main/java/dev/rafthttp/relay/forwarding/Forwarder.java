@@ -51,7 +51,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
     public static final Duration IDLE_TIMEOUT = Duration.ofMinutes(5);
 
     /** The idle timeout of pooled connections to the next hop. WIRE: etcd closes idle connections after 5 s. */
-    private static final Duration UNUSED_TIMEOUT = Duration.ofSeconds(4);
+    private static final Duration KEEP_ALIVE_TIMEOUT = Duration.ofSeconds(4);
 
     /**
      * Long enough to survive a lost SYN, because a joining member queries each peer only once. WIRE: etcd's own dial
@@ -69,7 +69,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
     private static final Duration MAX_CONNECTION_AGE = Duration.ofSeconds(2);
 
     // Keeps an uplink connection open between etcd's probes, which are 4 s apart. Reconnecting would double their cost.
-    private static final Duration UPLINK_UNUSED_TIMEOUT = Duration.ofMillis(4500);
+    private static final Duration UPLINK_KEEP_ALIVE_TIMEOUT = Duration.ofMillis(4500);
     private static final Duration MAX_UPLINK_CONNECTION_AGE = Duration.ofSeconds(30);
 
     /**
@@ -125,7 +125,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
                         .filter(step -> step.compareTo(maxAge) < 0)
                         .orElse(maxAge));
         http = threads.newHttpClient(connections, CONNECT_TIMEOUT, forwardProxy);
-        http.setIdleTimeout((isUplink ? UPLINK_UNUSED_TIMEOUT : UNUSED_TIMEOUT).toMillis());
+        http.setIdleTimeout((isUplink ? UPLINK_KEEP_ALIVE_TIMEOUT : KEEP_ALIVE_TIMEOUT).toMillis());
         http.setMaxConnectionsPerDestination(MAX_CONNECTIONS);
     }
 
@@ -151,7 +151,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
                 Content.Sink.from(body),
                 Callback.from(
                         () -> super.handle(new BufferedRequest(request, body.toByteArray()), response, callback),
-                        failure -> hangUp(request, callback, failure)));
+                        failure -> closeConnection(request, callback, failure)));
         return true;
     }
 
@@ -160,20 +160,19 @@ public final class Forwarder extends ProxyHandler.Reverse {
         if (!isChunked && request.getLength() <= MAX_BODY_BYTES) {
             return Optional.empty();
         }
-        String why = (isChunked ? "a chunked body" : request.getLength() + " bytes")
-                + ": expected a Content-Length of at most " + MAX_BODY_BYTES;
-        return Optional.of(new Route.Rejection(Refusal.POST_TOO_LARGE, why, Optional.empty()));
+        String reason = isChunked ? "Content-Length is required" : "body of " + request.getLength() + " bytes exceeds the limit of " + MAX_BODY_BYTES + " bytes";
+        return Optional.of(new Route.Rejection(Refusal.POST_TOO_LARGE, reason, Optional.empty()));
     }
 
     /** Responds in the format of Go's {@code http.Error}, as etcd does. */
     private void reject(Request request, Response response, Callback callback, Route.Rejection rejection) {
         Refusal refusal = rejection.refusal();
         rejections.warn(
-                "refused a request from {} to the proxy of member {} with \"{}\": {}",
+                "rejected a request from {} to member {} with \"{}\": {}",
                 Request.getRemoteAddr(request),
                 member,
                 refusal.words(),
-                rejection.why());
+                rejection.reason());
         response.setStatus(refusal.status());
         rejection.allow().ifPresent(method -> response.getHeaders().put(HttpHeader.ALLOW, method));
         response.getHeaders().put(HttpHeader.CONTENT_TYPE, "text/plain;charset=utf-8");
@@ -218,21 +217,21 @@ public final class Forwarder extends ProxyHandler.Reverse {
 
     @Override
     protected org.eclipse.jetty.client.Request newProxyToServerRequest(Request request, HttpURI rewritten) {
-        org.eclipse.jetty.client.Request onward = super.newProxyToServerRequest(request, rewritten)
+        org.eclipse.jetty.client.Request proxyRequest = super.newProxyToServerRequest(request, rewritten)
                 .tag(member)
                 .idleTimeout(IDLE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         // Reuse connections after error responses. Otherwise any client could exhaust the ephemeral ports.
-        return onward.onRequestQueued(this::limitAnonymous).onComplete(result -> forget(onward));
+        return proxyRequest.onRequestQueued(this::limitAnonymous).onComplete(result -> forget(proxyRequest));
     }
 
     /**
      * Aborts the oldest in-flight request when the limit is exceeded. These requests are not rate-limited and outlive
      * their clients. Rejecting the newest instead would let any client block lease renewals.
      */
-    private void limitAnonymous(org.eclipse.jetty.client.Request onward) {
+    private void limitAnonymous(org.eclipse.jetty.client.Request proxyRequest) {
         org.eclipse.jetty.client.Request oldest;
         synchronized (anonymous) {
-            anonymous.add(onward);
+            anonymous.add(proxyRequest);
             if (anonymous.size() <= maxAnonymous) {
                 return;
             }
@@ -240,7 +239,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
             anonymous.remove(oldest);
         }
         var ignored = oldest.abort(
-                new RejectedExecutionException("more than " + maxAnonymous + " requests without a sender"));
+                new RejectedExecutionException("too many anonymous requests in flight (limit " + maxAnonymous + ")"));
     }
 
     /**
@@ -252,40 +251,40 @@ public final class Forwarder extends ProxyHandler.Reverse {
         synchronized (anonymous) {
             inFlight = List.copyOf(anonymous);
         }
-        for (org.eclipse.jetty.client.Request onward : inFlight) {
-            var ignored = onward.abort(new PeerUnreachableException("member " + member + " has moved"));
+        for (org.eclipse.jetty.client.Request proxyRequest : inFlight) {
+            var ignored = proxyRequest.abort(new PeerUnreachableException("member " + member + " has moved"));
         }
     }
 
-    private void forget(org.eclipse.jetty.client.Request onward) {
+    private void forget(org.eclipse.jetty.client.Request proxyRequest) {
         synchronized (anonymous) {
-            anonymous.remove(onward);
+            anonymous.remove(proxyRequest);
         }
     }
 
     /** Adds only the {@code Via} header that {@code LoopGuard} needs, so that etcd sees otherwise unchanged headers. */
     @Override
-    protected void addProxyHeaders(Request request, org.eclipse.jetty.client.Request onward) {
-        onward.headers(headers -> headers.add(HttpHeader.VIA, "1.1 " + relay));
+    protected void addProxyHeaders(Request request, org.eclipse.jetty.client.Request proxyRequest) {
+        proxyRequest.headers(headers -> headers.add(HttpHeader.VIA, "1.1 " + relay));
     }
 
     @Override
     protected void onServerToProxyResponseFailure(
             Request request,
-            org.eclipse.jetty.client.Request onward,
+            org.eclipse.jetty.client.Request proxyRequest,
             org.eclipse.jetty.client.Response upstream,
             Response response,
             Callback callback,
             Throwable failure) {
-        hangUp(request, callback, failure);
+        closeConnection(request, callback, failure);
     }
 
     /** Closes the client connection. Does not warn, because the streams already report the outage. */
-    private void hangUp(Request request, Callback callback, Throwable failure) {
+    private void closeConnection(Request request, Callback callback, Throwable failure) {
         boolean isTimeout = failure instanceof TimeoutException || failure instanceof SocketTimeoutException;
         LOG.atLevel(isTimeout && timeouts.acquire() >= 0 ? Level.INFO : Level.DEBUG)
                 .log(
-                        "no response to {} from member {}, so the sender's connection is closed: {}",
+                        "failed to forward {} to member {}: {}",
                         request.getHttpURI().getPath(),
                         member,
                         Failures.brief(failure));

@@ -29,10 +29,10 @@ public final class PeerPaths {
     private static final Pattern NOT_CANONICAL = Pattern.compile("//|/\\.\\.?(/|$)");
     private static final Pattern QUERY = Pattern.compile("[A-Za-z0-9._~!$&'()*+,;=:@/?%-]*");
     private static final Pattern BROKEN_ESCAPE = Pattern.compile("%(?!\\p{XDigit}{2})");
-    private static final Pattern FURTHER = Pattern.compile("(GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS):(.*)");
+    private static final Pattern RULE_SYNTAX = Pattern.compile("(GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS):(.*)");
 
     /** WIRE: the handlers of etcd's {@code newPeerHandler}, 3.4 to 3.8. */
-    private static final List<Rule> OF_ETCD = List.of(
+    private static final List<Rule> ETCD_RULES = List.of(
             new Rule("POST", Protocol.PIPELINE_PATH, Route.Kind.MESSAGE),
             new Rule("POST", Protocol.SNAPSHOT_PATH, Route.Kind.SNAPSHOT),
             new Rule("GET", Protocol.PROBING_PATH, Route.Kind.PEER_API),
@@ -47,24 +47,24 @@ public final class PeerPaths {
     /** Allows only etcd's peer endpoints. */
     public static final PeerPaths ETCD = new PeerPaths(List.of(), false);
 
-    private final List<Rule> further;
-    private final boolean takesUploads;
+    private final List<Rule> extraRules;
+    private final boolean allowsUploads;
 
     /** @param path an exact path, or a prefix if it ends with {@code /*} */
     private record Rule(String method, String path, Route.Kind kind) {
-        boolean covers(String other) {
+        boolean matchesPath(String other) {
             return path.endsWith("/*") ? other.startsWith(path.substring(0, path.length() - 1)) : path.equals(other);
         }
     }
 
-    private PeerPaths(List<Rule> further, boolean takesUploads) {
-        this.further = further;
-        this.takesUploads = takesUploads;
+    private PeerPaths(List<Rule> extraRules, boolean allowsUploads) {
+        this.extraRules = extraRules;
+        this.allowsUploads = allowsUploads;
     }
 
     /** Returns a copy that also allows resumable uploads, for use on the uplink. */
     public PeerPaths withUploads() {
-        return new PeerPaths(further, true);
+        return new PeerPaths(extraRules, true);
     }
 
     /**
@@ -74,16 +74,16 @@ public final class PeerPaths {
      * @throws IllegalArgumentException if the rule is malformed
      */
     public PeerPaths with(String rule) {
-        Matcher parts = FURTHER.matcher(rule);
+        Matcher parts = RULE_SYNTAX.matcher(rule);
         String path = parts.matches() ? parts.group(2) : "";
         String plain = path.endsWith("/*") ? path.substring(0, path.length() - 1) : path;
-        if (!isCanonical(plain) || isOfRaft(plain)) {
-            throw new IllegalArgumentException("\"" + rule + "\": expected " + EXPECTED);
+        if (!isCanonical(plain) || isRaftPath(plain)) {
+            throw new IllegalArgumentException("invalid path rule \"" + rule + "\": expected " + EXPECTED);
         }
         return new PeerPaths(
-                Stream.concat(further.stream(), Stream.of(new Rule(parts.group(1), path, Route.Kind.EXTRA)))
+                Stream.concat(extraRules.stream(), Stream.of(new Rule(parts.group(1), path, Route.Kind.EXTRA)))
                         .toList(),
-                takesUploads);
+                allowsUploads);
     }
 
     /** Returns the request's route, and caches it in a request attribute. */
@@ -104,37 +104,37 @@ public final class PeerPaths {
                 || (QUERY.matcher(query).matches()
                         && !BROKEN_ESCAPE.matcher(query).find());
         if (!isCanonical(path) || !isQueryPlain || uri.getFragment() != null) {
-            return Route.refused(
-                    Refusal.INVALID_PATH, "the target " + LogText.quoted(target) + " is not in its plain form");
+            return Route.rejected(
+                    Refusal.INVALID_PATH, "request target " + LogText.quoted(target) + " is not canonical");
         }
         if (path.equals(Protocol.STREAM_PATH) || path.startsWith(Protocol.STREAM_PATH + "/")) {
             return new Route(Route.Kind.STREAM, target, Optional.empty());
         }
-        if (takesUploads && (path.equals(Protocol.UPLOADS_PATH) || path.startsWith(Protocol.UPLOADS_PATH + "/"))) {
+        if (allowsUploads && (path.equals(Protocol.UPLOADS_PATH) || path.startsWith(Protocol.UPLOADS_PATH + "/"))) {
             return new Route(Route.Kind.UPLOAD, target, Optional.empty());
         }
         Optional<Rule> known =
-                OF_ETCD.stream().filter(rule -> rule.covers(path)).findFirst();
+                ETCD_RULES.stream().filter(rule -> rule.matchesPath(path)).findFirst();
         // Compare methods case-sensitively, because Jetty's client would forward "post" as "POST".
         boolean isAllowed = known.filter(rule -> rule.method.equals(method)).isPresent()
-                || (!isOfRaft(path)
-                        && further.stream().anyMatch(rule -> rule.covers(path) && rule.method.equals(method)));
+                || (!isRaftPath(path)
+                        && extraRules.stream().anyMatch(rule -> rule.matchesPath(path) && rule.method.equals(method)));
         if (isAllowed) {
             return new Route(known.map(Rule::kind).orElse(Route.Kind.EXTRA), target, Optional.empty());
         }
         if (known.isEmpty()) {
-            return Route.refused(
+            return Route.rejected(
                     Refusal.ofUnknownPath(path),
                     LogText.quoted(method + " " + path)
-                            + " is not a request of etcd's members, nor in --forward-paths");
+                            + " is not an etcd peer endpoint or in --forward-paths");
         }
         String allowed = known.get().method;
         return new Route(
-                Route.Kind.REFUSED,
+                Route.Kind.REJECTED,
                 "",
                 Optional.of(new Route.Rejection(
                         Refusal.METHOD_NOT_ALLOWED,
-                        "the method " + LogText.quoted(method) + " is not " + allowed,
+                        "method " + LogText.quoted(method) + " is not allowed; use " + allowed,
                         Optional.of(allowed))));
     }
 
@@ -142,12 +142,12 @@ public final class PeerPaths {
         return PATH.matcher(path).matches() && !NOT_CANONICAL.matcher(path).find();
     }
 
-    private static boolean isOfRaft(String path) {
+    private static boolean isRaftPath(String path) {
         return path.equals(Protocol.PIPELINE_PATH) || path.startsWith(Protocol.PIPELINE_PATH + "/");
     }
 
     @Override
     public String toString() {
-        return "etcd's paths" + (further.isEmpty() ? "" : " and " + further);
+        return "etcd's paths" + (extraRules.isEmpty() ? "" : " and " + extraRules);
     }
 }

@@ -24,7 +24,7 @@ public record Route(Kind kind, String target, Optional<Rejection> rejection) {
         PEER_API,
         /** A request allowed by {@code --forward-paths}. */
         EXTRA,
-        REFUSED
+        REJECTED
     }
 
     /**
@@ -33,9 +33,9 @@ public record Route(Kind kind, String target, Optional<Rejection> rejection) {
      * @param reason the cause to log
      * @param allow the value of the {@code Allow} header, if the method was rejected
      */
-    public record Rejection(Refusal refusal, String why, Optional<String> allow) {}
+    public record Rejection(Refusal refusal, String reason, Optional<String> allow) {}
 
-    static Route refused(Refusal refusal, String why) {
-        return new Route(Kind.REFUSED, "", Optional.of(new Rejection(refusal, why, Optional.empty())));
+    static Route rejected(Refusal refusal, String reason) {
+        return new Route(Kind.REJECTED, "", Optional.of(new Rejection(refusal, reason, Optional.empty())));
     }
 }

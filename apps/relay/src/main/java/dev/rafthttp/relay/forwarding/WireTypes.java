@@ -19,25 +19,25 @@ public final class WireTypes {
     private WireTypes() {}
 
     /** Returns whether any field, at any depth, has the wrong wire type. Allocates only if there are unknown fields. */
-    public static boolean areWrong(Message message) {
+    public static boolean hasMismatch(Message message) {
         // WIRE: raft-rs votes have a varint in field 14, where raftpb has messages. etcd tolerates this except in a
         // MsgApp.
-        return areWrong(message, message.getType() == MessageType.MsgApp ? NO_FIELD : Message.RESPONSES_FIELD_NUMBER);
+        return hasMismatch(message, message.getType() == MessageType.MsgApp ? NO_FIELD : Message.RESPONSES_FIELD_NUMBER);
     }
 
-    private static boolean areWrong(Message message, int exceptField) {
+    private static boolean hasMismatch(Message message, int exceptField) {
         boolean wrong =
-                hasWrongField(message, exceptField) || (message.hasSnapshot() && areWrong(message.getSnapshot()));
+                hasWrongField(message, exceptField) || (message.hasSnapshot() && hasMismatch(message.getSnapshot()));
         for (int i = 0; i < message.getEntriesCount() && !wrong; i++) {
             wrong = hasWrongField(message.getEntries(i));
         }
         for (int i = 0; i < message.getResponsesCount() && !wrong; i++) {
-            wrong = areWrong(message.getResponses(i), NO_FIELD);
+            wrong = hasMismatch(message.getResponses(i), NO_FIELD);
         }
         return wrong;
     }
 
-    private static boolean areWrong(Snapshot snapshot) {
+    private static boolean hasMismatch(Snapshot snapshot) {
         return hasWrongField(snapshot)
                 || hasWrongField(snapshot.getMetadata())
                 || hasWrongField(snapshot.getMetadata().getConfState());

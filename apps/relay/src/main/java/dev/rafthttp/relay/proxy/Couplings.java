@@ -179,7 +179,7 @@ final class Couplings {
      * when its relay next dials the opposite direction.
      */
     private void forwardRemoval(Link link, RemovedMemberException cause) {
-        Removal removal = Removal.told(link.to(), cause);
+        Removal removal = Removal.reported(link.to(), cause);
         if (removals.putIfAbsent(link.to(), removal) == null) {
             LOG.warn("member {} was rejected as removed from the cluster: {}", link.to(), cause.getMessage());
             events.memberRemoved(removal);

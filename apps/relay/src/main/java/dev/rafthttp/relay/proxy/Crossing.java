@@ -93,13 +93,13 @@ final class Crossing implements RaftCallback, PostForwarder {
     /** Publishes a valid message to the tap, or drops a message that etcd could not decode and returns false. */
     private boolean validate(Envelope envelope) {
         Message message = envelope.message();
-        if (!WireTypes.areWrong(message)) {
+        if (!WireTypes.hasMismatch(message)) {
             traffic.tap().observe(message);
             return true;
         }
         traffic.of(envelope.peer(), proxied).dropped(message.getType(), "malformed");
         malformedLog.warn(
-                "dropped {} from member {} to member {}, because {}",
+                "dropped {} from member {} to member {}: {}",
                 message.getType(),
                 envelope.peer(),
                 proxied,
@@ -108,7 +108,7 @@ final class Crossing implements RaftCallback, PostForwarder {
     }
 
     /** Returns the sender's proxy, or records a drop and returns null if there is none. */
-    private @Nullable MemberProxy exit(Message message, MemberId sender) {
+    private @Nullable MemberProxy outboundProxy(Message message, MemberId sender) {
         MemberProxy proxy = proxies.apply(sender);
         if (proxy == null) {
             traffic.of(sender, proxied).dropped(message.getType(), "no_proxy");
@@ -119,7 +119,7 @@ final class Crossing implements RaftCallback, PostForwarder {
     }
 
     private static PeerUnreachableException noProxy(MemberId sender) {
-        return new PeerUnreachableException("there is no proxy for member " + sender + " now");
+        return new PeerUnreachableException("no proxy for member " + sender);
     }
 
     /** Forwards a message received on a stream. */
@@ -134,7 +134,7 @@ final class Crossing implements RaftCallback, PostForwarder {
     }
 
     private CompletionStage<Void> send(Message message, MemberId sender) {
-        MemberProxy proxy = exit(message, sender);
+        MemberProxy proxy = outboundProxy(message, sender);
         return proxy == null ? ACCEPTED : proxy.send(message);
     }
 
@@ -145,10 +145,10 @@ final class Crossing implements RaftCallback, PostForwarder {
         }
         Message message = envelope.message();
         MemberId sender = envelope.peer();
-        if (faults != null && faults.takes(message, sender)) {
+        if (faults != null && faults.intercepts(message, sender)) {
             return ACCEPTED;
         }
-        MemberProxy proxy = exit(message, sender);
+        MemberProxy proxy = outboundProxy(message, sender);
         if (proxy == null) {
             return CompletableFuture.failedStage(noProxy(sender));
         }
@@ -183,10 +183,10 @@ final class Crossing implements RaftCallback, PostForwarder {
     }
 
     private CompletionStage<Void> sendSnapshot(Envelope snapshot, SnapshotSource data) {
-        if (faults != null && faults.loses(snapshot.message(), snapshot.peer())) {
-            return SnapshotSender.unsent(data, new PeerUnreachableException("lost on purpose, by " + FaultsApi.PATH));
+        if (faults != null && faults.dropsSnapshot(snapshot.message(), snapshot.peer())) {
+            return SnapshotSender.unsent(data, new PeerUnreachableException("snapshot dropped by fault injection (" + FaultsApi.PATH + ")"));
         }
-        MemberProxy proxy = exit(snapshot.message(), snapshot.peer());
+        MemberProxy proxy = outboundProxy(snapshot.message(), snapshot.peer());
         if (proxy == null) {
             return SnapshotSender.unsent(data, noProxy(snapshot.peer()));
         }
@@ -253,11 +253,10 @@ final class Crossing implements RaftCallback, PostForwarder {
         long suppressed = snapshotLog.acquire();
         if (suppressed >= 0) {
             LOG.info(
-                    "sending a snapshot from member {} to member {} ended: {}; {} more since the last such line",
+                    "snapshot from member {} to member {} ended with status {}{}",
                     proxied,
                     snapshot.peer(),
-                    status,
-                    suppressed);
+                    status, suppressed == 0 ? "" : " (" + suppressed + " similar messages suppressed)");
         }
     }
 

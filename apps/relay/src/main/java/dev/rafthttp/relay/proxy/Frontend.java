@@ -41,7 +41,7 @@ final class Frontend implements AutoCloseable {
      * The timeout for connections between requests, as in etcd. It also releases the connections that a stopped member
      * would have closed.
      */
-    private static final Duration UNUSED_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration KEEP_ALIVE_TIMEOUT = Duration.ofSeconds(5);
 
     private final Server jetty;
     private final EventLoop loop;
@@ -71,7 +71,7 @@ final class Frontend implements AutoCloseable {
         this.requests = new GracefulHandler(handler);
         this.grace = grace;
         jetty.setErrorHandler(new PlainErrors());
-        peers = new PeerConnectors(http(), UNUSED_TIMEOUT, access, tls, System::nanoTime);
+        peers = new PeerConnectors(http(), KEEP_ALIVE_TIMEOUT, access, tls, System::nanoTime);
         jetty.setHandler(peers.before(mayBeMember, requests));
     }
 
@@ -113,14 +113,14 @@ final class Frontend implements AutoCloseable {
             throw e;
         } catch (Exception e) {
             opened.values().forEach(this::discard);
-            throw new IllegalStateException("cannot begin to listen at " + opened.keySet(), e);
+            throw new IllegalStateException("failed to start listening on " + opened.keySet(), e);
         }
         connectors.entrySet().removeIf(entry -> {
-            boolean gone = !urls.contains(entry.getKey());
-            if (gone) {
+            boolean isObsolete = !urls.contains(entry.getKey());
+            if (isObsolete) {
                 discard(entry.getValue());
             }
-            return gone;
+            return isObsolete;
         });
         connectors.putAll(opened);
     }
@@ -153,7 +153,7 @@ final class Frontend implements AutoCloseable {
         try {
             connector.stop();
         } catch (Exception e) {
-            LOG.warn("the connections at port {} did not end cleanly", connector.getLocalPort(), e);
+            LOG.warn("failed to stop the connector on port {}", connector.getLocalPort(), e);
         }
         connector.unbind();
     }
@@ -162,7 +162,7 @@ final class Frontend implements AutoCloseable {
         try {
             jetty.start();
         } catch (Exception e) {
-            throw new IllegalStateException("the server at " + connectors.keySet() + " cannot be started", e);
+            throw new IllegalStateException("failed to start the frontend at " + connectors.keySet(), e);
         }
     }
 
@@ -176,12 +176,11 @@ final class Frontend implements AutoCloseable {
             }
         } catch (TimeoutException e) {
             LOG.warn(
-                    "{} requests at {} did not end within {}",
+                    "aborting {} in-flight requests at {} after waiting {} ms",
                     requests.getCurrentRequestCount(),
-                    connectors.keySet(),
-                    grace);
+                    connectors.keySet(), grace.toMillis());
         } catch (ExecutionException e) {
-            LOG.warn("the requests at {} did not end cleanly", connectors.keySet(), e);
+            LOG.warn("failed to drain requests at {}", connectors.keySet(), e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -192,7 +191,7 @@ final class Frontend implements AutoCloseable {
         try {
             jetty.stop();
         } catch (Exception e) {
-            LOG.warn("the server at {} did not stop cleanly", connectors.keySet(), e);
+            LOG.warn("failed to stop the frontend at {}", connectors.keySet(), e);
         }
     }
 }

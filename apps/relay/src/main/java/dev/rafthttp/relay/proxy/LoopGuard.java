@@ -22,7 +22,7 @@ import org.eclipse.jetty.util.Callback;
  * fails.
  */
 final class LoopGuard extends Handler.Wrapper {
-    private final RateLimitedLogger refusals = new RateLimitedLogger(LoopGuard.class);
+    private final RateLimitedLogger rejections = new RateLimitedLogger(LoopGuard.class);
     private final String relay;
     private final Predicate<String> isOwnInstance;
     private final MemberId proxied;
@@ -53,9 +53,8 @@ final class LoopGuard extends Handler.Wrapper {
         if (!isOurs && !isOwnPost(request)) {
             return super.handle(request, response, callback);
         }
-        refusals.warn(
-                "{} {} has come back to this relay, at the frontend of member {}: its next hop is a frontend of the"
-                        + " relay itself. Set the next hop to an address where a member listens",
+        rejections.warn(
+                "forwarding loop detected for {} {} to member {}: the next hop is this relay;" + " set it to the member's listen address",
                 request.getMethod(),
                 request.getHttpURI().getPath(),
                 proxied);
@@ -64,7 +63,7 @@ final class LoopGuard extends Handler.Wrapper {
         Content.Sink.write(
                 response,
                 true,
-                "the relay's next hop is the relay itself, at the frontend of member " + proxied + "\n",
+                "forwarding loop detected at the frontend of member " + proxied + "\n",
                 Rejections.lingering(request, response, callback));
         return true;
     }

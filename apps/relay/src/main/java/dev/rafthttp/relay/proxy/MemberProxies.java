@@ -117,7 +117,7 @@ public final class MemberProxies implements AutoCloseable {
      * Completes when it is safe to post to the member's next hop. Uplinks are exempt, because the other relay verifies
      * the recipient.
      */
-    private CompletionStage<Void> verifyAddressee(MemberId id) {
+    private CompletionStage<Void> verifyRecipient(MemberId id) {
         MemberProxy proxy = proxies.get(id);
         if (proxy == null || !topology.isDirect(id) || couplings.isAttachedFrom(id)) {
             return RaftCallback.ACCEPTED;
@@ -152,7 +152,7 @@ public final class MemberProxies implements AutoCloseable {
 
     /** Wraps the local member's handler, which serves the uplink, in an {@link UplinkDirectory}. */
     private Handler wrap(MemberId proxied, Handler handler) {
-        return topology.isLocal(proxied) ? new UplinkDirectory(this::otherUplinks, this::sawSender, handler) : handler;
+        return topology.isLocal(proxied) ? new UplinkDirectory(this::otherUplinks, this::onUnknownSender, handler) : handler;
     }
 
     private Map<MemberId, URI> otherUplinks() {
@@ -162,7 +162,7 @@ public final class MemberProxies implements AutoCloseable {
                 .collect(Collectors.toMap(RelayMember::id, RelayMember::nextHop));
     }
 
-    private void sawSender(MemberId sender) {
+    private void onUnknownSender(MemberId sender) {
         if (!proxies.containsKey(sender)) {
             unknownSender.set(sender);
         }
@@ -198,7 +198,7 @@ public final class MemberProxies implements AutoCloseable {
                 create(member).bind();
             }
             for (MemberProxy proxy : proxies.values()) {
-                members.forEach(proxy::meet);
+                members.forEach(proxy::putPeer);
                 proxy.start();
             }
         } catch (Throwable e) {
@@ -208,12 +208,12 @@ public final class MemberProxies implements AutoCloseable {
     }
 
     private MemberProxy create(RelayMember member) {
-        traffic.know(member.id());
+        traffic.register(member.id());
         Crossing crossing = new Crossing(
                 member.id(),
                 proxies::get,
                 removed::containsKey,
-                () -> verifyAddressee(member.id()),
+                () -> verifyRecipient(member.id()),
                 traffic,
                 events,
                 faults);
@@ -250,23 +250,23 @@ public final class MemberProxies implements AutoCloseable {
         removed.remove(member.id());
         couplings.forgetRemoval(member.id());
         for (MemberProxy other : proxies.values()) {
-            other.meet(member);
+            other.putPeer(member);
         }
         events.memberPut(member, proxy == null);
         LOG.info(
-                "member {} ({}) is at {}, next hop {}{}",
+                "{} member {} ({}): frontends {}, next hop {}{}", proxy == null ? "added" : "updated",
                 member.id(),
                 member.name(),
                 member.frontends(),
                 member.nextHop(),
-                member.learner() ? ", as a learner" : "");
+                member.learner() ? ", learner" : "");
     }
 
     private void add(RelayMember member) {
         MemberProxy proxy = create(member);
         try {
             proxy.bind();
-            proxies.values().forEach(other -> proxy.meet(other.member()));
+            proxies.values().forEach(other -> proxy.putPeer(other.member()));
             proxy.start();
         } catch (Throwable e) {
             proxies.remove(member.id());
@@ -282,14 +282,14 @@ public final class MemberProxies implements AutoCloseable {
             events.memberRemoved(removal);
         }
         for (MemberProxy other : proxies.values()) {
-            other.forget(member);
+            other.removePeer(member);
         }
         MemberProxy proxy = proxies.remove(member);
         couplings.forget(member);
         verifier.forget(member);
         if (proxy != null) {
             proxy.close();
-            LOG.info("member {} ({}) has been removed", member, proxy.member().name());
+            LOG.info("removed member {} ({})", member, proxy.member().name());
         }
     }
 

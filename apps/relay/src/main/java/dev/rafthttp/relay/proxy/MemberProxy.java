@@ -50,7 +50,7 @@ public final class MemberProxy implements AutoCloseable {
     private final Forwarder forwarder;
 
     /** The members that were added as peers. */
-    private final Set<MemberId> met = new HashSet<>();
+    private final Set<MemberId> peers = new HashSet<>();
 
     private boolean started;
     private volatile RelayMember member;
@@ -108,7 +108,7 @@ public final class MemberProxy implements AutoCloseable {
         Handler routed = new Router(paths, servlets, forwarder);
         Handler guarded = new LoopGuard(relay, isOwnInstance, member.id(), routed);
         Handler watched =
-                new RefusalWatch(member.id(), paths, traffic, events, sender -> heard(sender, traffic), guarded);
+                new RejectionReporter(member.id(), paths, traffic, events, sender -> markAlive(sender, traffic), guarded);
         this.frontend = new Frontend(
                 threads,
                 this::mayBeMember,
@@ -119,7 +119,7 @@ public final class MemberProxy implements AutoCloseable {
     }
 
     /** A request on behalf of a member behind an uplink proves only that its relay is running. */
-    private void heard(MemberId sender, Traffic traffic) {
+    private void markAlive(MemberId sender, Traffic traffic) {
         if (topology.isDirect(sender)) {
             traffic.raft().markAlive(sender);
         }
@@ -130,7 +130,7 @@ public final class MemberProxy implements AutoCloseable {
             case STREAM, MESSAGE, SNAPSHOT, UPLOAD ->
                 Refusal.isFromMember(topology.cluster(), request.getHeaders()::get);
             case PEER_API -> true;
-            case EXTRA, REFUSED -> false;
+            case EXTRA, REJECTED -> false;
         };
     }
 
@@ -151,7 +151,7 @@ public final class MemberProxy implements AutoCloseable {
         public boolean handle(Request request, Response response, Callback callback) throws Exception {
             Request.Handler handler = switch (paths.routeOf(request).kind()) {
                 case STREAM, MESSAGE, SNAPSHOT, UPLOAD -> transport;
-                case PEER_API, EXTRA, REFUSED -> others;
+                case PEER_API, EXTRA, REJECTED -> others;
             };
             return handler.handle(request, response, callback);
         }
@@ -188,7 +188,7 @@ public final class MemberProxy implements AutoCloseable {
         transport.start();
         frontend.start();
         started = true;
-        met.forEach(other -> couplings.addPeer(member.id(), other));
+        peers.forEach(other -> couplings.addPeer(member.id(), other));
     }
 
     /**
@@ -206,10 +206,10 @@ public final class MemberProxy implements AutoCloseable {
     }
 
     /** Adds a member as a peer, or updates its URL. */
-    void meet(RelayMember other) {
+    void putPeer(RelayMember other) {
         if (topology.arePeers(member.id(), other.id())) {
             List<URI> urls = List.of(other.nextHop());
-            if (met.add(other.id())) {
+            if (peers.add(other.id())) {
                 transport.addPeer(other.id(), urls, topology.dialect(other.id()));
                 // A dial before the transport has started would fail.
                 if (started) {
@@ -221,8 +221,8 @@ public final class MemberProxy implements AutoCloseable {
         }
     }
 
-    void forget(MemberId other) {
-        met.remove(other);
+    void removePeer(MemberId other) {
+        peers.remove(other);
         transport.removePeer(other);
     }
 

@@ -22,14 +22,14 @@ import java.util.Optional;
  */
 public final class RelayEvents implements Coupling.Listener {
     /** Keeps events timely without flooding the log during a long outage. */
-    static final Duration TOLD_EVERY = Duration.ofSeconds(10);
+    static final Duration COALESCE_INTERVAL = Duration.ofSeconds(10);
 
     private final Topology topology;
     private final Coalescer.Later later;
     private final EventLog.Buffer members;
     private final EventLog.Buffer lanes;
     private final EventLog.Buffer snapshots;
-    private final Coalescer<Rejection, String> refusals;
+    private final Coalescer<Rejection, String> rejections;
 
     private record Member(
             MemberId member,
@@ -54,7 +54,7 @@ public final class RelayEvents implements Coupling.Listener {
     private record Rejection(
             MemberId frontend, Optional<MemberId> from, RequestKind request, int status, boolean isDuplicateMember) {}
 
-    private record RequestRefused(
+    private record RequestRejected(
             MemberId frontend,
             Optional<MemberId> from,
             String request,
@@ -83,17 +83,17 @@ public final class RelayEvents implements Coupling.Listener {
         members = log.newBuffer();
         lanes = log.newBuffer();
         snapshots = log.newBuffer();
-        EventLog.Buffer refused = log.newLatestOnlyBuffer();
-        refusals = new Coalescer<>(
-                TOLD_EVERY.toMillis(),
-                (refusal, count, total, reason) -> refused.add(
-                        refusal.isDuplicateMember() ? "duplicate-member" : "request-refused",
-                        refusal.toString(),
-                        new RequestRefused(
-                                refusal.frontend(),
-                                refusal.from(),
-                                refusal.request().label(),
-                                refusal.status(),
+        EventLog.Buffer rejected = log.newLatestOnlyBuffer();
+        rejections = new Coalescer<>(
+                COALESCE_INTERVAL.toMillis(),
+                (rejection, count, total, reason) -> rejected.add(
+                        rejection.isDuplicateMember() ? "duplicate-member" : "request-refused",
+                        rejection.toString(),
+                        new RequestRejected(
+                                rejection.frontend(),
+                                rejection.from(),
+                                rejection.request().label(),
+                                rejection.status(),
                                 reason,
                                 count,
                                 total)));
@@ -173,8 +173,8 @@ public final class RelayEvents implements Coupling.Listener {
      *
      * @param from the sender, if it is a known member
      */
-    void requestRefused(MemberId frontend, Optional<MemberId> from, RequestKind request, int status, String reason) {
+    void requestRejected(MemberId frontend, Optional<MemberId> from, RequestKind request, int status, String reason) {
         boolean isDuplicateMember = reason.startsWith(Refusal.DUPLICATE_MEMBER.words());
-        refusals.add(new Rejection(frontend, from, request, status, isDuplicateMember), reason, later);
+        rejections.add(new Rejection(frontend, from, request, status, isDuplicateMember), reason, later);
     }
 }

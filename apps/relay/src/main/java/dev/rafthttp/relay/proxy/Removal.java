@@ -26,7 +26,7 @@ public record Removal(MemberId member, Optional<MemberId> reportedBy, Instant si
                 member, Optional.of(witness), Instant.now(), "member " + witness + " has confirmed the removal");
     }
 
-    static Removal told(MemberId member, RemovedMemberException cause) {
+    static Removal reported(MemberId member, RemovedMemberException cause) {
         return new Removal(member, Optional.of(cause.reportedBy()), Instant.now(), cause.getMessage());
     }
 }

@@ -37,8 +37,8 @@ public final class TargetVerifier {
 
     private record Check(URI target, long startNanos, CompletableFuture<Verdict> verdict) {}
 
-    private final Function<RelayMember, CompletableFuture<Verdict>> ask;
-    private final boolean asksFirst;
+    private final Function<RelayMember, CompletableFuture<Verdict>> probe;
+    private final boolean probesFirst;
     private final LongSupplier clock;
     private final Map<MemberId, Check> latest = new HashMap<>();
     private final Map<MemberId, Check> mismatches = new ConcurrentHashMap<>();
@@ -48,15 +48,15 @@ public final class TargetVerifier {
      * @param probesFirst if false, a target is trusted until it rejects a stream as misaddressed
      */
     public TargetVerifier(
-            Function<RelayMember, CompletableFuture<Verdict>> ask, boolean asksFirst, LongSupplier clock) {
-        this.ask = ask;
-        this.asksFirst = asksFirst;
+            Function<RelayMember, CompletableFuture<Verdict>> probe, boolean probesFirst, LongSupplier clock) {
+        this.probe = probe;
+        this.probesFirst = probesFirst;
         this.clock = clock;
     }
 
     /** Returns the verdict for a post to a member that has no open stream. */
     CompletionStage<Verdict> verify(RelayMember member) {
-        return asksFirst || isMisrouted(member) ? check(member) : CompletableFuture.completedStage(Verdict.MATCH);
+        return probesFirst || isMisrouted(member) ? check(member) : CompletableFuture.completedStage(Verdict.MATCH);
     }
 
     /** Probes the target, unless a probe is in flight or a verdict is cached. */
@@ -70,7 +70,7 @@ public final class TargetVerifier {
         }
         Check check = new Check(member.nextHop(), now, new CompletableFuture<>());
         latest.put(member.id(), check);
-        var unused = ask.apply(member).thenAccept(verdict -> {
+        var unused = probe.apply(member).thenAccept(verdict -> {
             mismatches.compute(member.id(), (id, earlier) -> verdict == Verdict.MISMATCH ? check : null);
             check.verdict.complete(verdict);
         });

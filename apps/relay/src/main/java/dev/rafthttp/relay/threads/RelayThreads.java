@@ -82,7 +82,7 @@ public final class RelayThreads implements AutoCloseable {
         try {
             pool.start();
         } catch (Exception e) {
-            throw new IllegalStateException("the relay's threads cannot be started", e);
+            throw new IllegalStateException("failed to start the relay's thread pool", e);
         }
     }
 
@@ -91,7 +91,7 @@ public final class RelayThreads implements AutoCloseable {
         try {
             pool.stop();
         } catch (Exception e) {
-            LOG.warn("the relay's threads did not end cleanly", e);
+            LOG.warn("failed to stop the relay's thread pool", e);
         }
         timer.close();
     }

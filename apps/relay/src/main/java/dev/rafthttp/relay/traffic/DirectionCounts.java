@@ -49,23 +49,23 @@ public final class DirectionCounts {
         out[type.getNumber()].add(messages);
     }
 
-    void snapshotBegun() {
+    void snapshotStarted() {
         snapshots.incrementAndGet();
     }
 
     /** Records that the receiver rejected an in-flight snapshot. The caller counts the drop. */
-    void snapshotRefused() {
-        takeSnapshot();
+    void snapshotRejected() {
+        decrementSnapshots();
     }
 
     /** Counts a finished snapshot as forwarded if it was started and not rejected. */
     public void snapshotEnded() {
-        if (takeSnapshot()) {
+        if (decrementSnapshots()) {
             out(MessageType.MsgSnap, 1);
         }
     }
 
-    private boolean takeSnapshot() {
+    private boolean decrementSnapshots() {
         return snapshots.getAndUpdate(count -> Math.max(0, count - 1)) > 0;
     }
 
@@ -107,11 +107,11 @@ public final class DirectionCounts {
                 drops.computeIfAbsent(drop.type(), any -> new TreeMap<>()).put(drop.reason(), count.sum()));
         Map<MessageType, TypeCounts> types = new EnumMap<>(MessageType.class);
         for (MessageType type : TYPES) {
-            long arrived = in[type.getNumber()].sum();
-            long left = out[type.getNumber()].sum();
+            long received = in[type.getNumber()].sum();
+            long forwarded = out[type.getNumber()].sum();
             Map<String, Long> lost = drops.getOrDefault(type, Map.of());
-            if (arrived > 0 || left > 0 || !lost.isEmpty()) {
-                types.put(type, new TypeCounts(arrived, left, lost));
+            if (received > 0 || forwarded > 0 || !lost.isEmpty()) {
+                types.put(type, new TypeCounts(received, forwarded, lost));
             }
         }
         return types;

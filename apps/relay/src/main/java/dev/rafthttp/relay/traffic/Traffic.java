@@ -45,7 +45,7 @@ public final class Traffic {
     }
 
     /** Starts counting the member's messages separately. */
-    public void know(MemberId member) {
+    public void register(MemberId member) {
         known.add(member);
     }
 
@@ -92,7 +92,7 @@ public final class Traffic {
         @Override
         public void sent(Lane lane, MessageType type, int messages, long bytes) {
             if (type == MessageType.MsgSnap) {
-                out.snapshotBegun();
+                out.snapshotStarted();
             } else {
                 out.out(type, messages);
             }
@@ -108,7 +108,7 @@ public final class Traffic {
                 out.dropped(type, reason.label());
             }
             if (type == MessageType.MsgSnap && reason == DropReason.REFUSED) {
-                out.snapshotRefused();
+                out.snapshotRejected();
             }
         }
 

@@ -25,7 +25,7 @@ public class MemberListFuzzTest {
 
     @ParameterizedTest
     @ArgumentsSource(FuzzCorpus.class)
-    void shouldRefuseAListOrTellItOnUnchangedWhateverItHolds(byte[] input) {
+    void shouldRejectOrRoundTripAnyInput(byte[] input) {
         fuzzerTestOneInput(input);
     }
 
@@ -33,11 +33,11 @@ public class MemberListFuzzTest {
         MemberList list;
         try {
             list = parse.get();
-        } catch (IllegalArgumentException refused) {
+        } catch (IllegalArgumentException rejected) {
             return;
         }
-        byte[] told = ListingMember.json(list).getBytes(StandardCharsets.UTF_8);
-        assertThat(MemberList.parse(list.cluster(), told)).isEqualTo(list);
+        byte[] serialized = ListingMember.json(list).getBytes(StandardCharsets.UTF_8);
+        assertThat(MemberList.parse(list.cluster(), serialized)).isEqualTo(list);
         assertThat(list.members()).extracting(ListedMember::id).doesNotHaveDuplicates();
     }
 }

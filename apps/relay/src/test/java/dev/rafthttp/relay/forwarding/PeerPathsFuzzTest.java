@@ -46,7 +46,7 @@ public class PeerPathsFuzzTest {
 
     @ParameterizedTest
     @ArgumentsSource(FuzzCorpus.class)
-    void shouldAgreeWithEtcdOrRefuseWhateverTheRequestLineIs(byte[] line) {
+    void shouldRouteLikeEtcdOrRejectAnyRequestLine(byte[] line) {
         fuzzerTestOneInput(line);
     }
 
@@ -64,8 +64,8 @@ public class PeerPathsFuzzTest {
     }
 
     private static void check(String method, Route route) {
-        assertThat(route.rejection().isPresent()).isEqualTo(route.kind() == Route.Kind.REFUSED);
-        if (route.kind() == Route.Kind.REFUSED) {
+        assertThat(route.rejection().isPresent()).isEqualTo(route.kind() == Route.Kind.REJECTED);
+        if (route.kind() == Route.Kind.REJECTED) {
             return;
         }
         Request onward = CLIENT.newRequest(HttpURI.build("http://next:1/")
@@ -82,7 +82,7 @@ public class PeerPathsFuzzTest {
                             case MESSAGE -> EtcdHandler.PIPELINE;
                             case SNAPSHOT -> EtcdHandler.SNAPSHOT;
                             case STREAM -> EtcdHandler.STREAM;
-                            case UPLOAD, PEER_API, EXTRA, REFUSED -> EtcdHandler.OTHER;
+                            case UPLOAD, PEER_API, EXTRA, REJECTED -> EtcdHandler.OTHER;
                         });
         if (route.kind() != Route.Kind.STREAM) {
             assertThat(onward.getMethod()).isEqualTo(method);

@@ -17,29 +17,29 @@ class PeerPathsTest {
     @ParameterizedTest
     @CsvSource({
         "GET:/metrics, GET, /metrics, EXTRA",
-        "GET:/metrics, GET, /metrics/a, REFUSED",
-        "GET:/metrics, POST, /metrics, REFUSED",
+        "GET:/metrics, GET, /metrics/a, REJECTED",
+        "GET:/metrics, POST, /metrics, REJECTED",
         "GET:/debug/*, GET, /debug/a/b, EXTRA",
-        "GET:/debug/*, GET, /debugger, REFUSED",
+        "GET:/debug/*, GET, /debugger, REJECTED",
         "HEAD:/version, HEAD, /version, PEER_API",
         "POST:/*, POST, /leases, PEER_API",
         "POST:/*, POST, /raft, MESSAGE",
         "POST:/*, POST, /raft/snapshot, SNAPSHOT",
-        "POST:/*, POST, /raft/other, REFUSED",
-        "POST:/*, POST, /a/../raft, REFUSED",
-        "PUT:/*, PUT, /raft, REFUSED",
+        "POST:/*, POST, /raft/other, REJECTED",
+        "POST:/*, POST, /a/../raft, REJECTED",
+        "PUT:/*, PUT, /raft, REJECTED",
         "GET:/*, GET, /raft/stream/message/b, STREAM",
     })
-    void shouldForwardMoreAndCheckNoLessWhenARuleIsAdded(String rule, String method, String target, Route.Kind kind) {
+    void shouldApplyExtraRuleWithoutBypassingRaftChecks(String rule, String method, String target, Route.Kind kind) {
         assertThat(kind(PeerPaths.ETCD.with(rule), method, target)).isEqualTo(kind);
     }
 
     @Test
-    void shouldKeepEarlierRulesAndLeaveTheOriginalWhenARuleIsAdded() {
+    void shouldReturnExtendedCopyWhenRuleIsAdded() {
         PeerPaths first = PeerPaths.ETCD.with("GET:/a");
 
         assertThat(kind(first.with("GET:/b"), "GET", "/a")).isEqualTo(Route.Kind.EXTRA);
-        assertThat(kind(first, "GET", "/b")).isEqualTo(Route.Kind.REFUSED);
+        assertThat(kind(first, "GET", "/b")).isEqualTo(Route.Kind.REJECTED);
     }
 
     @ParameterizedTest
@@ -55,9 +55,9 @@ class PeerPathsTest {
                 "/a",
                 "GET:"
             })
-    void shouldNameTheRuleWhenItIsMalformedOrBelowRaft(String rule) {
+    void shouldRejectMalformedRuleOrRaftPath(String rule) {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> PeerPaths.ETCD.with(rule))
-                .withMessage("\"" + rule + "\": expected " + PeerPaths.EXPECTED);
+                .withMessage("invalid path rule \"" + rule + "\": expected " + PeerPaths.EXPECTED);
     }
 }

@@ -30,9 +30,9 @@ class WireTypesTest {
         "7801, false, a new field",
         "3a022a00, false, a new field of an entry",
     })
-    void shouldFindOnlyWhatEtcdCannotDecode(String hex, boolean wrong, String what) throws IOException {
-        assertThat(WireTypes.areWrong(Message.parseFrom(HexFormat.of().parseHex(hex))))
-                .as(what)
-                .isEqualTo(wrong);
+    void shouldDetectOnlyFieldsUndecodableByEtcd(String hex, boolean expected, String description) throws IOException {
+        assertThat(WireTypes.hasMismatch(Message.parseFrom(HexFormat.of().parseHex(hex))))
+                .as(description)
+                .isEqualTo(expected);
     }
 }

@@ -140,9 +140,9 @@ class CouplingTest {
         coupling.onSinkRequested(request("b"));
         log.clear();
 
-        coupling.onSourceDialFailed(new RemovedMemberException(Relays.A, "says that this member has been removed"));
+        coupling.onSourceDialFailed(new RemovedMemberException(Relays.A, "member was removed"));
 
-        assertThat(log).contains("refuse b: says that this member has been removed");
+        assertThat(log).contains("refuse b: member was removed");
     }
 
     @Test
@@ -460,7 +460,7 @@ class CouplingTest {
     }
 
     @Test
-    void shouldStartOverWhenSourceDoesNotReopenInTime() {
+    void shouldRedialWhenSourceDoesNotReopenInTime() {
         Coupling coupling = attached(withDialedSource());
         coupling.onSourceClosed(new Reopening());
 
@@ -495,7 +495,7 @@ class CouplingTest {
     }
 
     @Test
-    void shouldCloseNextSourceThatOpensBeforeLossOfPreviousIsReported() {
+    void shouldCloseBothWhenNewSourceOpensBeforeOldOneCloses() {
         Coupling coupling = attached(withDialedSource());
 
         coupling.onSourceOpened();

@@ -53,7 +53,7 @@ class CouplingsTest {
 
     private final List<String> dials = new ArrayList<>();
     private final List<String> closed = new ArrayList<>();
-    private final List<String> refusals = new ArrayList<>();
+    private final List<String> rejections = new ArrayList<>();
     private final VirtualScheduler scheduler = new VirtualScheduler();
     private final Couplings couplings = new Couplings(
             BESIDE_A,
@@ -70,7 +70,7 @@ class CouplingsTest {
 
         @Override
         public void refuse(RaftTransportException cause) {
-            refusals.add(cause.getMessage());
+            rejections.add(cause.getMessage());
         }
     };
 
@@ -95,7 +95,7 @@ class CouplingsTest {
 
         @Override
         public CompletionStage<Void> sendWithBackpressure(Envelope envelope) {
-            throw new AssertionError("nothing is sent");
+            throw new AssertionError("unexpected send");
         }
 
         @Override
@@ -198,11 +198,11 @@ class CouplingsTest {
     }
 
     @Test
-    void shouldRejectRequestsForStreamsThatTheRelayDials() {
+    void shouldRejectStreamRequestInWrongDialect() {
         couplings.of(Relays.B, NO_POSTS).requested(Relays.A, StreamType.MESSAGE, Direction.INBOUND, rejected);
         ofA.requested(Relays.B, StreamType.MESSAGE, Direction.OUTBOUND, rejected);
 
-        assertThat(refusals).hasSize(2).allMatch(refusal -> refusal.contains("wrong dialect"));
+        assertThat(rejections).hasSize(2).allMatch(rejection -> rejection.contains("wrong dialect"));
     }
 
     @Test
@@ -216,7 +216,7 @@ class CouplingsTest {
         scheduler.advance(Duration.ofSeconds(5));
         ofA.requested(Relays.B, StreamType.MESSAGE, Direction.INBOUND, rejected);
 
-        assertThat(refusals).containsExactly("b was removed", "no reader is waiting for b → a (message)");
+        assertThat(rejections).containsExactly("b was removed", "no reader is waiting for b → a (message)");
     }
 
     @Test
@@ -241,6 +241,6 @@ class CouplingsTest {
 
         couplings.forget(Relays.A);
 
-        assertThat(refusals).singleElement().asString().contains("has been removed");
+        assertThat(rejections).singleElement().asString().contains("has been removed");
     }
 }

@@ -28,14 +28,14 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class MemberProxiesTest {
-    private static final Error FAILURE = new OutOfMemoryError("of this test");
+    private static final Error FAILURE = new OutOfMemoryError("simulated");
 
     private final RelayThreads threads = new RelayThreads();
     private final URI frontend = FreeUrls.next();
     private final RelayMember member = Relays.member(Relays.A, frontend, FreeUrls.next());
 
     /** A list that contains one member and throws when the second is read. */
-    private class Failing extends AbstractList<RelayMember> {
+    private class FailingList extends AbstractList<RelayMember> {
         @Override
         public RelayMember get(int index) {
             if (index > 0) {
@@ -73,21 +73,21 @@ class MemberProxiesTest {
                 Relays.trustingVerifier());
     }
 
-    private void assertIsReleased() {
+    private void assertPortReleased() {
         assertThatCode(() -> new ServerSocket(frontend.getPort(), 1, InetAddress.getLoopbackAddress()).close())
                 .doesNotThrowAnyException();
     }
 
     @Test
-    void shouldReleaseTheFrontendsWhenAnErrorEndsTheBinding() {
-        assertThatThrownBy(() -> proxies().start(new Failing())).isSameAs(FAILURE);
+    void shouldReleasePortsWhenErrorOccursDuringBind() {
+        assertThatThrownBy(() -> proxies().start(new FailingList())).isSameAs(FAILURE);
 
-        assertIsReleased();
+        assertPortReleased();
     }
 
     @Test
-    void shouldReleaseTheFrontendsWhenAnErrorEndsTheStartAfterTheBinding() {
-        List<RelayMember> members = new Failing() {
+    void shouldReleasePortsWhenErrorOccursAfterBind() {
+        List<RelayMember> members = new FailingList() {
             @Override
             public int size() {
                 return 1;
@@ -101,12 +101,12 @@ class MemberProxiesTest {
 
         assertThatThrownBy(() -> proxies().start(members)).isSameAs(FAILURE);
 
-        assertIsReleased();
+        assertPortReleased();
     }
 
     /** {@code /healthz} submits a task to each of these threads. */
     @Test
-    void shouldListTheThreadWhenAFrontendWaitsForIt() {
+    void shouldExposeFrontendThreadsForHealthCheck() {
         try (MemberProxies proxies = proxies()) {
             proxies.start(List.of(member));
             Set<String> ran = ConcurrentHashMap.newKeySet();

@@ -15,7 +15,7 @@ class TopologyTest {
             new Topology(Relays.CLUSTER, Optional.of(Relays.A), Optional.of(UPLINK), Optional.empty());
 
     @Test
-    void shouldTalkToAllTheOthersInEtcdsDialectWhenAlone() {
+    void shouldConnectAllMembersInEtcdDialectWhenStandalone() {
         Topology alone = Relays.alone();
 
         assertThat(alone.arePeers(Relays.B, Relays.C)).isTrue();
@@ -25,7 +25,7 @@ class TopologyTest {
     }
 
     @Test
-    void shouldTalkToTheMemberBesideItOnlyWhenProxyingAnother() {
+    void shouldConnectRemoteProxiesOnlyToLocalMember() {
         assertThat(BESIDE_A.arePeers(Relays.B, Relays.A)).isTrue();
         assertThat(BESIDE_A.arePeers(Relays.B, Relays.C)).isFalse();
         assertThat(BESIDE_A.dialect(Relays.A)).isEqualTo(Dialect.ETCD);
@@ -33,7 +33,7 @@ class TopologyTest {
     }
 
     @Test
-    void shouldTalkToTheOthersOverUplinksWhenProxyingTheMemberBesideIt() {
+    void shouldConnectLocalProxyToUplinks() {
         assertThat(BESIDE_A.arePeers(Relays.A, Relays.B)).isTrue();
         assertThat(BESIDE_A.arePeers(Relays.A, Relays.C)).isTrue();
         assertThat(BESIDE_A.dialect(Relays.B)).isEqualTo(Dialect.PUSH);
@@ -41,7 +41,7 @@ class TopologyTest {
     }
 
     @Test
-    void shouldListenAtTheUplinkWhenProxyingTheMemberBesideIt() {
+    void shouldListenOnUplinkForLocalMember() {
         URI frontend = URI.create("http://127.0.0.1:11380");
         URI nextHop = URI.create("http://127.0.0.1:21380");
 

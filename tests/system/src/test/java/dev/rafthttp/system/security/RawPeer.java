@@ -50,7 +50,7 @@ record RawPeer(MemberId id, URI url, SSLContext tls, String version) {
     private Response send(String methodAndTarget, String headers, byte[] body) {
         ByteArrayOutputStream request = new ByteArrayOutputStream();
         request.writeBytes(ascii(methodAndTarget + " HTTP/1.1\nHost: " + url.getHost() + "\nX-Server-From: " + id
-                + "\nX-Raft-To: " + Relays.A + "\n" + Relays.OF_CLUSTER + headers + "\n\n"));
+                + "\nX-Raft-To: " + Relays.A + "\n" + Relays.CLUSTER_HEADERS + headers + "\n\n"));
         request.writeBytes(body);
         try (Socket socket = connect()) {
             try {

@@ -25,11 +25,11 @@ import java.util.OptionalInt;
 import java.util.stream.Collectors;
 
 /** A restartable relay with discovery enabled and a short polling interval. */
-final class FollowingRelay implements AutoCloseable {
+final class DiscoveringRelay implements AutoCloseable {
     private final RelayOptions options;
     private Relay relay;
 
-    FollowingRelay(Topology topology, DiscoveryOptions discovery, Identity identity, Path state) {
+    DiscoveringRelay(Topology topology, DiscoveryOptions discovery, Identity identity, Path state) {
         options = new RelayOptions(
                 topology,
                 identity.members(),
@@ -74,11 +74,11 @@ final class FollowingRelay implements AutoCloseable {
     }
 
     /** Waits until the member is unrouted with a reason that contains the text. */
-    void awaitUnrouted(MemberId id, String words) {
-        await().untilAsserted(() -> assertThat(whyUnrouted(id)).contains(words));
+    void awaitUnrouted(MemberId id, String text) {
+        await().untilAsserted(() -> assertThat(unroutedReason(id)).contains(text));
     }
 
-    private String whyUnrouted(MemberId id) {
+    private String unroutedReason(MemberId id) {
         return status("unrouted").stream()
                 .filter(member -> member.get("id").getAsString().equals(id.toString()))
                 .map(member -> member.get("reason").getAsString())

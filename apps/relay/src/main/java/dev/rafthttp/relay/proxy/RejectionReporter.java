@@ -23,7 +23,7 @@ import org.eclipse.jetty.util.Callback;
  * Publishes an event for each stream, post or snapshot request that the relay or the proxied member rejects, and counts
  * decoding failures. Thread-safe.
  */
-final class RefusalWatch extends Handler.Wrapper {
+final class RejectionReporter extends Handler.Wrapper {
     private static final Set<Refusal> UNDECODABLE =
             Set.of(Refusal.POST_NO_MESSAGE, Refusal.SNAPSHOT_NO_MESSAGE, Refusal.BODY_ENCODED);
 
@@ -31,32 +31,32 @@ final class RefusalWatch extends Handler.Wrapper {
     private final PeerPaths paths;
     private final Traffic traffic;
     private final RelayEvents events;
-    private final Consumer<MemberId> unserved;
+    private final Consumer<MemberId> onUnavailable;
 
     /**
      * @param frontend the member that the frontend represents
-     * @param unserved notified of each sender that is rejected because the proxied member is unavailable
+     * @param onUnavailable notified of each sender that is rejected because the proxied member is unavailable
      */
-    RefusalWatch(
+    RejectionReporter(
             MemberId frontend,
             PeerPaths paths,
             Traffic traffic,
             RelayEvents events,
-            Consumer<MemberId> unserved,
+            Consumer<MemberId> onUnavailable,
             Handler next) {
         super(next);
         this.frontend = frontend;
         this.paths = paths;
         this.traffic = traffic;
         this.events = events;
-        this.unserved = unserved;
+        this.onUnavailable = onUnavailable;
     }
 
     @Override
     public boolean handle(Request request, Response response, Callback callback) throws Exception {
         Optional<RelayEvents.RequestKind> kind = kind(paths.routeOf(request));
         return super.handle(
-                request, kind.isEmpty() ? response : new WatchedResponse(request, response, kind.get()), callback);
+                request, kind.isEmpty() ? response : new CapturingResponse(request, response, kind.get()), callback);
     }
 
     private static Optional<RelayEvents.RequestKind> kind(Route route) {
@@ -64,7 +64,7 @@ final class RefusalWatch extends Handler.Wrapper {
             case STREAM -> Optional.of(RelayEvents.RequestKind.STREAM);
             case MESSAGE -> Optional.of(RelayEvents.RequestKind.POST);
             case SNAPSHOT, UPLOAD -> Optional.of(RelayEvents.RequestKind.SNAPSHOT);
-            case PEER_API, EXTRA, REFUSED -> Optional.empty();
+            case PEER_API, EXTRA, REJECTED -> Optional.empty();
         };
     }
 
@@ -79,14 +79,14 @@ final class RefusalWatch extends Handler.Wrapper {
     }
 
     /** Captures the body of an error response. */
-    private final class WatchedResponse extends Response.Wrapper {
+    private final class CapturingResponse extends Response.Wrapper {
         /** Enough for a typical error message from a member or proxy. */
         private static final int MAX_BYTES = 256;
 
         private final RelayEvents.RequestKind kind;
-        private final ByteArrayOutputStream words = new ByteArrayOutputStream(0);
+        private final ByteArrayOutputStream body = new ByteArrayOutputStream(0);
 
-        WatchedResponse(Request request, Response response, RelayEvents.RequestKind kind) {
+        CapturingResponse(Request request, Response response, RelayEvents.RequestKind kind) {
             super(request, response);
             this.kind = kind;
         }
@@ -94,11 +94,11 @@ final class RefusalWatch extends Handler.Wrapper {
         @Override
         public void write(boolean last, ByteBuffer content, Callback callback) {
             if (HttpStatus.isClientError(getStatus()) || HttpStatus.isServerError(getStatus())) {
-                keep(content);
+                capture(content);
                 // The servlet container issues a second last write.
                 if (last && !hasLastWrite()) {
                     Optional<MemberId> sender = sender(getRequest());
-                    events.requestRefused(frontend, sender, kind, getStatus(), text());
+                    events.requestRejected(frontend, sender, kind, getStatus(), text());
                     if (Refusal.statedBy(getStatus(), text())
                             .filter(UNDECODABLE::contains)
                             .isPresent()) {
@@ -107,23 +107,23 @@ final class RefusalWatch extends Handler.Wrapper {
                                 .undecodable();
                     }
                     if (HttpStatus.isServerError(getStatus())) {
-                        sender.ifPresent(unserved);
+                        sender.ifPresent(onUnavailable);
                     }
                 }
             }
             super.write(last, content, callback);
         }
 
-        private void keep(ByteBuffer content) {
+        private void capture(ByteBuffer content) {
             if (content != null) {
-                byte[] some = new byte[Math.min(content.remaining(), MAX_BYTES - words.size())];
-                content.duplicate().get(some);
-                words.write(some, 0, some.length);
+                byte[] bytes = new byte[Math.min(content.remaining(), MAX_BYTES - body.size())];
+                content.duplicate().get(bytes);
+                body.write(bytes, 0, bytes.length);
             }
         }
 
         private String text() {
-            return LogText.oneLine(words.toString(StandardCharsets.UTF_8)).strip();
+            return LogText.oneLine(body.toString(StandardCharsets.UTF_8)).strip();
         }
     }
 }
