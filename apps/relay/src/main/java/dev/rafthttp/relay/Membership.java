@@ -123,8 +123,17 @@ final class Membership {
                 saved.learner());
     }
 
-    /** Starts the member proxies. */
+    /**
+     * Starts the member proxies.
+     *
+     * @throws CannotRunException if a frontend cannot be bound, or the heap is too small for the members
+     */
     synchronized void start() {
+        try {
+            proxies.checkPeerLimit(all());
+        } catch (IllegalStateException e) {
+            throw new CannotRunException("cannot relay " + all().size() + " members: " + e.getMessage(), e);
+        }
         if (isNewlyLearned) {
             all().forEach(this::checkScheme);
             learned.orElseThrow().write(topology, state.learned());
@@ -219,8 +228,8 @@ final class Membership {
      * Adds or updates a member on behalf of the API. The membership is unchanged on failure.
      *
      * @throws IllegalArgumentException if the name or a URL is in use, or a next hop points to this relay
-     * @throws RejectedRequestException if the member limit is reached
-     * @throws CannotRunException if a frontend cannot be bound, or the heap is too small for another member
+     * @throws RejectedRequestException if the member limit is reached, or the heap is too small for another member
+     * @throws CannotListenException if a frontend cannot be bound
      * @throws StateFileException if the change cannot be persisted
      */
     synchronized void put(RelayMember member) {
@@ -241,9 +250,8 @@ final class Membership {
     }
 
     private void put(RelayMember member, ChangesFile.Changes<RelayMember> changes) {
-        int count = state.members.size();
-        if (find(member.id()).isEmpty() && count >= ApiSettings.MAX_PEERS) {
-            throw RejectedRequestException.conflict("cannot add member " + member.id() + ": the limit is " + ApiSettings.MAX_PEERS + " members");
+        if (find(member.id()).isEmpty()) {
+            checkCapacity(member);
         }
         findByName(member.name()).filter(other -> !other.equals(member.id())).ifPresent(other -> {
             throw new IllegalArgumentException(
@@ -259,6 +267,19 @@ final class Membership {
             throw e;
         }
         state = next;
+    }
+
+    /** Checks the limits up front, because a failure while adding peers would leave the member partly connected. */
+    private void checkCapacity(RelayMember added) {
+        String prefix = "cannot add member " + added.id() + ": ";
+        if (state.members.size() >= ApiSettings.MAX_PEERS) {
+            throw RejectedRequestException.conflict(prefix + "the limit is " + ApiSettings.MAX_PEERS + " members");
+        }
+        try {
+            proxies.checkPeerLimit(List.of(added));
+        } catch (IllegalStateException e) {
+            throw RejectedRequestException.conflict(prefix + e.getMessage());
+        }
     }
 
     private void save(State before, State after) {

@@ -8,6 +8,7 @@ import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.faults.FaultInjector;
 import dev.rafthttp.admin.http.CannotListenException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
@@ -185,6 +186,24 @@ public final class MemberProxies implements AutoCloseable {
         } catch (IOException e) {
             throw new CannotListenException(url, e);
         }
+    }
+
+    /**
+     * Checks that the heap can support proxies for these members in addition to the running ones. Each pair of
+     * connected members needs two peers, one in each proxy.
+     *
+     * @throws IllegalStateException if the heap is too small
+     */
+    public synchronized void checkPeerLimit(Collection<RelayMember> added) {
+        List<MemberId> members = new ArrayList<>(proxies.keySet());
+        int peers = 0;
+        for (RelayMember member : added) {
+            for (MemberId other : members) {
+                peers += topology.arePeers(member.id(), other) ? 2 : 0;
+            }
+            members.add(member.id());
+        }
+        MemoryBudget.ofProcess().checkPeerLimit(peers);
     }
 
     /**
