@@ -40,6 +40,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Forwards the messages that arrive at one member's proxy to that member, through the sender's proxy. Routing uses the
@@ -250,14 +251,7 @@ final class Crossing implements RaftCallback, PostForwarder {
     @Override
     public void reportSnapshot(Envelope snapshot, SnapshotStatus status) {
         traffic.of(proxied, snapshot.peer()).snapshotEnded();
-        long suppressed = snapshotLog.acquire();
-        if (suppressed >= 0) {
-            LOG.info(
-                    "snapshot from member {} to member {} ended with status {}{}",
-                    proxied,
-                    snapshot.peer(),
-                    status, suppressed == 0 ? "" : " (" + suppressed + " similar messages suppressed)");
-        }
+        snapshotLog.log(LOG, Level.INFO, "snapshot from member {} to member {} ended with status {}", proxied, snapshot.peer(), status);
     }
 
     @Override
