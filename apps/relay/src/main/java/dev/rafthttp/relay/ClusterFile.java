@@ -120,7 +120,6 @@ final class ClusterFile {
 
     private StateFileException mismatch(String found, String expected) {
         return new StateFileException(
-                path,
-                "belongs to " + found + ", not " + expected + "; use a different --state-dir or move the file");
+                path, "belongs to " + found + ", not " + expected + "; use a different --state-dir or move the file");
     }
 }

@@ -95,7 +95,11 @@ public record IdentityLookup(
                 .filter(found -> cluster.orElse(found).equals(found))
                 .collect(Collectors.toSet());
         if (clusters.size() != 1) {
-            throw new RetryableException((clusters.isEmpty() ? "no member list" + cluster.map(id -> " for cluster " + id).orElse("") : "conflicting cluster IDs") + " (" + describe(replies) + ")");
+            throw new RetryableException((clusters.isEmpty()
+                            ? "no member list"
+                                    + cluster.map(id -> " for cluster " + id).orElse("")
+                            : "conflicting cluster IDs")
+                    + " (" + describe(replies) + ")");
         }
         // Prefer the longest list, because a stale one usually lacks the newest member.
         MemberList list = replies.stream()
@@ -127,8 +131,9 @@ public record IdentityLookup(
     }
 
     private Identity localIdentity(String name, MemberList list) throws RetryableException {
-        List<ListedMember> found =
-                list.members().stream().filter(member -> member.hasNameOrId(name)).toList();
+        List<ListedMember> found = list.members().stream()
+                .filter(member -> member.hasNameOrId(name))
+                .toList();
         if (found.isEmpty()) {
             // WIRE: "etcdctl member add" does not send the name. A member publishes its name after joining.
             found = list.members().stream()

@@ -18,7 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Chooses the name, frontends and next hop of listed members, and applies them to the {@link Membership}. Stateless. */
+/** Applies the name, frontends and next hop of each listed member to the {@link Membership}. Stateless. */
 final class MemberRouter {
     private final Topology topology;
     private final DiscoveryOptions discovery;
@@ -91,7 +91,7 @@ final class MemberRouter {
         }
     }
 
-    /** A known target is kept until it fails. For uplinks, the API overrides the options, which override the saved state. */
+    /** Keeps a known target until it fails. For uplinks, prefers the API, then the options, then the saved state. */
     private URI nextHop(
             ListedMember member, String name, Optional<RelayMember> present, Map<MemberId, URI> reportedUplinks)
             throws NoRouteException {

@@ -145,7 +145,8 @@ final class Membership {
 
     private void checkScheme(RelayMember member) {
         if (!topology.allowsNextHop(member.nextHop())) {
-            throw new CannotRunException("cannot use target " + member.nextHop() + " for member " + member.id() + ": the scheme must be " + topology.scheme() + " to match --listen-uplink");
+            throw new CannotRunException("cannot use target " + member.nextHop() + " for member " + member.id()
+                    + ": the scheme must be " + topology.scheme() + " to match --listen-uplink");
         }
     }
 
@@ -254,8 +255,7 @@ final class Membership {
             checkCapacity(member);
         }
         findByName(member.name()).filter(other -> !other.equals(member.id())).ifPresent(other -> {
-            throw new IllegalArgumentException(
-                    "name \"" + member.name() + "\" is already used by member " + other);
+            throw new IllegalArgumentException("name \"" + member.name() + "\" is already used by member " + other);
         });
         checkUrls(member);
         State next = state.with(member, changes);
@@ -317,8 +317,7 @@ final class Membership {
         for (URI url : topology.listens(other)) {
             if (topology.listens(member).contains(url)) {
                 throw new IllegalArgumentException(
-                        "URL \"" + url + "\" is already used by member " + other.id() + " ("
-                                + other.name() + ")");
+                        "URL \"" + url + "\" is already used by member " + other.id() + " (" + other.name() + ")");
             }
         }
     }
@@ -339,7 +338,9 @@ final class Membership {
     private void checkNoLoop(RelayMember member, List<URI> listeners) {
         for (URI listener : listeners) {
             if (LocalAddresses.reaches(member.nextHop(), listener)) {
-                throw new IllegalArgumentException("cannot use " + topology.nextHopName(member.id()) + " " + member.nextHop() + " for member " + member.id() + ": the relay itself listens on " + listener);
+                throw new IllegalArgumentException(
+                        "cannot use " + topology.nextHopName(member.id()) + " " + member.nextHop() + " for member "
+                                + member.id() + ": the relay itself listens on " + listener);
             }
         }
     }

@@ -176,7 +176,8 @@ final class MembershipWatcher implements AutoCloseable {
         Map<RelayMember, CompletableFuture<MemberListClient.Reply>> known = new LinkedHashMap<>();
         membership.all().stream()
                 .filter(member -> !topology.isLocal(member.id()))
-                .forEach(member -> known.put(member, client.fetchViaUplink(member.nextHop(), Optional.of(member.id()))));
+                .forEach(
+                        member -> known.put(member, client.fetchViaUplink(member.nextHop(), Optional.of(member.id()))));
         List<CompletableFuture<MemberListClient.Reply>> others = discovery.uplinks().values().stream()
                 .filter(url -> known.keySet().stream()
                         .noneMatch(member -> member.nextHop().equals(url)))

@@ -60,8 +60,10 @@ public final class Relay implements Service {
     /** @param observer called for every message on the forwarding path; must not block */
     public Relay(RelayOptions initialOptions, Consumer<Message> observer) {
         Map<MemberId, String> names = new ConcurrentHashMap<>();
-        options = initialOptions.withTopology(initialOptions.topology().withMemberNames(id -> names.getOrDefault(id, id.toString())));
-        directories = new Directories("the relay of cluster " + options.topology().cluster());
+        options = initialOptions.withTopology(
+                initialOptions.topology().withMemberNames(id -> names.getOrDefault(id, id.toString())));
+        directories =
+                new Directories("the relay of cluster " + options.topology().cluster());
         instruments = Instruments.of(
                 options.experiment(), options.topology().local(), routed -> observer.accept(routed.message()));
         traffic = new Traffic(instruments);
@@ -157,11 +159,9 @@ public final class Relay implements Service {
         LOG.info(
                 "relay started for cluster {} ({}), members {}, API at {}",
                 options.topology().cluster(),
-                options.topology()
-                        .local()
-                        .map(local -> "local member " + local)
-                        .orElse("standalone"),
-                membership.all().stream().map(RelayMember::name).toList(), options.api().listen());
+                options.topology().local().map(local -> "local member " + local).orElse("standalone"),
+                membership.all().stream().map(RelayMember::name).toList(),
+                options.api().listen());
     }
 
     @Override

@@ -43,9 +43,7 @@ final class RelayMetrics {
         RelayMetrics metrics = new RelayMetrics(membership, traffic);
         return List.of(
                 metrics.types(
-                        "rafthttp_relay_sent_messages_total",
-                        "Messages forwarded to the receiver",
-                        TypeCounts::out),
+                        "rafthttp_relay_sent_messages_total", "Messages forwarded to the receiver", TypeCounts::out),
                 metrics.drops(),
                 metrics.directions(
                         "rafthttp_relay_in_doubt_messages_total",

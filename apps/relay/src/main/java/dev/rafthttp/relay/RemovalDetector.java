@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Removes members from the {@link Membership} once the cluster confirms their removal. Absence from a member list is not
+ * Removes members from the {@link Membership} once the cluster confirms their removal. Absence from a list is not
  * enough, because the list may be stale. The member that served the list must also respond with 410. Not thread-safe.
  */
 final class RemovalDetector {

@@ -28,7 +28,7 @@ record Unrouted(MemberId id, String name, List<URI> peerUrls, String reason) {
                 sender,
                 sender.toString(),
                 List.of(),
-                "unknown to all reachable relays; add its relay to --uplinks, or use PUT "
-                        + MembersApi.PATH + "/" + sender);
+                "unknown to all reachable relays; add its relay to --uplinks, or use PUT " + MembersApi.PATH + "/"
+                        + sender);
     }
 }

@@ -96,7 +96,8 @@ class MembersFileTest {
     @Test
     void shouldReportDuplicateJsonKey() throws IOException {
         Files.writeString(
-                directory.resolve("members.json"), "{\"cluster\":\"c1\",\"put\":[],\"removed\":[\"a\"],\"removed\":[]}");
+                directory.resolve("members.json"),
+                "{\"cluster\":\"c1\",\"put\":[],\"removed\":[\"a\"],\"removed\":[]}");
 
         assertThatExceptionOfType(StateFileException.class)
                 .isThrownBy(() -> MemberDocument.file(directory, ALONE).read())

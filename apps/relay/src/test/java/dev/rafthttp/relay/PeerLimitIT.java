@@ -70,10 +70,12 @@ class PeerLimitIT {
 
             assertThat(relay.status("proxies"))
                     .hasSize(2)
-                    .allSatisfy(proxy -> assertThat(proxy.getAsJsonArray("peers")).hasSize(1));
+                    .allSatisfy(
+                            proxy -> assertThat(proxy.getAsJsonArray("peers")).hasSize(1));
             assertThat(relay.request("PUT /v1/members/c", "{\"target\":\"" + c.nextHop() + "\"}"))
                     .contains(" 409 ", "cannot add member c: too many peers");
-            await().untilAsserted(() -> assertThat(postHeartbeat(a.frontends().get(0))).startsWith("HTTP/1.1 204 "));
+            await().untilAsserted(() ->
+                    assertThat(postHeartbeat(a.frontends().get(0))).startsWith("HTTP/1.1 204 "));
 
             releasePeers(1);
 
@@ -88,7 +90,9 @@ class PeerLimitIT {
     private static String postHeartbeat(URI frontend) {
         byte[] message = Relays.heartbeatOfB();
         try (RawConnection client = RawConnection.to(frontend)) {
-            return client.send(Relays.headersOfB("POST /raft", message.length)).send(message).headers();
+            return client.send(Relays.headersOfB("POST /raft", message.length))
+                    .send(message)
+                    .headers();
         }
     }
 

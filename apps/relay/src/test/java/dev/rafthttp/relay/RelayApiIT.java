@@ -73,7 +73,8 @@ class RelayApiIT {
         target.close();
     }
 
-    private HttpResponse<String> request(String method, String path, String body) throws IOException, InterruptedException {
+    private HttpResponse<String> request(String method, String path, String body)
+            throws IOException, InterruptedException {
         return http.send(
                 HttpRequest.newBuilder(options.api().listen().resolve(path))
                         .method(method, BodyPublishers.ofString(body))
@@ -394,15 +395,13 @@ class RelayApiIT {
             assertBadRequest(
                     "/v1/members/b",
                     member("b", Relays.freeUrl(), loop),
-                    "cannot use target " + loop + " for member b: the relay itself listens on "
-                            + frontend);
+                    "cannot use target " + loop + " for member b: the relay itself listens on " + frontend);
         }
         URI frontendAtTarget = URI.create("http://localhost:" + target.url().getPort());
         assertBadRequest(
                 "/v1/members/b",
                 member("b", frontendAtTarget, Relays.freeUrl()),
-                "cannot use target " + target.url() + " for member a: the relay itself listens on "
-                        + frontendAtTarget);
+                "cannot use target " + target.url() + " for member a: the relay itself listens on " + frontendAtTarget);
         assertThat(request("POST", "/v1/members/b", "").statusCode()).isEqualTo(405);
         assertThat(request("POST", "/v1/status", "").statusCode()).isEqualTo(405);
         assertThat(request("GET", "/v1/members/b", "").statusCode()).isEqualTo(404);

@@ -115,7 +115,8 @@ class RelayRateIT {
             forwarded
                     .get(LIMITS.unauthenticatedConnections())
                     .send("HTTP/1.1 204 No Content\nX-Etcd-Cluster-ID: cafe\n\n");
-            assertThat(clients.get(LIMITS.unauthenticatedConnections()).headers()).startsWith("HTTP/1.1 204 ");
+            assertThat(clients.get(LIMITS.unauthenticatedConnections()).headers())
+                    .startsWith("HTTP/1.1 204 ");
         } finally {
             clients.forEach(RawConnection::close);
             forwarded.forEach(RawConnection::close);

@@ -51,7 +51,8 @@ class RelaySafetyIT {
     }
 
     private JsonObject safety(RelayOptions options) throws IOException, InterruptedException {
-        return JsonParser.parseString(request("GET", options, "/v1/safety").body()).getAsJsonObject();
+        return JsonParser.parseString(request("GET", options, "/v1/safety").body())
+                .getAsJsonObject();
     }
 
     @Test

@@ -70,7 +70,8 @@ class RelayStartTest {
             Path state = directory.resolve("state");
 
             assertThatExceptionOfType(CannotRunException.class)
-                    .isThrownBy(() -> startAndClose(options(Relays.freeUrl(), Relays.freeUrl(), Relays.freeUrl(), "state")))
+                    .isThrownBy(
+                            () -> startAndClose(options(Relays.freeUrl(), Relays.freeUrl(), Relays.freeUrl(), "state")))
                     .withMessage("--state-dir \"" + state + "\": cannot lock the directory: " + state.toRealPath()
                             + " is in use by the relay of cluster cafe, " + SELF);
         }

@@ -83,7 +83,9 @@ class RemovalIT {
             for (Map<String, String> headers : List.of(
                     Map.<String, String>of(), Map.of("X-Etcd-Cluster-ID", "beef", "X-Server-Version", "3.6.0"))) {
                 a.respond(status, headers);
-                assertThat(requestStreamUntilDialed()).as("%d with %s", status, headers).startsWith("HTTP/1.1 502 ");
+                assertThat(requestStreamUntilDialed())
+                        .as("%d with %s", status, headers)
+                        .startsWith("HTTP/1.1 502 ");
             }
         }
         a.respond(410, Map.of("X-Etcd-Cluster-ID", "cafe"));

@@ -90,7 +90,8 @@ class UplinkEncodingIT {
         // Changes the type, but keeps the message valid.
         altered[1] ^= 1;
 
-        RawConnection rejected = closeLater(RawConnection.to(uplinkOfA)).send(headers).send(altered);
+        RawConnection rejected =
+                closeLater(RawConnection.to(uplinkOfA)).send(headers).send(altered);
 
         assertThat(rejected.headers()).startsWith("HTTP/1.1 400 ");
         assertThat(rejected.beginsWith("checksum mismatch")).isTrue();

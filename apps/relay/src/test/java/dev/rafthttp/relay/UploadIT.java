@@ -251,7 +251,8 @@ class UploadIT {
         "412, cluster ID mismatch, true, 412",
         "500, failed to save KV snapshot (full), true, 500"
     })
-    void shouldForwardRejectionAndReserve403ForRemoval(int memberStatus, String text, boolean isMember, int expectedStatus) {
+    void shouldForwardRejectionAndReserve403ForRemoval(
+            int memberStatus, String text, boolean isMember, int expectedStatus) {
         status = memberStatus;
         responseBody = text;
         sendsClusterId = isMember;

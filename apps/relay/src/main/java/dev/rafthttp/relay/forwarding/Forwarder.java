@@ -160,7 +160,9 @@ public final class Forwarder extends ProxyHandler.Reverse {
         if (!isChunked && request.getLength() <= MAX_BODY_BYTES) {
             return Optional.empty();
         }
-        String reason = isChunked ? "Content-Length is required" : "body of " + request.getLength() + " bytes exceeds the limit of " + MAX_BODY_BYTES + " bytes";
+        String reason = isChunked
+                ? "Content-Length is required"
+                : "body of " + request.getLength() + " bytes exceeds the limit of " + MAX_BODY_BYTES + " bytes";
         return Optional.of(new Route.Rejection(Refusal.POST_TOO_LARGE, reason, Optional.empty()));
     }
 
@@ -243,7 +245,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
     }
 
     /**
-     * Aborts the requests in flight, because the next hop has changed. WIRE: etcd 3.4 waits forever for {@code /version} before it
+     * Aborts in-flight requests after a next hop change. WIRE: etcd 3.4 waits forever for {@code /version} before it
      * serves. A new member that listens at the former target would wait for itself.
      */
     public void abortAll() {

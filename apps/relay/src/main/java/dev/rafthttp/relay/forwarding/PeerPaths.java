@@ -125,8 +125,7 @@ public final class PeerPaths {
         if (known.isEmpty()) {
             return Route.rejected(
                     Refusal.ofUnknownPath(path),
-                    LogText.quoted(method + " " + path)
-                            + " is not an etcd peer endpoint or in --forward-paths");
+                    LogText.quoted(method + " " + path) + " is not an etcd peer endpoint or in --forward-paths");
         }
         String allowed = known.get().method;
         return new Route(

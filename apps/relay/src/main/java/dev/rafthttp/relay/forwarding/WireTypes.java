@@ -22,7 +22,8 @@ public final class WireTypes {
     public static boolean hasMismatch(Message message) {
         // WIRE: raft-rs votes have a varint in field 14, where raftpb has messages. etcd tolerates this except in a
         // MsgApp.
-        return hasMismatch(message, message.getType() == MessageType.MsgApp ? NO_FIELD : Message.RESPONSES_FIELD_NUMBER);
+        return hasMismatch(
+                message, message.getType() == MessageType.MsgApp ? NO_FIELD : Message.RESPONSES_FIELD_NUMBER);
     }
 
     private static boolean hasMismatch(Message message, int exceptField) {

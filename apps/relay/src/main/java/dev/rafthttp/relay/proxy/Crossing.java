@@ -100,11 +100,7 @@ final class Crossing implements RaftCallback, PostForwarder {
         }
         traffic.of(envelope.peer(), proxied).dropped(message.getType(), "malformed");
         malformedLog.warn(
-                "dropped {} from member {} to member {}: {}",
-                message.getType(),
-                envelope.peer(),
-                proxied,
-                MALFORMED);
+                "dropped {} from member {} to member {}: {}", message.getType(), envelope.peer(), proxied, MALFORMED);
         return false;
     }
 
@@ -185,7 +181,8 @@ final class Crossing implements RaftCallback, PostForwarder {
 
     private CompletionStage<Void> sendSnapshot(Envelope snapshot, SnapshotSource data) {
         if (faults != null && faults.dropsSnapshot(snapshot.message(), snapshot.peer())) {
-            return SnapshotSender.unsent(data, new PeerUnreachableException("snapshot dropped by fault injection (" + FaultsApi.PATH + ")"));
+            return SnapshotSender.unsent(
+                    data, new PeerUnreachableException("snapshot dropped by fault injection (" + FaultsApi.PATH + ")"));
         }
         MemberProxy proxy = outboundProxy(snapshot.message(), snapshot.peer());
         if (proxy == null) {
@@ -251,7 +248,13 @@ final class Crossing implements RaftCallback, PostForwarder {
     @Override
     public void reportSnapshot(Envelope snapshot, SnapshotStatus status) {
         traffic.of(proxied, snapshot.peer()).snapshotEnded();
-        snapshotLog.log(LOG, Level.INFO, "snapshot from member {} to member {} ended with status {}", proxied, snapshot.peer(), status);
+        snapshotLog.log(
+                LOG,
+                Level.INFO,
+                "snapshot from member {} to member {} ended with status {}",
+                proxied,
+                snapshot.peer(),
+                status);
     }
 
     @Override

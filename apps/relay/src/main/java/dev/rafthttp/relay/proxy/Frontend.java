@@ -178,7 +178,8 @@ final class Frontend implements AutoCloseable {
             LOG.warn(
                     "aborting {} in-flight requests at {} after waiting {} ms",
                     requests.getCurrentRequestCount(),
-                    connectors.keySet(), grace.toMillis());
+                    connectors.keySet(),
+                    grace.toMillis());
         } catch (ExecutionException e) {
             LOG.warn("failed to drain requests at {}", connectors.keySet(), e);
         } catch (InterruptedException e) {

@@ -153,7 +153,9 @@ public final class MemberProxies implements AutoCloseable {
 
     /** Wraps the local member's handler, which serves the uplink, in an {@link UplinkDirectory}. */
     private Handler wrap(MemberId proxied, Handler handler) {
-        return topology.isLocal(proxied) ? new UplinkDirectory(this::otherUplinks, this::onUnknownSender, handler) : handler;
+        return topology.isLocal(proxied)
+                ? new UplinkDirectory(this::otherUplinks, this::onUnknownSender, handler)
+                : handler;
     }
 
     private Map<MemberId, URI> otherUplinks() {
@@ -273,7 +275,8 @@ public final class MemberProxies implements AutoCloseable {
         }
         events.memberPut(member, proxy == null);
         LOG.info(
-                "{} member {} ({}): frontends {}, next hop {}{}", proxy == null ? "added" : "updated",
+                "{} member {} ({}): frontends {}, next hop {}{}",
+                proxy == null ? "added" : "updated",
                 member.id(),
                 member.name(),
                 member.frontends(),

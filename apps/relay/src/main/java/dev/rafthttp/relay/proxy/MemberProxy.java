@@ -107,8 +107,8 @@ public final class MemberProxy implements AutoCloseable {
                 topology.forwardProxyTo(member.id()));
         Handler routed = new Router(paths, servlets, forwarder);
         Handler guarded = new LoopGuard(relay, isOwnInstance, member.id(), routed);
-        Handler watched =
-                new RejectionReporter(member.id(), paths, traffic, events, sender -> markAlive(sender, traffic), guarded);
+        Handler watched = new RejectionReporter(
+                member.id(), paths, traffic, events, sender -> markAlive(sender, traffic), guarded);
         this.frontend = new Frontend(
                 threads,
                 this::mayBeMember,
