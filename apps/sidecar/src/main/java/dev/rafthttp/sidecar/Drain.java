@@ -9,14 +9,14 @@ import java.util.OptionalLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** When the sidecar stops, waits until no message and no snapshot is left between the node and its peers. */
+/** Waits during shutdown until all messages and snapshots between the node and its peers have been delivered. */
 final class Drain {
     private static final Logger LOG = LoggerFactory.getLogger(Drain.class);
 
-    /** How often to look: no event says that the last queue is empty. */
+    /** Draining polls, because no event signals that the last queue is empty. */
     private static final long LOOK_EVERY_MILLIS = 10;
 
-    /** What the last messages get of the grace period, even if the node has used all of it. */
+    /** Minimum time to flush the last messages, even if the node has used up the grace period. */
     private static final Duration MIN_FLUSH = Duration.ofSeconds(1);
 
     private final RaftTransport transport;
@@ -38,10 +38,10 @@ final class Drain {
     }
 
     /**
-     * Returns when nothing is left, or the grace period is over. Then it logs what is given up, and reports
-     * snapshots as failed.
+     * Waits until everything is delivered or the grace period expires. On timeout, logs a warning and fails the pending
+     * snapshots.
      *
-     * @return whether nothing is left
+     * @return whether everything was delivered
      */
     boolean await(Duration grace) {
         long now = System.nanoTime();

@@ -48,7 +48,7 @@ final class Incoming implements IncomingSnapshots.Node {
         return faults.isEmpty() ? enqueue(envelope) : faults.get().pass(routed, path(routed, () -> enqueue(envelope)));
     }
 
-    /** The stream of a group's MsgSnap is shared, so only other snapshots hold their request until the node has them. */
+    /** Only a snapshot outside of groups keeps its request open until delivery. Group snapshots share a stream. */
     private CompletionStage<Void> enqueue(Envelope envelope) {
         boolean isPostedSnapshot =
                 envelope.group() == Envelope.NO_GROUP && envelope.message().getType() == MessageType.MsgSnap;
@@ -74,7 +74,7 @@ final class Incoming implements IncomingSnapshots.Node {
     }
 
     private RoutedMessage observe(Envelope envelope) {
-        // After a suspension this detaches the node, so that it does not get this stale message.
+        // After a suspension, this call detaches the node so that it does not receive this stale message.
         suspension.epoch();
         RoutedMessage routed = RoutedMessage.receivedBy(member, envelope);
         instruments.tap().observe(routed);

@@ -20,7 +20,10 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
-/** Represents the node to the transport: passes messages to the attached node, and reports to its events. Thread-safe. */
+/**
+ * Acts as the transport's Raft callback: forwards messages to the attached node and publishes reports as events.
+ * Thread-safe.
+ */
 final class NodeCallback implements RaftCallback, TransportListener {
     private final MemberId member;
     private final Set<MemberId> removed;
@@ -31,7 +34,7 @@ final class NodeCallback implements RaftCallback, TransportListener {
     private final Function<Envelope, CompletionStage<Void>> node;
 
     /**
-     * @param member the node's own ID
+     * @param member the local member ID
      * @param node receives each message
      */
     NodeCallback(

@@ -48,11 +48,11 @@ import org.eclipse.jetty.util.component.LifeCycle;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A running sidecar, between a transport and the node. Started once, by one thread, which also closes it. */
+/** A sidecar that connects a Raft node to a transport. One thread starts it once and later closes it. */
 public final class Sidecar implements Service {
     private static final Logger LOG = LoggerFactory.getLogger(Sidecar.class);
 
-    /** Received snapshot data that the node has not deleted by then is deleted. */
+    /** Received snapshot data expires after this time if the node has not deleted it. */
     private static final Duration SNAPSHOT_MAX_AGE = Duration.ofDays(1);
 
     private final SidecarOptions options;
@@ -71,17 +71,17 @@ public final class Sidecar implements Service {
     private final Drain drain;
 
     /**
-     * @throws dev.rafthttp.admin.state.StateFileException if there is a file of peers that cannot be read
-     * @throws CannotRunException if another process uses a directory, or it cannot be created or written
+     * @throws dev.rafthttp.admin.state.StateFileException if the peers file exists but cannot be read
+     * @throws CannotRunException if a directory is locked by another process, or cannot be created or written
      */
     public Sidecar(SidecarOptions options) {
         this(options, UnaryOperator.identity());
     }
 
     /**
-     * As above, with a handler that sees the node's requests.
+     * Creates a sidecar with a handler that intercepts the node's requests.
      *
-     * @param around makes the handler, which passes the requests on to the given one
+     * @param around wraps the API handler
      */
     public Sidecar(SidecarOptions options, UnaryOperator<Handler> around) {
         this.options = options;
@@ -144,7 +144,7 @@ public final class Sidecar implements Service {
         api = new AdminApi(options.api(), instruments, status, cluster.version(), endpoints, around, threads);
     }
 
-    /** The transport and {@link Incoming} refer to each other, so the transport looks it up once it runs. */
+    /** Resolves {@link Incoming} lazily, because it has a circular dependency with the transport. */
     private Incoming incoming() {
         return incoming;
     }
@@ -178,8 +178,8 @@ public final class Sidecar implements Service {
     }
 
     /**
-     * Binds all ports before it dials a peer. If another process has one of them, it is most often another sidecar of
-     * this member, and a dial would replace the streams of that sidecar.
+     * Binds all ports before dialing any peer. A port conflict usually means that another sidecar is running for this
+     * member, and dialing would replace its streams.
      *
      * @throws CannotRunException if a URL cannot be bound
      */
@@ -207,7 +207,7 @@ public final class Sidecar implements Service {
                 options.api().listen());
     }
 
-    /** Releases the directories if the sidecar cannot run. */
+    /** Runs an initialization step, and releases the directory locks if it fails. */
     private <T> T orReleased(Supplier<T> step) {
         try {
             return step.get();
@@ -223,7 +223,7 @@ public final class Sidecar implements Service {
         api.drain(grace());
     }
 
-    /** A node that has exited may have left its last messages in a post that is not read to its end yet. */
+    /** Open posts count too: they may still contain the last messages of a node that has exited. */
     @Override
     public boolean isAttached() {
         return attachment.isAttached() || outgoing.hasOpenPosts();
@@ -234,34 +234,31 @@ public final class Sidecar implements Service {
         return options.grace();
     }
 
-    /** How many messages have been handed to the node. */
+    /** Returns the number of messages delivered to the node. */
     public long handedOver() {
         return attachment.status().taken();
     }
 
-    /** How many of the node's messages were dropped for a reason before they reached the transport. */
+    /** Returns the number of outgoing messages dropped for the given reason before they reached the transport. */
     public long unsent(DropReason reason) {
         return outgoing.unsent().counts().getOrDefault(reason, 0L);
     }
 
-    /**
-     * Waits until messages and snapshots in progress have arrived, but not longer than the grace; then closes
-     * everything.
-     */
+    /** Waits up to the grace period for in-flight messages and snapshots, then closes all components. */
     @Override
     public void close() {
         outgoing.close();
         if (drain.await(options.grace())) {
-            // Before the node is detached, which peers would take for a failure.
+            // Close the transport before detaching the node, which peers would treat as a failure.
             api.detach();
             transport.close();
         }
         end();
     }
 
-    /** Closes everything as if the process had been killed: the node is not told what becomes of its messages. */
+    /** Simulates a crash: closes all components without reporting the outcome of pending messages to the node. */
     public void kill() {
-        // First, because the end of the transport causes events.
+        // Close the API first, because closing the transport emits events.
         api.close();
         end();
     }

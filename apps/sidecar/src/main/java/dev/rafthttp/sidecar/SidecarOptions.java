@@ -18,11 +18,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The settings of a sidecar.
+ * Sidecar settings.
  *
- * @param callback where received messages are posted; empty if the node reads them
- * @param snapshotSourceDir the directory whose files the node may name as snapshot data; empty if there is none
- * @param grace how long the sidecar may take to shut down
+ * @param callback the endpoint to which received messages are posted; empty if the node reads them
+ * @param snapshotSourceDir the directory from which the node may send snapshot files; empty to disable this
+ * @param grace the shutdown grace period
  */
 public record SidecarOptions(
         Cluster cluster,
@@ -35,20 +35,20 @@ public record SidecarOptions(
         Experiment experiment) {
 
     /**
-     * The cluster as this member sees it at the start.
+     * The initial cluster configuration.
      *
      * @param peers all other members
-     * @param dialect of peers that are added without one
+     * @param dialect the default dialect for added peers
      * @param version the etcd version that this member announces
      */
     public record Cluster(
             ClusterId id, Self self, List<NodePeer> peers, MemberNames names, Dialect dialect, ServerVersion version) {}
 
     /**
-     * This member.
+     * The local member.
      *
      * @param listen the URLs on which it listens for peers
-     * @param advertised the URLs at which peers reach it
+     * @param advertised the URLs that peers use to reach it
      */
     public record Self(MemberId id, List<URI> listen, List<URI> advertised) {}
 

@@ -1,4 +1,4 @@
-/** {@code rafthttp sidecar}: the transport of one Raft node, which may be written in any language. */
+/** {@code rafthttp sidecar}: provides the transport for one Raft node written in any language. */
 @NullMarked
 package dev.rafthttp.sidecar;
 

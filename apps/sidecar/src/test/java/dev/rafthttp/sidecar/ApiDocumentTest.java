@@ -37,15 +37,15 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.yaml.snakeyaml.Yaml;
 
-/** Holds docs/sidecar-api.yaml and the running server to each other: each response must be as the document says. */
+/** Verifies that the server's responses conform to docs/sidecar-api.yaml. */
 class ApiDocumentTest extends SidecarFixture {
     private static final Path DOCUMENT = Checkout.resolve("docs/sidecar-api.yaml");
     private static final Set<String> METHODS = Set.of("get", "put", "post", "delete");
 
-    /** What an operation's default response stands for. */
+    /** Statuses covered by an operation's default response. */
     private static final Set<Integer> COMMON_STATUSES = Set.of(401, 403, 405);
 
-    /** One per line; one that is not a's, and is dropped, and one with what has no name. */
+    /** One message per line, including one with the wrong sender, which is dropped, and one with unknown fields. */
     private static final String MESSAGES = """
             {"type":"MsgHeartbeat","from":"10","to":"11"}
             {"type":"MsgHeartbeat","from":"12","to":"11"}
@@ -84,20 +84,20 @@ class ApiDocumentTest extends SidecarFixture {
         return all;
     }
 
-    /** A reference's target, or the node itself. */
+    /** Resolves a {@code $ref}, or returns the node unchanged. */
     private JsonNode resolved(JsonNode node) {
         return node.has("$ref") ? document.at(node.get("$ref").asText().substring(1)) : node;
     }
 
     private JsonSchema schema(JsonNode of) {
-        // References within the document are found from its root.
+        // References are resolved against the document root.
         ObjectNode root = document.deepCopy();
         root.put("$schema", "https://json-schema.org/draft/2020-12/schema");
         root.set("allOf", mapper.createArrayNode().add(of));
         return JsonSchemaFactory.getInstance(SpecVersion.VersionFlag.V202012).getSchema(root);
     }
 
-    /** Makes a request of a documented operation, and holds the response to the document. */
+    /** Calls a documented operation and validates the response against the document. */
     private int exercise(String operation, String path, String type, byte[] body, String... headers) throws Exception {
         exercised.add(operation.replaceFirst("^head", "get"));
         String method = operation.substring(0, operation.indexOf(' '));
@@ -145,7 +145,7 @@ class ApiDocumentTest extends SidecarFixture {
         return httpResponse.statusCode();
     }
 
-    /** To the end, or to the end of the line that is an object, where the response goes on. */
+    /** Reads the first JSON object, so that streaming responses do not block. */
     private static byte[] whole(InputStream body) throws IOException {
         ByteArrayOutputStream all = new ByteArrayOutputStream();
         int depth = 0;
@@ -298,7 +298,7 @@ class ApiDocumentTest extends SidecarFixture {
         ask("DELETE", nodeB.resolve("/v1/peers/a"), "application/json", new byte[0]);
         post(frames(1, 1));
         post(new byte[Long.BYTES]);
-        // A vote for itself, and one for b.
+        // Member a votes both for itself and for b in the same term.
         ask("POST", nodeA.resolve("/v1/messages"), "application/json", utf8("""
                 {"type":"MsgVote","from":"10","to":"11","term":"5"}
                 {"type":"MsgVoteResp","from":"10","to":"11","term":"5"}
@@ -344,7 +344,7 @@ class ApiDocumentTest extends SidecarFixture {
         byte[] toNobody = Sidecars.frame(message.setTo(0x77).build());
         assertThat(exercise("post /v1/snapshots", "/v1/snapshots", frames, toNobody))
                 .isEqualTo(404);
-        // What a peer would have left here.
+        // Simulate a snapshot received from a peer.
         Files.write(
                 folder.resolve("snapshots-a").resolve("0000000000000001-0000000000000009.snap.db"), new byte[100_000]);
         assertThat(exercise("get /v1/snapshots", "/v1/snapshots")).isEqualTo(200);

@@ -11,7 +11,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class DrainTest extends SidecarFixture {
-    /** The message leaves its queue at once, and is several times as large as the buffers of the sockets. */
+    /** The message is dequeued immediately, but is several times larger than the socket buffers. */
     @Test
     void shouldStopOnlyWhenThePeerHasAMessageThatWasBeingWritten() throws Exception {
         Sidecar a = start(Sidecars.withGrace(

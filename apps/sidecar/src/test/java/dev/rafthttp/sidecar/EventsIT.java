@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** {@code GET /v1/events}, over real loopback HTTP. */
+/** Tests {@code GET /v1/events} over loopback HTTP. */
 class EventsIT extends SidecarFixture {
     static String next(BufferedReader events, String name) throws IOException {
         String id = "";

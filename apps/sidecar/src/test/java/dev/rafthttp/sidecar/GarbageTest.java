@@ -13,11 +13,11 @@ import java.util.Arrays;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** Wrong bodies: each gets a response, and the sidecar continues to work. */
+/** Verifies that malformed bodies get a response and leave the sidecar working. */
 class GarbageTest extends SidecarFixture {
     private static final int SILENCE_MILLIS = 60_000;
 
-    /** The client writes until it has the response, however long that takes, so the body never ends. */
+    /** The client keeps writing until it receives the response, so the body never ends. */
     @Test
     void shouldRespondToFramingErrorBeforeBodyEnds() throws Exception {
         a();
@@ -39,7 +39,7 @@ class GarbageTest extends SidecarFixture {
         assertThat(get(nodeA.resolve("/healthz")).statusCode()).isEqualTo(200);
     }
 
-    /** Until the connection is closed. */
+    /** Writes until the connection is closed. */
     private void writeGarbage(Socket client) {
         byte[] garbage = new byte[64 << 10];
         Arrays.fill(garbage, (byte) 1);
@@ -53,11 +53,11 @@ class GarbageTest extends SidecarFixture {
                 out.write(garbage);
             }
         } catch (IOException closedByTheTest) {
-            // It has read its response, or fails because there is none.
+            // Expected: the test closes the socket when it finishes.
         }
     }
 
-    /** To the end of its JSON. */
+    /** Reads up to the end of the JSON body. */
     private static String readResponse(InputStream in) throws IOException {
         StringBuilder response = new StringBuilder();
         int next = in.read();

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A MsgSnap that a node sends like any other message arrives as the same MsgSnap, whatever its size. */
+/** Verifies that a MsgSnap of any size sent through {@code /v1/messages} arrives unchanged. */
 class InlineSnapshotsIT extends SidecarFixture {
     private static final int LIMIT_BYTES = 2 << 20;
     private static final Message LARGE = Sidecars.snapshot(5 * LIMIT_BYTES + 1);

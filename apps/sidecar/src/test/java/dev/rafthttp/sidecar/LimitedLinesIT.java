@@ -11,7 +11,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The log lines about errors of the node are limited in number, and name the right thread. */
+/** Tests rate limiting of log messages about node errors. */
 class LimitedLinesIT extends SidecarFixture {
     private final LogLines node = LogLines.named("dev.rafthttp");
 

@@ -24,7 +24,7 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** {@code GET /metrics} of two sidecars that talk to each other. */
+/** Tests {@code GET /metrics} with two connected sidecars. */
 class MetricsTest extends SidecarFixture {
     private static final String JSON = "application/json";
 
@@ -56,7 +56,7 @@ class MetricsTest extends SidecarFixture {
             next(in);
         }
 
-        // A message is counted after it has been handed on.
+        // Counters are updated after delivery.
         await().atMost(PATIENCE).untilAsserted(() -> assertCounted(metrics(nodeA), metrics(nodeB), frames.length));
     }
 
@@ -104,7 +104,7 @@ class MetricsTest extends SidecarFixture {
                 .isEqualTo(405);
     }
 
-    /** Provokes whatever has a metric, so that each is exported. */
+    /** Triggers every kind of event first, so that all metrics are exported. */
     @Test
     void shouldExportEveryMetricThatTheAlertsAndTheGrafanaDashboardQuery() throws Exception {
         a();

@@ -63,7 +63,7 @@ class NodeAttachmentIT extends SidecarFixture {
         return NodeFrames.toBytes(List.of(new Envelope(Sidecars.B, group, message)));
     }
 
-    /** Sends new messages of a type until one arrives, and returns the first message that the reader gets. */
+    /** Sends new messages of the given type until one arrives, and returns the first message received. */
     private Message firstMessage(DataInputStream reader, MessageType type, long group) throws Exception {
         CompletableFuture<Message> first = CompletableFuture.supplyAsync(
                 () -> {

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** The rules that all paths of the node's side share: methods, media types, errors, and how IDs are written. */
+/** Tests behavior common to all node API paths: methods, media types, errors and ID formats. */
 class NodeHttpTest extends SidecarFixture {
     private static final String JSON = "application/json";
     private static final byte[] URLS = "{\"urls\":[\"http://127.0.0.1:9\"]}".getBytes(StandardCharsets.UTF_8);
@@ -183,7 +183,7 @@ class NodeHttpTest extends SidecarFixture {
                 .doesNotContain("gson");
     }
 
-    /** A client that has no token may also be one that writes all before it reads. */
+    /** Some clients write the entire request before they read the response. */
     @Test
     void shouldRespondToAClientThatWritesAllBeforeItReadsAPutThatIsTooLarge() throws Exception {
         a();

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A header that cannot be read is a client error, at both sides of a sidecar. */
+/** Verifies that malformed headers cause client errors on both the node and peer ports. */
 class OddHeadersIT extends SidecarFixture {
     @BeforeEach
     void start() throws Exception {

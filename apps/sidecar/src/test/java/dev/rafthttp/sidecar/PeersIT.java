@@ -24,7 +24,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** {@code /v1/peers}: who is a peer and who has been removed, over real loopback HTTP. */
+/** Tests {@code /v1/peers} over loopback HTTP. */
 class PeersIT extends SidecarFixture {
     private final URI peers = nodeA.resolve("/v1/peers");
 
@@ -137,7 +137,7 @@ class PeersIT extends SidecarFixture {
         assertSet(json(response), List.of("e"), List.of("c", "f"));
         first.close();
         a();
-        // Not b, which is in the options.
+        // Peer b is absent even though it is in the options.
         assertSet(json(get(peers)), List.of("e"), List.of("c", "f"));
     }
 
@@ -179,7 +179,7 @@ class PeersIT extends SidecarFixture {
                 .getAsString();
     }
 
-    /** @param expected the body that was put, and what its error must say */
+    /** @param expected the request body, followed by the expected error fragments */
     private static void assertRefused(HttpResponse<String> response, int status, String[] expected) {
         assertThat(response.statusCode()).as(expected[0]).isEqualTo(status);
         String error = json(response).get("error").getAsString();
@@ -224,7 +224,7 @@ class PeersIT extends SidecarFixture {
         assertSet(json(response), List.of("b"), List.of());
     }
 
-    /** A leader that removes itself must still tell the others that the change is committed. */
+    /** A leader that removes itself must still notify its followers that the change is committed. */
     @Test
     void shouldKeepSendingWhenLocalMemberIsListedAsRemoved() throws Exception {
         a();

@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The responses to {@code POST /v1/messages}, and the messages that arrive, over HTTP on loopback. */
+/** Tests the responses and message delivery of {@code POST /v1/messages} over loopback HTTP. */
 class PostedMessagesIT extends SidecarFixture {
     private static final String JSON = "application/json";
 
@@ -268,7 +268,7 @@ class PostedMessagesIT extends SidecarFixture {
         assertThat(event.get("total").getAsLong()).isEqualTo(1);
     }
 
-    /** As go.etcd.io/raft's TransferLeadership asks a follower's transport. */
+    /** A follower in go.etcd.io/raft forwards a MsgTransferLeader with the transferee in {@code from}. */
     @Test
     void shouldSendATransferThatIsFromTheMemberThatIsToLead() throws Exception {
         a();
@@ -305,7 +305,7 @@ class PostedMessagesIT extends SidecarFixture {
                 .contains("first frame", "big-endian u64 length");
     }
 
-    /** The response must not be lost with the connection, however long the client writes before it reads. */
+    /** The response must survive even if the client writes the entire body before it reads. */
     @Test
     void shouldRespondToAClientThatWritesAllBeforeItReads() throws Exception {
         a();

@@ -13,7 +13,7 @@ import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Readers that are replaced or disconnect, and what is logged about it. */
+/** Tests connection handling and logging when readers are replaced or disconnect. */
 class ReaderEndsIT extends SidecarFixture {
     private static final int ROUNDS = 100;
     private static final byte[] READ =
@@ -59,7 +59,7 @@ class ReaderEndsIT extends SidecarFixture {
         assertThat(jetty.all()).noneMatch(line -> line.getLevel().isGreaterOrEqual(Level.WARN));
     }
 
-    /** Whose connection is the server's to close, when the client does not. */
+    /** The server must close the connection even if the client keeps it open. */
     @Test
     void shouldEndTheConnectionOfAReaderThatWasReplaced() throws Exception {
         a();

@@ -34,7 +34,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The client for nodes in Java, at two sidecars; that of b wants a token. */
+/** Tests the Java client against two sidecars. Sidecar b requires a token. */
 class SidecarClientIT extends SidecarFixture {
     private static final ClusterId CLUSTER = ClusterId.parse("cafe");
 

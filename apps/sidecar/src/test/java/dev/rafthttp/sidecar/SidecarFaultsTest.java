@@ -11,7 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** {@code /v1/faults} of a sidecar, whose node sends to a peer. */
+/** Tests {@code /v1/faults} with two connected sidecars. */
 class SidecarFaultsTest extends SidecarFixture {
     private HttpResponse<String> faults(String method, String body) throws Exception {
         return ask(method, nodeA.resolve("/v1/faults"), "application/json", body.getBytes(StandardCharsets.UTF_8));
@@ -24,7 +24,7 @@ class SidecarFaultsTest extends SidecarFixture {
         awaitStreams();
         DataInputStream in = read();
 
-        // Members have names, too.
+        // Rules can refer to members by name.
         assertThat(faults(
                                 "PUT",
                                 "{\"rules\":[{\"action\":\"drop\",\"to\":\"bert\",\"limit\":2},"

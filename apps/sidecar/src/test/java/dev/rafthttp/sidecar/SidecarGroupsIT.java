@@ -42,7 +42,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Many groups over one pair of sidecars. Replica 1 is on member a, and replica 2 on b. */
+/** Tests multiple groups over one pair of sidecars. Replica 1 is on member a, and replica 2 on member b. */
 class SidecarGroupsIT extends SidecarFixture {
     private static final String FRAMES = "application/octet-stream";
     private static final String JSON = "application/json";
@@ -70,7 +70,7 @@ class SidecarGroupsIT extends SidecarFixture {
         return in;
     }
 
-    /** Written out, as the author of a node would from the documentation. */
+    /** Builds the frame by hand from the documented format, independently of the encoder. */
     private static byte[] frame(long group, Message message) {
         return join(
                 utf8("ENVELOPE"),
@@ -178,7 +178,7 @@ class SidecarGroupsIT extends SidecarFixture {
                 append.toBuilder()
                         .setContext(ByteString.copyFrom(new byte[1 << 20]))
                         .build());
-        // The node of b does not read, so this fills the group's share of its inbox.
+        // Node b does not read, so this fills the group's share of its inbox.
         for (long sent = 1; !firstPeerOf(nodeB).toString().contains("backlog_full"); sent++) {
             post(large);
             long expected = sent;
@@ -326,7 +326,7 @@ class SidecarGroupsIT extends SidecarFixture {
                         .doesNotContain("group=\""));
     }
 
-    /** A node that notes all that it is told. */
+    /** Records all callbacks. */
     private static final class Node implements RaftCallback {
         private final BlockingQueue<Object> told = new LinkedBlockingQueue<>();
 

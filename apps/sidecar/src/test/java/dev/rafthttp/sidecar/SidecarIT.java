@@ -36,7 +36,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** Two sidecars, over real loopback HTTP: what the node of a posts comes to the node of b. */
+/** End-to-end tests of two sidecars over loopback HTTP. */
 class SidecarIT extends SidecarFixture {
     @Test
     void shouldGiveEveryMessageToTheOtherNodeInOrderWhenFramesArePosted() throws Exception {
@@ -145,7 +145,7 @@ class SidecarIT extends SidecarFixture {
         b(Optional.empty());
         awaitStreams();
 
-        // Far more than the inbox, a lane's queue and all socket buffers between them take.
+        // Far more than the inbox, the lane's queue and the socket buffers can hold together.
         JsonObject response = json(post(largeFrames(40_000)));
         await().atMost(PATIENCE)
                 .until(() -> nodeStatus(nodeB).get("backpressured").getAsInt() == 1);
@@ -292,7 +292,7 @@ class SidecarIT extends SidecarFixture {
                 .isEqualTo(200);
     }
 
-    /** Where a socket is made has to fit too. */
+    /** The temporary path at which the socket is created must fit within the limit too. */
     @Test
     void shouldListenAtASocketOfTheLongestPathThatIsTaken() throws Exception {
         int left = 102 - folder.toString().length() - "//a.sock".length();

@@ -14,9 +14,9 @@ import java.nio.file.Path;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** A sidecar takes its folders and ports before it dials, and names the process that already uses one. */
+/** Verifies that a sidecar acquires its directories and ports before dialing, and reports conflicts. */
 class SidecarStartTest extends SidecarFixture {
-    /** A second sidecar of member a. Only the folders and ports that a test gives it are in use. */
+    /** Returns options for a second sidecar of member a, which conflicts only on the given ports and directory. */
     private SidecarOptions second(URI own, URI other, URI node, String name) {
         return Sidecars.options(
                 Sidecars.A, own, Sidecars.B, other, node, folder.resolve(name), Optional.empty(), Optional.empty());

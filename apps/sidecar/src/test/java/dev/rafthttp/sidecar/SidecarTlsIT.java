@@ -28,7 +28,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Two sidecars that speak TLS to each other. */
+/** Tests two sidecars connected over TLS. */
 class SidecarTlsIT extends SidecarFixture {
     private final TestCa ca = new TestCa("ca");
     private final URI secureA = secure(peerA);
@@ -90,7 +90,7 @@ class SidecarTlsIT extends SidecarFixture {
             assertThat(next(in)).isEqualTo(Sidecars.message(index));
         }
         assertThat(peerOfA().getAsJsonArray("urls").get(0).getAsString()).isEqualTo(secureB.toString());
-        // On a busy machine a dial may be given up within its handshake.
+        // On a busy machine, a dial may time out during the handshake.
         assertThat(handshakes.warnings())
                 .allMatch(line -> line.contains("it closed the connection") || line.contains("in time"));
     }
@@ -130,7 +130,7 @@ class SidecarTlsIT extends SidecarFixture {
     @Test
     void shouldRefuseARequestWhenItsSenderShowsACertificateOfAnotherCa() throws Exception {
         startA();
-        // Trusts the CA, so that it is the sidecar that refuses.
+        // The client trusts the sidecar's CA, so that the rejection is the sidecar's.
         PeerTls untrusted = new TestCa("other").mutual(folder, "untrusted", "127.0.0.1");
         SSLContext context = TlsContexts.load(PeerTls.mutual(
                 untrusted.certFile(),
@@ -164,7 +164,7 @@ class SidecarTlsIT extends SidecarFixture {
         assertThat(peerOfA().get("impersonated").getAsLong()).isEqualTo(2);
     }
 
-    /** The status, if there is a response. */
+    /** Returns the response status, or empty if the request fails. */
     private static Optional<Integer> send(SSLContext context, HttpRequest request) throws InterruptedException {
         try {
             HttpResponse<Void> response =

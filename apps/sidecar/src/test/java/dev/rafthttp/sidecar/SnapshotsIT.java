@@ -41,7 +41,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** {@code /v1/snapshots}, over real loopback HTTP: what the node of a sends, the node of b gets. */
+/** Tests {@code /v1/snapshots} from node a to node b over loopback HTTP. */
 class SnapshotsIT extends SidecarFixture {
     private final byte[] snapshotData = new byte[3 << 20];
 
@@ -186,7 +186,7 @@ class SnapshotsIT extends SidecarFixture {
                 .array();
     }
 
-    /** Sends a request to the sidecar of a, and no more after it; the whole response. */
+    /** Sends a raw request to sidecar a, shuts down the output, and returns the whole response. */
     private String raw(String headers, byte[] body) throws IOException {
         try (Socket socket = new Socket(nodeA.getHost(), nodeA.getPort())) {
             socket.setSoTimeout(Math.toIntExact(LIMIT.toMillis()));
@@ -203,7 +203,7 @@ class SnapshotsIT extends SidecarFixture {
         b(Optional.empty());
         DataInputStream in = read();
         send(snapshot(5), snapshotData);
-        // The snapshot data is stored by then; the response comes when it has been read.
+        // Wait for the message: the 202 only means that the body was read, not that the peer has stored it.
         nextWithData(in);
 
         HttpResponse<byte[]> range = fetch("GET", "1-5", "Range", "bytes=1000000-1000099");
@@ -230,7 +230,7 @@ class SnapshotsIT extends SidecarFixture {
         nextWithData(in);
         HttpResponse<byte[]> first = fetch("GET", "1-40", "Range", "bytes=0-9");
         String tag = first.headers().firstValue("ETag").orElseThrow();
-        // More than the sockets' buffers hold, so that most of it is read after it has been replaced.
+        // The data exceeds the socket buffers, so most of it is read after the file has been replaced.
         InputStream slow = http.send(
                         HttpRequest.newBuilder(nodeB.resolve("/v1/snapshots/1-40"))
                                 .build(),
@@ -350,7 +350,7 @@ class SnapshotsIT extends SidecarFixture {
         return ask(method, url, "application/octet-stream", new byte[0]).statusCode();
     }
 
-    /** A snapshot whose message is there, but not its data; returns when it is being sent. */
+    /** Posts a snapshot's message without its data, and waits until the transfer has started. */
     private Socket begun(long index) throws Exception {
         BufferedReader tap = lines(nodeA.resolve("/v1/tap?type=MsgSnap"));
         Socket socket = new Socket(nodeA.getHost(), nodeA.getPort());
@@ -371,7 +371,7 @@ class SnapshotsIT extends SidecarFixture {
 
         HttpResponse<String> response = send(snapshot(3), snapshotData);
 
-        // Little is read before the peer turns out to be away; then the rest is not waited for.
+        // The status depends on whether the body is read before the peer is found to be unreachable.
         assertThat(response.statusCode()).isIn(202, 502);
         String line = events.readLine();
         while (!line.contains("\"state\":\"failed\"")) {
@@ -407,7 +407,7 @@ class SnapshotsIT extends SidecarFixture {
         Sidecar first = b(Optional.empty());
         BufferedReader sent = lines(nodeA.resolve("/v1/events"));
         BufferedReader come = lines(nodeB.resolve("/v1/events"));
-        // More than the transport buffers, and minutes at this rate.
+        // Exceeds the transport's buffers, and would take minutes at this rate.
         byte[] large = Arrays.copyOf(snapshotData, 16 << 20);
         setRate(32 << 10);
 

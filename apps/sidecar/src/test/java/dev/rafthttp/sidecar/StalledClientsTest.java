@@ -24,12 +24,12 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Clients of the node's side that stop half-way, many more than it has threads: all others are served as before. */
+/** Verifies that the node API remains responsive when stalled clients outnumber its threads. */
 class StalledClientsTest extends SidecarFixture {
-    /** Four times the threads of the node's side. */
+    /** Four times the number of API threads. */
     private static final int CLIENTS = 64;
 
-    /** How many snapshots the transport takes for one peer and group. It fails the others at once. */
+    /** The transport's limit on snapshots per peer and group. Further snapshots fail immediately. */
     private static final int SENDING = 8;
 
     private static final String OCTETS = "Content-Type: application/octet-stream\r\nContent-Length: 100000\r\n";
@@ -43,7 +43,7 @@ class StalledClientsTest extends SidecarFixture {
     private void stall(int count, byte[]... parts) throws IOException {
         for (int i = 0; i < count; i++) {
             Socket client = new Socket();
-            // So that the response to one that does not read cannot all be in a buffer.
+            // A small buffer ensures that the response blocks if the client does not read.
             client.setReceiveBufferSize(4 << 10);
             client.connect(new InetSocketAddress("127.0.0.1", nodeA.getPort()));
             running.add(0, client);
@@ -129,7 +129,7 @@ class StalledClientsTest extends SidecarFixture {
         Socket client = clients.get(0);
         client.setSoTimeout((int) LIMIT.toMillis());
         assertThat(line(client)).startsWith("HTTP/1.1 502 ");
-        // The rest is read and forgotten.
+        // The server discards the rest of the body.
         client.getOutputStream().write(new byte[100_000 - 10 - snapshotFrame().length]);
         client.getInputStream().transferTo(OutputStream.nullOutputStream());
         assertThat(get(nodeA.resolve("/healthz")).statusCode()).isEqualTo(200);

@@ -31,12 +31,12 @@ import java.util.Optional;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** A node stops reading while its peers send: the messages that wait for it hold no thread, and do not stop anything else. */
+/** Verifies that messages waiting for a stalled node occupy no threads and block no other requests. */
 class StalledNodeIT extends SidecarFixture {
     private static final int PEERS = 32;
     private static final int POSTS = 300;
 
-    /** What the inbox holds. */
+    /** Inbox capacity in messages. */
     private static final int CAPACITY = 4096;
 
     private static MemberId peer(int number) {
@@ -126,7 +126,7 @@ class StalledNodeIT extends SidecarFixture {
     /** Fills the inbox from a stream of peer 0, which is then backpressured. */
     private Socket fillWith(Message message) throws IOException {
         ByteArrayOutputStream filling = new ByteArrayOutputStream();
-        // One more than there is capacity for, all at once: a sender that is silent meanwhile may be taken for dead.
+        // Send one message over capacity in a single write, because a sender that pauses may time out.
         for (int i = 0; i <= CAPACITY; i++) {
             filling.writeBytes(Sidecars.frame(message));
         }
@@ -162,18 +162,18 @@ class StalledNodeIT extends SidecarFixture {
         }
         List<Socket> posts = new ArrayList<>();
         for (int i = 0; i < POSTS; i++) {
-            // Of all peers in turn, since no peer may have that many connections.
+            // Spread the posts over all peers to stay within the per-peer connection limit.
             byte[] posted = message(i % PEERS, MessageType.MsgVote).toByteArray();
             posts.add(send(i % PEERS, "/raft", "Content-Length: " + posted.length, posted));
         }
         int held = 2 * PEERS + POSTS;
         await().atMost(PATIENCE).until(() -> node().get("backpressured").getAsInt() == held);
 
-        // Those that took the requests end when they have found nothing to do.
+        // The request threads exit once they are idle.
         await().atMost(PATIENCE).until(() -> threads() < 20);
         assertThat(node().get("backpressured").getAsInt()).isEqualTo(held);
         for (Socket each : streams) {
-            // The headers, and acknowledgements again and again: one chunk of them has 13 bytes.
+            // Reads the headers and repeated acknowledgments of 13 bytes per chunk.
             assertThat(each.getInputStream().readNBytes(400)).hasSize(400);
         }
         assertThat(get(peerB.resolve("/raft/probing")).statusCode()).isEqualTo(200);

@@ -41,7 +41,7 @@ class TapSpansTest extends SidecarFixture {
         BufferedReader tap = lines(nodeA.resolve("/v1/tap"), "Accept", "application/json");
         Thread reader = new Thread(() -> new TapSpans(tracing.get("test")).read(tap), "tap");
         reader.setDaemon(true);
-        // At its end the test closes the connection, which the reader takes for a failure.
+        // The test closes the connection when it finishes, which makes the reader throw.
         reader.setUncaughtExceptionHandler((thread, closed) -> {});
         reader.start();
         DataInputStream received = read();

@@ -15,7 +15,7 @@ import java.net.URI;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** {@code GET /v1/tap}, over real loopback HTTP. */
+/** Tests {@code GET /v1/tap} over loopback HTTP. */
 class TapTest extends SidecarFixture {
     @Test
     void shouldShowAMessageWhereItIsSentAndWhereItComes() throws Exception {
@@ -90,14 +90,14 @@ class TapTest extends SidecarFixture {
         assertThat(get(tap("?type=MsgNone")).statusCode()).isEqualTo(400);
     }
 
-    /** Reads, so that the peer is not backpressured, until the end. */
+    /** Discards all input in the background to avoid backpressure on the peer. */
     private static void drain(DataInputStream in) {
         Thread reader = new Thread(
                 () -> {
                     try {
                         in.transferTo(OutputStream.nullOutputStream());
                     } catch (IOException closed) {
-                        // With the test.
+                        // Expected: the test closes the stream when it finishes.
                     }
                 },
                 "reader");

@@ -11,7 +11,9 @@ import java.util.Optional;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Messages whose type raft.proto does not have. In Java, Python and Rust their getter says MsgHup. */
+/**
+ * Tests message types that raft.proto does not define. In Java, Python and Rust, the getter returns MsgHup for them.
+ */
 class UnknownTypesIT extends SidecarFixture {
     private static final Message UNKNOWN = Sidecars.message(1).toBuilder()
             .clearType()

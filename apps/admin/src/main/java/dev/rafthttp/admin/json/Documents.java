@@ -29,9 +29,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the JSON documents of the API. A record becomes an object with the record's components in their order. IDs,
- * URLs and times become strings. Lanes, dialects and reasons become their labels. A component that is empty or null is
- * left out.
+ * Serializes the API's JSON documents. Records become objects with fields in component order. IDs, URLs and timestamps
+ * become strings, and lanes, dialects and reasons become their labels. Null and empty optional components are omitted.
  */
 public final class Documents {
     private static final GsonBuilder BUILDER = new GsonBuilder()
@@ -70,27 +69,27 @@ public final class Documents {
 
     private Documents() {}
 
-    /** A group as a field of a document: a decimal string, because JavaScript rounds large numbers; absent for no group. */
+    /** Formats a group ID as a decimal string, because JavaScript rounds large numbers. Returns empty for no group. */
     public static Optional<String> group(long group) {
         return group == Envelope.NO_GROUP ? Optional.empty() : Optional.of(Long.toUnsignedString(group));
     }
 
-    /** A document as an object, to which more can be added. */
+    /** Converts a document to a mutable JSON object. */
     public static JsonObject object(Object document) {
         return ONE_LINE.toJsonTree(document).getAsJsonObject();
     }
 
-    /** A document on one line. */
+    /** Serializes a document as a single line. */
     public static String line(JsonElement document) {
         return ONE_LINE.toJson(document);
     }
 
-    /** A document for people, indented, with a line feed at the end. */
+    /** Serializes a document with indentation and a trailing newline. */
     public static String text(Object document) {
         return INDENTED.toJson(document) + "\n";
     }
 
-    /** An adapter that does not read: what users send is checked value by value, not read into records. */
+    /** A write-only adapter. Client input is validated field by field instead of being deserialized into records. */
     private abstract static class WriteOnly<T> extends TypeAdapter<T> {
         @Override
         public final T read(JsonReader in) {
@@ -111,10 +110,10 @@ public final class Documents {
         }
     }
 
-    /** Writes the value of an Optional, or null, which is left out. */
+    /** Serializes an Optional as its value, or as null so that the field is omitted. */
     private static final class Optionals implements TypeAdapterFactory {
         @Override
-        @SuppressWarnings("unchecked") // The cast is checked by the raw type.
+        @SuppressWarnings("unchecked") // The raw type check makes the cast safe.
         public <T> @Nullable TypeAdapter<T> create(Gson gson, TypeToken<T> type) {
             if (type.getRawType() != Optional.class) {
                 return null;

@@ -10,11 +10,11 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Reads the fields of a JSON object that a client sent, and collects the validation errors, so that one response names
- * them all. A value that is invalid reads as absent. Not thread-safe.
+ * Reads the fields of a client's JSON object and collects validation errors, so that one response can list them all.
+ * Invalid values are treated as absent. Not thread-safe.
  *
- * <p>A parser gets the text of a value, and rejects it with an {@link IllegalArgumentException}. Its message, if it has
- * one, is added to the error.
+ * <p>A parser receives the text of a value and throws {@link IllegalArgumentException} to reject it. The exception
+ * message, if any, is appended to the error.
  */
 public final class JsonFields {
     private final JsonObject json;
@@ -31,7 +31,7 @@ public final class JsonFields {
         this.errors = errors;
     }
 
-    /** A parser that also rejects the values that fail a test. */
+    /** Returns a parser that also rejects values that fail the predicate. */
     public static <T> Function<String, T> checked(Function<String, T> parser, Predicate<T> isValid) {
         return parser.andThen(value -> {
             if (!isValid.test(value)) {
@@ -41,7 +41,7 @@ public final class JsonFields {
         });
     }
 
-    /** Rejects all other fields. */
+    /** Rejects all fields except the given ones. */
     public JsonFields only(String... names) {
         List<String> known = List.of(names);
         json.keySet().stream()
@@ -50,17 +50,17 @@ public final class JsonFields {
         return this;
     }
 
-    /** The value of a field that may be absent. */
+    /** Parses an optional field. */
     public <T> Optional<T> optional(String name, String expected, Function<String, T> parser) {
         return json.has(name) ? parse(name, json.get(name), expected, parser) : Optional.empty();
     }
 
-    /** The value of a field that must be present. */
+    /** Parses a required field. */
     public <T> Optional<T> required(String name, String expected, Function<String, T> parser) {
         return field(name, expected, any -> true).flatMap(value -> parse(name, value, expected, parser));
     }
 
-    /** The values of a field that must be an array of strings. */
+    /** Parses a required array of strings. */
     public <T> List<T> list(String name, String expected, Function<String, T> parser) {
         Predicate<JsonElement> isStrings = value -> value.isJsonArray()
                 && value.getAsJsonArray().asList().stream()
@@ -71,7 +71,7 @@ public final class JsonFields {
                 : List.of();
     }
 
-    /** The values of a field that must be one value, or an array of them. */
+    /** Parses a required field that is either a single value or an array. */
     public <T> List<T> oneOrList(String name, String expected, Function<String, T> parser) {
         return field(name, expected, any -> true).stream()
                 .flatMap(value -> (value.isJsonArray() ? value.getAsJsonArray().asList() : List.of(value)).stream())
@@ -79,7 +79,7 @@ public final class JsonFields {
                 .toList();
     }
 
-    /** A field that must be present and have a certain shape. */
+    /** Returns a required field if it matches the predicate, and otherwise records an error. */
     public Optional<JsonElement> field(String name, String expected, Predicate<JsonElement> hasShape) {
         Optional<JsonElement> value = Optional.ofNullable(json.get(name)).filter(hasShape);
         if (value.isEmpty()) {
@@ -88,7 +88,7 @@ public final class JsonFields {
         return value;
     }
 
-    /** An object within this one, whose errors are collected here, under its path. */
+    /** Returns a reader for a nested object. Its errors are collected here, prefixed with the path. */
     public Optional<JsonFields> nested(String path, JsonElement value) {
         if (!value.isJsonObject()) {
             errors.add(prefix + path + " " + shown(value) + ": expected an object");
@@ -97,7 +97,7 @@ public final class JsonFields {
         return Optional.of(new JsonFields(value.getAsJsonObject(), prefix + path + ".", errors));
     }
 
-    /** Parses a value that is not a field of its own, such as an element or a key. */
+    /** Parses a value that is not a field, such as an array element or a key. */
     public <T> Optional<T> parse(String name, JsonElement value, String expected, Function<String, T> parser) {
         try {
             return Optional.of(parser.apply(value.isJsonPrimitive() ? value.getAsString() : ""));
@@ -109,13 +109,13 @@ public final class JsonFields {
         }
     }
 
-    /** Adds an error with the field's value. */
+    /** Records an error for a field, including its value. */
     public void reject(String name, String expected) {
         String value = json.has(name) ? shown(json.get(name)) : "is missing";
         errors.add(prefix + name + " " + value + ": expected " + expected);
     }
 
-    /** Errors are also logged, so they leave out the password of a URL. */
+    /** Redacts URL passwords, because errors are also logged. */
     private static String shown(JsonElement value) {
         return PeerUrls.redact(value.toString());
     }
@@ -124,12 +124,12 @@ public final class JsonFields {
         return json.has(name);
     }
 
-    /** Whether there is no error so far. */
+    /** Returns whether no errors have been recorded. */
     public boolean isValid() {
         return errors.isEmpty();
     }
 
-    /** Throws an IllegalArgumentException that names every error, if there are any. */
+    /** Throws an {@link IllegalArgumentException} that lists all recorded errors, if any. */
     public void validate() {
         if (!errors.isEmpty()) {
             throw new IllegalArgumentException(String.join("; ", errors));

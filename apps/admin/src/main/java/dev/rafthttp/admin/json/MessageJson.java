@@ -16,26 +16,28 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Converts a message into JSON and back, by protobuf's JSON mapping: field names as in raft.proto, 64-bit numbers as
- * decimal strings, bytes as base64. {@link UnnamedFields} adds what the mapping leaves out, so that no value is lost.
+ * Converts messages to and from JSON using protobuf's JSON mapping: field names as in raft.proto, 64-bit numbers as
+ * decimal strings, and bytes as base64. {@link UnnamedFields} preserves the fields that the mapping omits.
  */
 public final class MessageJson {
-    /** The media type. */
     public static final String CONTENT_TYPE = "application/json";
 
     private static final JsonFormat.Parser PARSER = JsonFormat.parser();
 
-    /** An ID that cannot be decimal. */
+    /** Matches a hexadecimal ID that is not also a valid decimal number. */
     private static final Pattern HEX_ID = Pattern.compile("(?i)(?!\\d+$)(?:0x)?([0-9a-f]{1,16})");
 
     private MessageJson() {}
 
-    /** Writes a message on one line. Fields that are not set are left out. */
+    /** Formats a message as one line. Unset fields are omitted. */
     public static String print(Message message) {
         return new MessageJsonEncoder().text("{").fields(message).text("}").remainingText();
     }
 
-    /** Writes a received message as the node gets it: in a group, with {@code group} and the sending {@code member} first. */
+    /**
+     * Formats a received message for the node. A group message starts with {@code group} and the sending {@code
+     * member}.
+     */
     public static String print(Envelope envelope) {
         return new MessageJsonEncoder()
                 .text("{")
@@ -45,7 +47,10 @@ public final class MessageJson {
                 .remainingText();
     }
 
-    /** Writes the fields of a line of the tap or of a trace: in a group {@code group}, {@code from} and {@code to}; then {@code message}. */
+    /**
+     * Formats the fields of a tap or trace line: {@code message}, preceded by {@code group}, {@code from} and {@code
+     * to} for a group message.
+     */
     public static String fields(RoutedMessage routed) {
         return appendFields(routed, new MessageJsonEncoder()).remainingText();
     }
@@ -60,10 +65,10 @@ public final class MessageJson {
     }
 
     /**
-     * Reads a message that a node sends, which may have {@code group} and {@code member} among its fields.
+     * Parses an outgoing message, which may contain {@code group} and {@code member} fields.
      *
-     * @param sender this member
-     * @throws IllegalArgumentException as {@link #parse(ByteBuffer)}
+     * @param sender the local member
+     * @throws IllegalArgumentException see {@link #parse(ByteBuffer)}
      */
     public static RoutedMessage parseSent(ByteBuffer utf8, MemberId sender) {
         JsonObject json = object(utf8);
@@ -75,7 +80,7 @@ public final class MessageJson {
                 : new RoutedMessage(group, sender.value(), NodeFrames.addressee(group, member, message), message);
     }
 
-    /** Removes a field, and returns its value; 0 if there is none. */
+    /** Removes a field and returns its value, or 0 if it is absent. */
     private static long takeNumber(JsonObject json, String name) {
         JsonElement value = json.remove(name);
         if (value == null || value.isJsonNull()) {
@@ -95,11 +100,10 @@ public final class MessageJson {
     }
 
     /**
-     * Reads a message.
+     * Parses a message.
      *
      * @param utf8 one JSON object
-     * @throws IllegalArgumentException if the bytes are not JSON, or if a message has no such field. It names the place
-     *     or the field
+     * @throws IllegalArgumentException if the input is not valid JSON or contains an unknown or invalid field
      */
     public static Message parse(ByteBuffer utf8) {
         return parse(object(utf8));
@@ -120,8 +124,8 @@ public final class MessageJson {
             PARSER.merge(json.toString(), message);
             if (!unnamed.isEmpty()) {
                 unnamed.addTo(message, json);
-                // "unknownFields" may hold fields that raft.proto does name. The receiver will see these as ordinary
-                // fields, so the checks before sending must see them in the same way.
+                // "unknownFields" may contain fields that raft.proto does define. The receiver parses them as ordinary
+                // fields, so reparse the message to validate what the receiver will see.
                 return Message.parseFrom(message.build().toByteString());
             }
         } catch (InvalidProtocolBufferException e) {
@@ -143,7 +147,7 @@ public final class MessageJson {
     }
 
     /**
-     * Says what to write in a message in the place of an ID as it is written everywhere else.
+     * Returns a hint with the decimal form of an ID that was written in hexadecimal.
      *
      * @param hex 1 to 16 hexadecimal digits
      */
@@ -152,7 +156,7 @@ public final class MessageJson {
                 + Long.toUnsignedString(Long.parseUnsignedLong(hex, 16));
     }
 
-    /** A value of the client's for an error, as a JSON string of limited length. */
+    /** Truncates a client-supplied value and quotes it for an error message. */
     private static JsonPrimitive abbreviated(String text) {
         return new JsonPrimitive(text.length() > 64 ? text.substring(0, 64) + "…" : text);
     }

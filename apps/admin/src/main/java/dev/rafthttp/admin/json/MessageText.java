@@ -3,26 +3,27 @@ package dev.rafthttp.admin.json;
 import dev.rafthttp.raftpb.Message;
 import java.util.List;
 
-/** Writes a message as one line of text in columns, for people. For programs there is {@link MessageJson}. */
+/** Formats a message as one human-readable line in columns. See {@link MessageJson} for the machine-readable format. */
 public final class MessageText {
     private MessageText() {}
 
-    /** A blank and {@code of group 7}; empty for no group. */
+    /** Returns a suffix such as {@code " of group 7"}, or an empty string outside of groups. */
     public static String ofGroup(long group) {
         return Documents.group(group).map(" of group "::concat).orElse("");
     }
 
     /**
-     * A line with from, to, type, term, index, entries, bytes and commit. IDs are in hexadecimal, and {@code -} means
-     * none.
+     * Formats from, to, type, term, index, entries, bytes and commit. IDs are hexadecimal, and {@code -} means none.
      *
-     * @param bytes the size of the message on the wire
+     * @param bytes the encoded message size
      */
     public static String line(Message message, long bytes) {
         return line(RoutedMessage.of(message), bytes);
     }
 
-    /** The same line, with members as from and to. In a group it goes on with the group and the replicas, which are decimal. */
+    /**
+     * Formats a message with member IDs as from and to. For a group message, appends the decimal group and replica IDs.
+     */
     public static String line(RoutedMessage routed, long bytes) {
         Message message = routed.message();
         String line = "%16s → %-16s  %-16s  term %s  index %s  entries %d  bytes %d  commit %s"
@@ -41,7 +42,7 @@ public final class MessageText {
                 : line;
     }
 
-    /** The name of a message's type, or the number of an unknown type, which proto2 keeps among the unknown fields. */
+    /** Returns the type name, or the number of an unknown type, which proto2 stores in the unknown fields. */
     public static String type(Message message) {
         List<Long> unknown =
                 message.getUnknownFields().getField(Message.TYPE_FIELD_NUMBER).getVarintList();

@@ -14,11 +14,10 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The status of a peer, as part of every status document that lists peers. The lanes have the form of the transport's
- * status.
+ * A peer's entry in a status document. Lanes have the same structure as in the transport's status.
  *
  * @param remote true for a member that has not been added as a peer; otherwise absent
- * @param name the name that the options give the peer, if they do
+ * @param name the peer's configured name, if any
  */
 public record PeerDocument(
         MemberId id,
@@ -34,7 +33,6 @@ public record PeerDocument(
         Optional<MessageLimits> maxMessageBytes,
         Optional<String> name) {
 
-    /** Everything that the transport knows of a peer. */
     public static PeerDocument of(PeerStatus peer, Optional<String> name) {
         return new PeerDocument(
                 peer.id(),

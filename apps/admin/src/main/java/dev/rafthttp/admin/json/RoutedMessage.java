@@ -7,19 +7,19 @@ import dev.rafthttp.raftpb.Message;
 import java.math.BigInteger;
 
 /**
- * A message with its group and the members at both ends, as those see it who watch or disturb the traffic.
+ * A message with its group and its sending and receiving members, as used by taps and fault rules.
  *
- * @param group unsigned, or {@link Envelope#NO_GROUP}
- * @param from a member ID, or 0. In a group, the message's own {@code from} is a replica ID
- * @param to likewise
+ * @param group the unsigned group ID, or {@link Envelope#NO_GROUP}
+ * @param from the sending member's ID, or 0. In a group, the message's own {@code from} is a replica ID
+ * @param to the receiving member's ID, or 0. In a group, the message's own {@code to} is a replica ID
  */
 public record RoutedMessage(long group, long from, long to, Message message) {
-    /** A message of no group. */
+    /** Wraps a message that belongs to no group. */
     public static RoutedMessage of(Message message) {
         return new RoutedMessage(Envelope.NO_GROUP, message.getFrom(), message.getTo(), message);
     }
 
-    /** A message that a member sends. */
+    /** Wraps a message sent by the given member. */
     public static RoutedMessage sentBy(MemberId member, Envelope envelope) {
         return envelope.group() == Envelope.NO_GROUP
                 ? of(envelope.message())
@@ -27,7 +27,7 @@ public record RoutedMessage(long group, long from, long to, Message message) {
                         envelope.group(), member.value(), envelope.peer().value(), envelope.message());
     }
 
-    /** A message that a member receives. */
+    /** Wraps a message received by the given member. */
     public static RoutedMessage receivedBy(MemberId member, Envelope envelope) {
         return envelope.group() == Envelope.NO_GROUP
                 ? of(envelope.message())
@@ -35,9 +35,9 @@ public record RoutedMessage(long group, long from, long to, Message message) {
     }
 
     /**
-     * Reads a group's ID, or 0 for no group.
+     * Parses a group ID, where 0 means no group.
      *
-     * @throws IllegalArgumentException if it is no decimal number below 2^64
+     * @throws IllegalArgumentException if the text is not a decimal number below 2^64
      */
     public static long parseGroup(String decimal) {
         if (!decimal.matches("0|[1-9][0-9]{0,19}") || new BigInteger(decimal).bitLength() > Long.SIZE) {
@@ -51,12 +51,12 @@ public record RoutedMessage(long group, long from, long to, Message message) {
         return group != Envelope.NO_GROUP;
     }
 
-    /** Its lane while all streams are attached. */
+    /** Returns the lane that the message uses when all streams are attached. */
     public Lane lane() {
         return isInGroup() ? Lane.inGroup(message.getType()) : Lane.of(message.getType());
     }
 
-    /** The message with its addressee, which must not be 0. */
+    /** Returns an envelope addressed to {@code to}, which must not be 0. */
     public Envelope toEnvelope() {
         return new Envelope(new MemberId(to), group, message);
     }

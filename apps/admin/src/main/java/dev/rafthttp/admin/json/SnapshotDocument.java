@@ -6,11 +6,11 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A snapshot that is being sent or received, as {@link SnapshotProgress} describes it.
+ * The JSON form of {@link SnapshotProgress}.
  *
  * @param direction {@code to} or {@code from} the peer
- * @param term decimal, because JSON numbers do not hold 64 bits; so is the index
- * @param remainingSeconds the estimated end, from now on. Not a time of day, because the reader's clock may differ
+ * @param term a decimal string, like {@code index}, because JSON numbers cannot represent all 64-bit values
+ * @param remainingSeconds the estimated remaining time; relative, because the client's clock may differ
  */
 public record SnapshotDocument(
         String direction,

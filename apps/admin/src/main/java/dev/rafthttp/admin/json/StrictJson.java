@@ -17,17 +17,16 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * Reads JSON strictly by RFC 8259. It tells errors in its own words, because the parser's messages name its classes and
- * web pages.
+ * Parses JSON strictly according to RFC 8259. Replaces Gson's error messages, which mention its classes and website.
  */
 public final class StrictJson {
     private StrictJson() {}
 
     /**
-     * Reads one value. Refuses an object that has a name twice, because one of the two values would be lost.
+     * Parses one value. Rejects duplicate keys, because one of the values would be lost.
      *
-     * @param utf8 the value, with nothing but white space around it
-     * @throws IllegalArgumentException if the bytes are not that. It tells what is wrong, and where
+     * @param utf8 the value, optionally surrounded by whitespace
+     * @throws IllegalArgumentException if the input is invalid; the message includes the cause and location
      */
     public static JsonElement parse(ByteBuffer utf8) {
         String text;
@@ -56,7 +55,7 @@ public final class StrictJson {
         return reader;
     }
 
-    /** Refuses a name that an object has twice. The parser itself would silently keep only the last value. */
+    /** Rejects duplicate keys. Gson would silently keep only the last value. */
     private static void checkNames(JsonReader reader) throws IOException {
         Deque<Set<String>> objects = new ArrayDeque<>();
         for (JsonToken next = reader.peek(); next != JsonToken.END_DOCUMENT; next = reader.peek()) {

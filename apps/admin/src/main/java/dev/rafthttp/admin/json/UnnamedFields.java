@@ -16,12 +16,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The fields of a message that raft.proto does not name, such as fields 14 to 16 of raft-rs. In JSON, a message has
- * them as {@code "unknownFields"}, which is base64 of their bytes on the wire. This also applies to each message within
- * a message. An enum's value without a name is written as its number, as in {@code "type": 99}.
+ * Preserves fields that raft.proto does not define, such as fields 14 to 16 of raft-rs. In JSON, each message,
+ * including nested ones, carries their base64-encoded wire bytes in {@code "unknownFields"}. An unknown enum value is
+ * written as a number, as in {@code "type": 99}.
  */
 final class UnnamedFields {
-    /** No field of raft.proto has this name. */
+    /** Does not collide with any field in raft.proto. */
     static final String NAME = "unknownFields";
 
     private final IdentityHashMap<JsonObject, UnknownFieldSet> byObject = new IdentityHashMap<>();
@@ -29,7 +29,7 @@ final class UnnamedFields {
     private UnnamedFields() {}
 
     /**
-     * The number of an enum's value without a name, if the field has no other value. Proto2 keeps it among the unknown
+     * Returns the number of an unknown enum value if it is the field's only value. Proto2 stores it in the unknown
      * fields.
      */
     static @Nullable Integer enumNumber(MessageOrBuilder message, FieldDescriptor field) {
@@ -46,9 +46,9 @@ final class UnnamedFields {
     }
 
     /**
-     * Takes these fields out of a message's JSON. What is left is protobuf's own mapping.
+     * Removes the unknown fields from a JSON message, leaving standard protobuf JSON.
      *
-     * @throws IllegalArgumentException if {@code "unknownFields"} is not base64 of fields
+     * @throws IllegalArgumentException if {@code "unknownFields"} is not base64-encoded protobuf data
      */
     static UnnamedFields take(JsonObject json, Descriptor type) {
         UnnamedFields taken = new UnnamedFields();
@@ -96,7 +96,7 @@ final class UnnamedFields {
         try {
             return primitive.getAsBigDecimal().intValueExact();
         } catch (ArithmeticException | NumberFormatException e) {
-            // Protobuf's mapping will tell what is wrong with it.
+            // Let the protobuf JSON parser report the error.
             return null;
         }
     }
@@ -116,9 +116,9 @@ final class UnnamedFields {
     }
 
     /**
-     * Adds these fields to a message.
+     * Adds the extracted fields to a message.
      *
-     * @param json the object from which they were taken, and from which the message was then read
+     * @param json the object from which the fields were extracted and the message was parsed
      */
     void addTo(Message.Builder message, JsonObject json) {
         UnknownFieldSet unnamed = byObject.get(json);

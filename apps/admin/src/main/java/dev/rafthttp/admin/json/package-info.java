@@ -1,4 +1,4 @@
-/** Writes messages and documents as JSON, and messages as lines of text. */
+/** JSON and text formats for messages and API documents. */
 @NullMarked
 package dev.rafthttp.admin.json;
 

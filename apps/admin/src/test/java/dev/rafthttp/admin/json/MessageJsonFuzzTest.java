@@ -11,11 +11,11 @@ import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ArgumentsSource;
 
-/** Gives any JSON to what reads a message, and any message to what writes it as JSON. */
+/** Fuzzes the JSON message parser and printer. */
 public class MessageJsonFuzzTest {
     private static final int ALLOCATED_PER_BYTE = 10_000;
 
-    /** Jazzer's entry. */
+    /** Jazzer entry point. */
     public static void fuzzerTestOneInput(byte[] input) {
         Cost.check(input, ALLOCATED_PER_BYTE, MessageJsonFuzzTest::check);
     }

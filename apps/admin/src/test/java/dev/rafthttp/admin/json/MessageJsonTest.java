@@ -21,7 +21,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import org.junit.jupiter.api.Test;
 
-/** Messages that raft.proto does not name whole, as raft-rs and newer members send them, in JSON and back. */
+/** Tests JSON round trips of messages with unknown fields, as sent by raft-rs and newer members. */
 class MessageJsonTest {
     private static final int ENTRY_CONTEXT = 6;
     private static final int ENTRY_SYNC_LOG = 5;
@@ -46,7 +46,10 @@ class MessageJsonTest {
         return JsonParser.parseString(MessageJson.print(message)).getAsJsonObject();
     }
 
-    /** Of raft-rs' eraftpb: priority, commit_term and the older priority; an entry with sync_log and context. */
+    /**
+     * Returns a raft-rs message with priority, commit_term and the deprecated priority, and an entry with sync_log and
+     * context.
+     */
     private static Message raftRs() throws IOException {
         ByteString entry = wire(out -> {
             out.writeUInt64(Entry.TERM_FIELD_NUMBER, 3);

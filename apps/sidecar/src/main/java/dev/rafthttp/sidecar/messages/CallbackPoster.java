@@ -48,20 +48,20 @@ import org.slf4j.LoggerFactory;
 public final class CallbackPoster implements NodeLink {
     private static final Logger LOG = LoggerFactory.getLogger(CallbackPoster.class);
 
-    /** The usual heartbeat interval, so that a node that returns does not time out. */
+    /** Matches the typical heartbeat interval, so that a restarted node is attached before its election timeout. */
     private static final long PROBE_INTERVAL_MILLIS = 100;
 
-    /** An idle node is probed too, so that peers learn of its death as quickly as of a dead member. */
+    /** An idle node is probed too, so that peers detect its failure as quickly as that of any other member. */
     private static final long IDLE_PROBE_INTERVAL_MILLIS = 1_000;
 
-    /** For a whole exchange. An idle timeout is not enough, because a response that trickles in is never idle. */
+    /** Total timeout of an exchange. An idle timeout would not catch a response that trickles in. */
     private static final long TIMEOUT_MILLIS = 30_000;
 
-    /** By default Jetty collects the headers of a response until the heap is full. */
+    /** By default, Jetty buffers response headers without limit. */
     private static final int MAX_HEADER_BYTES = 8 << 10;
 
     private final URI url;
-    /** Without the query, which may hold a secret. */
+    /** The URL without its query, which may contain a secret. */
     private final String shownUrl;
 
     private final NodeAttachment attachment;
@@ -74,7 +74,7 @@ public final class CallbackPoster implements NodeLink {
 
     private volatile boolean closed;
 
-    // Belong to the owner of the post.
+    // Accessed only by the thread that owns the post.
     /** Null while no node is attached. */
     private @Nullable NodeInbox inbox;
 
@@ -82,9 +82,9 @@ public final class CallbackPoster implements NodeLink {
     private boolean warned;
 
     /**
-     * @param url of the node
-     * @param token that each post carries, as the node's own requests do; empty: none
-     * @param trusted who must have issued the node's certificate, if the URL is https; empty: a CA that the JVM trusts
+     * @param url the node's callback URL
+     * @param token the bearer token sent with each post, if any; the node uses the same token for its requests
+     * @param trusted the CA that verifies an https URL; empty for the JVM's trust store
      */
     public CallbackPoster(URI url, Optional<TokenFile> token, Optional<TrustedCa> trusted, NodeAttachment attachment) {
         this(url, token, trusted, attachment, TIMEOUT_MILLIS);
@@ -162,7 +162,7 @@ public final class CallbackPoster implements NodeLink {
 
     private void signal() {
         if (!closed && !posting.get() && posting.compareAndSet(false, true)) {
-            // Not on this thread, which reads the network: a post may read the token file.
+            // Hand off, because this thread reads from the network and a post may block on the token file.
             http.getExecutor().execute(this::postNext);
         }
     }
@@ -292,7 +292,8 @@ public final class CallbackPoster implements NodeLink {
 
     private void post(
             org.eclipse.jetty.client.Request.Content body, long totalTimeoutMillis, Consumer<Result> completion) {
-        // Jetty rejects a URL whose host has an underscore, as containers have, but accepts that host by itself.
+        // Jetty rejects URLs with an underscore in the host, as in container names, but accepts such a host when it is
+        // set separately.
         UrlHost host = UrlHost.of(url);
         String target = url.getRawPath() + (url.getRawQuery() == null ? "" : "?" + url.getRawQuery());
         http.POST(url.getScheme() + "://localhost" + (host.port() < 0 ? "" : ":" + host.port()) + target)
@@ -309,7 +310,7 @@ public final class CallbackPoster implements NodeLink {
         return result.getResponse() == null ? 0 : result.getResponse().getStatus();
     }
 
-    /** Status 2xx means that the node has the messages, even if the rest of the response does not arrive. */
+    /** A 2xx status confirms delivery, even if the rest of the response is lost. */
     private static boolean isAccepted(Result result) {
         return HttpStatus.isSuccess(status(result));
     }
@@ -332,7 +333,9 @@ public final class CallbackPoster implements NodeLink {
         }
     }
 
-    /** Streams a snapshot as a request body. The client's threads serve only this node, so they may wait for the disk. */
+    /**
+     * Streams a snapshot as a request body. The client's threads serve only this node, so they may block on disk I/O.
+     */
     private record SnapshotContent(SnapshotEncoder encoder) implements org.eclipse.jetty.client.Request.Content {
         @Override
         public String getContentType() {

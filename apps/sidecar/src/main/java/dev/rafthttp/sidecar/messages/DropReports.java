@@ -12,7 +12,7 @@ import java.util.Set;
 
 /** Reports dropped messages to the node's Raft, coalesced into few events of limited size. Thread-safe. */
 public final class DropReports {
-    /** One tick of most Raft libraries. Until it learns of a drop, a leader keeps sending entries after the gap. */
+    /** One tick in most Raft libraries. A leader keeps sending entries after a gap until the drop is reported. */
     private static final long INTERVAL_MILLIS = 100;
 
     /** Keeps an event below 6 KB, and all retained events below 6 MB. */

@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** Messages as {@link NodeFrames}. */
+/** Encodes messages as {@link NodeFrames}. */
 public final class FrameBatch implements MessageBatch {
     public static final String CONTENT_TYPE = "application/octet-stream";
 

@@ -8,14 +8,14 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * A MsgSnap from the node that is collected on disk instead of in memory. One thread at a time uses it, and ends with
+ * An outgoing MsgSnap that is buffered on disk instead of in memory. Not thread-safe. The caller must finish with
  * {@link #send} or {@link #close}.
  */
 public interface LargeSnapshot extends AutoCloseable {
     /** Creates large snapshots. Does not block. */
     @FunctionalInterface
     interface Factory {
-        /** Creates one for an encoded message of the given size. */
+        /** Creates a snapshot for an encoded message of the given size. */
         LargeSnapshot create(long bytes);
     }
 
@@ -32,9 +32,9 @@ public interface LargeSnapshot extends AutoCloseable {
     Message parse() throws IOException;
 
     /**
-     * Sends the parsed and validated message with its data. Raft gets exactly one report.
+     * Sends the parsed and validated message with its data. Raft receives exactly one report.
      *
-     * @return false if it was dropped at once
+     * @return false if the snapshot was dropped immediately
      */
     boolean send(RoutedMessage snapshot);
 

@@ -4,9 +4,8 @@ import dev.rafthttp.MemberId;
 import java.util.Map;
 import java.util.Optional;
 
-/** The names that the options give to members. */
+/** The configured member names. */
 public record MemberNames(Map<MemberId, String> names) {
-    /** Copies the names. */
     public MemberNames {
         names = Map.copyOf(names);
     }
@@ -15,7 +14,7 @@ public record MemberNames(Map<MemberId, String> names) {
         return Optional.ofNullable(names.get(id));
     }
 
-    /** The member with a name. */
+    /** Returns the member with the given name. */
     public Optional<MemberId> named(String name) {
         return names.entrySet().stream()
                 .filter(each -> each.getValue().equals(name))
@@ -23,7 +22,7 @@ public record MemberNames(Map<MemberId, String> names) {
                 .findAny();
     }
 
-    /** A member for people: its name, if it has one, and its ID. */
+    /** Formats a member for display: its name, if any, and its ID. */
     public String shown(MemberId id) {
         return find(id).map(name -> name + " (" + id + ")").orElseGet(id::toString);
     }

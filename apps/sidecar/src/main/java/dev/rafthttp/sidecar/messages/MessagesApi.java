@@ -12,7 +12,7 @@ import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
-/** Serves {@code /v1/messages}, by which the node sends and receives. */
+/** Serves {@code /v1/messages}, which the node uses to send and receive messages. */
 public final class MessagesApi extends Handler.Abstract {
     private final Outgoing outgoing;
     private final NodeLink link;

@@ -30,14 +30,14 @@ public final class NodeAttachment {
     private boolean closed;
 
     /**
-     * The messages for the node.
+     * Counters for messages to the node.
      *
-     * @param messages how many are queued
-     * @param backpressured how many more wait for queue space, each pausing its stream or post
-     * @param taken how many have been handed to a node
-     * @param inDoubt how many of those were being written when the node's connection was lost
-     * @param rejected how many of those the node's callback rejected
-     * @param discarded how many were still queued when their node detached
+     * @param messages messages currently queued
+     * @param backpressured messages waiting for queue space, each pausing its stream or post
+     * @param taken messages dequeued for delivery to a node
+     * @param inDoubt dequeued messages that were being written when the node's connection was lost
+     * @param rejected dequeued messages that the node's callback rejected
+     * @param discarded messages that were still queued when their node detached
      */
     public record Status(int messages, int backpressured, long taken, long inDoubt, long rejected, long discarded) {}
 
@@ -81,7 +81,7 @@ public final class NodeAttachment {
     public synchronized void detach(String reason) {
         NodeInbox inbox = current;
         if (inbox != null) {
-            // First, because closing the inbox resumes the streams that it has paused.
+            // Stop receiving first, because closing the inbox resumes paused streams.
             transport.stopReceiving();
             current = null;
             LOG.info("node detached: {}; discarding {} queued messages", reason, inbox.size() + inbox.backpressured());
@@ -89,7 +89,7 @@ public final class NodeAttachment {
         }
     }
 
-    /** Detaches the node and accepts no other. */
+    /** Detaches the node and prevents further attachments. */
     public synchronized void close() {
         closed = true;
         detach("the sidecar is shutting down");
@@ -126,12 +126,12 @@ public final class NodeAttachment {
         return snapshot.delivery();
     }
 
-    /** Tells the sender's Raft about a message that the transport has acknowledged but the node will not get. */
+    /** Notifies the sender's Raft that an acknowledged message will not reach the node. */
     private void dropped(Envelope envelope) {
         if (envelope.group() != Envelope.NO_GROUP) {
             transport.reportBacklogFull(envelope);
         } else {
-            // Without groups, only a closed stream carries that news.
+            // Without groups, closing the stream is the only way to signal the loss.
             StreamType type =
                     envelope.message().getType() == MessageType.MsgApp ? StreamType.MSGAPP : StreamType.MESSAGE;
             transport.closeStream(

@@ -12,7 +12,7 @@ final class NodeCounters {
     final LongAdder rejected = new LongAdder();
     final LongAdder discarded = new LongAdder();
 
-    /** Counts a message that arrived too late for its node, and returns the stage that rejects it. */
+    /** Counts a message that arrived after its node detached, and returns a failed stage. */
     CompletionStage<Void> discard() {
         discarded.increment();
         return CompletableFuture.failedStage(detached());

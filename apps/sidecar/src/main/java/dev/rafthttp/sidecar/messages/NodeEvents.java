@@ -18,10 +18,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells a sidecar's node what happens, apart from messages. Some events are also logged. Events that Raft depends on
- * have buffers of their own, because an outage repeats the same event again and again, and must not push them out.
+ * Publishes events to the node. Events that Raft depends on have separate buffers, so that the repeated events of an
+ * outage cannot evict them.
  *
- * <p>Called by several of the transport's threads at the same time. No method blocks.
+ * <p>Thread-safe. No method blocks.
  */
 public final class NodeEvents {
     private static final Logger LOG = LoggerFactory.getLogger(NodeEvents.class);
@@ -29,7 +29,7 @@ public final class NodeEvents {
     private static final String SNAPSHOT_PROGRESS = "snapshot-progress";
     private static final String MESSAGE_DROPPED = "message-dropped";
 
-    /** An end is two events, and all pending snapshots may fail at once: with the default options, 512. */
+    /** Each completed snapshot emits two events, and all pending snapshots (512 by default) may fail at once. */
     private static final int SNAPSHOT_END_EVENTS = 4096;
 
     private final MemberId member;
@@ -56,8 +56,8 @@ public final class NodeEvents {
 
     /**
      * @param log receives the events
-     * @param member the node's own ID
-     * @param names used in log lines
+     * @param member the local member ID
+     * @param names the member names for log messages
      */
     public NodeEvents(EventLog log, MemberId member, MemberNames names) {
         this.member = member;
@@ -70,9 +70,9 @@ public final class NodeEvents {
         drops = log.newLatestOnlyBuffer();
     }
 
-    /** A peer cannot be reached. Called once per outage, and again while messages are lost, at most once per second. */
+    /** Reports an unreachable peer. Called once per outage, and at most once per second while messages are dropped. */
     public void unreachable(MemberId peer) {
-        // The transport itself logs why.
+        // The transport logs the cause.
         LOG.debug("peer {} is unreachable", names.shown(peer));
         outages.add("unreachable", peer.toString(), new Peer(peer));
     }
@@ -94,7 +94,10 @@ public final class NodeEvents {
                         error));
     }
 
-    /** Messages of some groups to a peer were dropped. Raft finds a gap without this event too, so it never counts as missed. */
+    /**
+     * Reports groups whose messages to a peer were dropped. Raft also detects the gap on its own, so this event never
+     * counts as missed.
+     */
     void groupsDropped(MemberId peer, DropReason reason, List<Long> groups) {
         drops.add(
                 "groups-dropped",
@@ -105,20 +108,20 @@ public final class NodeEvents {
                         groups.stream().map(Long::toUnsignedString).toList()));
     }
 
-    /** A peer became reachable, or is no longer reachable. */
+    /** Reports that a peer became active or inactive. The transport logs outages and recoveries. */
     public void active(MemberId peer, boolean active) {
         LOG.info("peer {} is {}", names.shown(peer), active ? "active" : "inactive");
         activity.add(active ? "peer-active" : "peer-inactive", new Peer(peer));
     }
 
-    /** A peer became slow, or is no longer slow. */
+    /** Reports that a peer became slow or recovered. */
     public void slow(MemberId peer, LinkStatus link) {
         activity.add(
                 link.slow() ? "peer-slow" : "peer-recovered",
                 new Delay(peer, link.score(), link.delayNanos(), link.baselineNanos(), link.lostStreams()));
     }
 
-    /** A peer says that this member has been removed from the cluster. The node must stop. */
+    /** Reports that the local member was removed from the cluster, according to a peer. The node must stop. */
     public void removed(RemovedMemberException cause) {
         LOG.error(
                 "this member, {}, has been removed from the cluster, and its node must stop. Peer {} says: {}",
@@ -128,28 +131,28 @@ public final class NodeEvents {
         others.announce("member-removed", new Removal(member, cause.reportedBy(), String.valueOf(cause.getMessage())));
     }
 
-    /** A snapshot that the node posted is being sent. */
+    /** Reports the progress of an outgoing snapshot. */
     public void snapshotSending(String id, JsonObject data) {
         progress.add(SNAPSHOT_PROGRESS, id, data);
     }
 
-    /** The sending of a snapshot that the node posted has ended. */
+    /** Reports the final state of an outgoing snapshot. */
     public void snapshotEnded(String id, JsonObject data) {
         progress.forget(id);
         snapshots.add(SNAPSHOT_PROGRESS, data);
     }
 
-    /** Forgets the progress of an upload that never started. */
+    /** Discards the progress event of an upload that never started. */
     public void snapshotWithdrawn(String id) {
         progress.forget(id);
     }
 
-    /** A snapshot is arriving from a peer. */
+    /** Reports the progress of an incoming snapshot. */
     public void snapshotReceiving(MemberId peer, long group, JsonObject data) {
         progress.add("snapshot-receiving", peer + MessageText.ofGroup(group), data);
     }
 
-    /** Messages of the node were dropped, all for the same reason. */
+    /** Reports outgoing messages that were dropped for the same reason. */
     public void messagesDropped(String reason, Object data) {
         outages.add(MESSAGE_DROPPED, MESSAGE_DROPPED + " " + reason, data);
     }

@@ -59,7 +59,7 @@ public final class NodeInbox {
 
     /**
      * @param inlinesData whether the node wants separate snapshot data inside its MsgSnap
-     * @param onLoss reports a message that is lost while the node stays attached to its sender
+     * @param onLoss notifies the sender of a message that is lost while the node remains attached
      */
     NodeInbox(
             int maxMessages,
@@ -216,13 +216,13 @@ public final class NodeInbox {
         counters.inDoubt.add(count);
     }
 
-    /** Counts messages that the node has certainly not accepted, and reports them to their senders. */
+    /** Counts messages that the node rejected, and reports them to their senders. */
     void recordRejected(List<Envelope> envelopes) {
         counters.rejected.add(envelopes.size());
         envelopes.forEach(onLoss);
     }
 
-    /** Counts a snapshot that the node has certainly not accepted. */
+    /** Counts a snapshot that the node rejected. */
     void recordRejectedSnapshot() {
         counters.rejected.increment();
     }

@@ -4,15 +4,14 @@ import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
-/** Delivers received messages to the node, which either reads them or has them posted to it. Thread-safe. */
+/** Delivers received messages to the node, either through a streaming response or by posting them. Thread-safe. */
 public interface NodeLink extends AutoCloseable {
-    /** Starts delivering. */
     void start();
 
-    /** Describes what must happen for a node to be attached. */
+    /** Describes the condition for a node to be attached, for the readiness error. */
     String expected();
 
-    /** Returns whether all messages that were taken from the inbox have been handed over. */
+    /** Returns whether all messages dequeued from the inbox have been delivered. */
     boolean isIdle();
 
     /** Handles {@code GET /v1/messages}. */

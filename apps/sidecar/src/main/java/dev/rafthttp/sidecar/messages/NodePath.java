@@ -13,7 +13,7 @@ import java.io.IOException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
-/** The way of one message through the fault injector, from the node to a peer or from a peer to the node. */
+/** The path of one message through the fault injector, between the node and a peer in either direction. */
 public record NodePath(
         RaftTransport transport,
         Direction direction,

@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
 final class NodeReader extends IteratingCallback implements NodeInbox.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(NodeReader.class);
 
-    /** The most that an event loop encodes and writes before the executor takes over. */
+    /** Maximum bytes that an event loop encodes and writes before it hands off to the executor. */
     private static final int TURN_BYTES = 256 << 10;
 
     private final NodeInbox inbox;
@@ -44,7 +44,7 @@ final class NodeReader extends IteratingCallback implements NodeInbox.Listener {
     private final Consumer<NodeReader> onEnd;
     private final ConnectionWatch watch;
 
-    /** Kept for the log, because a closed connection no longer knows it. */
+    /** Cached for logging, because a closed connection no longer reports its address. */
     private final SocketAddress address;
 
     private final AtomicBoolean signaled = new AtomicBoolean();
@@ -54,7 +54,7 @@ final class NodeReader extends IteratingCallback implements NodeInbox.Listener {
     };
     private volatile boolean closed;
 
-    /** What is being written; null while idle. Only the iteration writes it. */
+    /** The transfer in progress; null while idle. Written only by the iteration. */
     private volatile @Nullable Transfer transfer;
 
     private boolean headersSent;
@@ -136,7 +136,7 @@ final class NodeReader extends IteratingCallback implements NodeInbox.Listener {
             if (closed) {
                 connection.close();
             }
-            // Not twice in a row, in case the executor runs the task on this thread.
+            // Never hand off twice in a row, in case the executor runs the task on this thread.
             handedOver = !handedOver && turnBytes > TURN_BYTES && EventLoop.isCurrent();
             if (handedOver) {
                 executor.execute(this::succeeded);
@@ -161,7 +161,7 @@ final class NodeReader extends IteratingCallback implements NodeInbox.Listener {
             ReceivedSnapshot snapshot = inbox.hasSnapshotFor(this) ? inbox.takeSnapshot(this) : null;
             MessageQueue.Batch batch = snapshot != null || snapshotsOnly ? null : inbox.poll();
             if (snapshot != null) {
-                // A snapshot is read from disk.
+                // Force a handoff, because a snapshot is read from disk.
                 turnBytes += TURN_BYTES + 1;
                 transfer = new SnapshotTransfer(snapshot);
             } else if (batch != null) {

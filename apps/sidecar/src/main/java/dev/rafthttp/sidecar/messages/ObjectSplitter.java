@@ -10,15 +10,15 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the JSON objects in a body, which follow each other with white space between them, such as one per line. The
- * input may be cut anywhere. It looks only at braces, brackets and strings; the handler checks whether an object is valid
- * JSON. It holds one object at a time. Belongs to the thread that reads the body.
+ * Splits a request body into whitespace-separated JSON objects. Input chunks may end at any byte. The splitter tracks
+ * only braces, brackets and strings, and leaves validation to the handler. It buffers one object at a time. Not
+ * thread-safe.
  */
 final class ObjectSplitter {
-    /** What a value becomes beside its text: an element of Gson's tree, its place in a map or list, and an entry. */
+    /** Heap overhead per JSON value: a Gson tree node, its map or list slot, and a Raft entry. */
     private static final int VALUE_BYTES = 128;
 
-    /** The text exists this many times while Gson and protobuf parse it. */
+    /** Copies of the text that exist while Gson and protobuf parse it. */
     private static final int TEXT_COPIES = 6;
 
     /** Enough for the top-level scalar fields of any message. */
@@ -41,7 +41,7 @@ final class ObjectSplitter {
     private boolean isInString;
     private boolean isEscaped;
 
-    /** Takes the objects. */
+    /** Receives the objects. */
     interface Handler {
         /**
          * Receives an object.
@@ -60,8 +60,8 @@ final class ObjectSplitter {
     }
 
     /**
-     * @param maxBytes the largest object, in bytes. Parsed, it may take twice as much
-     * @param charge pays for what the object will become, until it has been taken
+     * @param maxBytes the object size limit in bytes; the parsed form may be twice as large
+     * @param charge accounts for the parsed size of an object until the handler has processed it
      */
     ObjectSplitter(int maxBytes, NodeFrameDecoder.Memory charge, Handler handler) {
         this.charge = charge;
@@ -70,10 +70,9 @@ final class ObjectSplitter {
     }
 
     /**
-     * Consumes the bytes up to the end, or up to the first error.
+     * Consumes all bytes, or stops at the first error.
      *
-     *
-     * @throws IllegalArgumentException if there is something other than an object. It names the offset
+     * @throws IllegalArgumentException if the input contains something other than objects and whitespace
      */
     void split(ByteBuffer bytes) {
         int from = bytes.position();
@@ -149,7 +148,7 @@ final class ObjectSplitter {
         }
     }
 
-    /** Keeps the part of the object that is in the buffer, up to the buffer's position. */
+    /** Appends the bytes between {@code from} and the buffer's position to the current object. */
     private void keep(ByteBuffer bytes, int from) {
         if (rejection != null) {
             return;
@@ -184,23 +183,23 @@ final class ObjectSplitter {
                 + "; send larger messages as frames, with Content-Type " + FrameBatch.CONTENT_TYPE);
     }
 
-    /** Releases the part of an object that it holds. */
+    /** Releases any partially buffered object. */
     void close() {
         object = new ByteArrayOutputStream(0);
         charge.close();
     }
 
-    /** Whether the last object is complete. */
+    /** Returns whether the last object is complete. */
     boolean isBetweenObjects() {
         return depth == 0;
     }
 
-    /** The offset of the next byte in the body. */
+    /** Returns the body offset of the next byte. */
     long offset() {
         return offset;
     }
 
-    /** The offset at which the last object begins. */
+    /** Returns the body offset of the last object. */
     long objectStart() {
         return objectStart;
     }

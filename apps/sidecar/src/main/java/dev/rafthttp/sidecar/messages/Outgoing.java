@@ -27,7 +27,7 @@ import java.util.function.Supplier;
 import org.eclipse.jetty.server.Request;
 import org.jspecify.annotations.Nullable;
 
-/** Sends the node's messages to its peers, after checking them. Any thread. */
+/** Validates the node's messages and sends them to its peers. Thread-safe. */
 public final class Outgoing {
     private final Peers peers;
     private final RaftTransport transport;
@@ -43,10 +43,9 @@ public final class Outgoing {
     private volatile boolean closing;
 
     /**
-     * @param member the node's own ID
-     *
-     * @param instruments the tap is shown the messages that are sent. The Raft observer is also shown those that are
-     *     dropped, because a campaign that reaches nobody tells the most
+     * @param member the local member ID
+     * @param instruments observe outgoing messages. The tap sees only queued messages. The Raft observer also sees
+     *     dropped ones, so that it can detect a campaign that reaches no peer
      * @param maxMessageBytes the transport's message size limit
      */
     public Outgoing(
@@ -68,24 +67,22 @@ public final class Outgoing {
         this.maxMessageBytes = maxMessageBytes;
     }
 
-    /**
-     * A decoder for frames that the node posts. The memory of all decoders together is bounded. The caller closes it.
-     */
+    /** Returns a decoder for posted frames, which the caller must close. All decoders share one memory quota. */
     public NodeFrameDecoder newDecoder() {
         return new NodeFrameDecoder(maxMessageBytes, newCharge());
     }
 
-    /** An account in the same budget, for JSON. The caller closes it. */
+    /** Returns a memory account for posted JSON, which the caller must close. It shares the decoders' quota. */
     NodeFrameDecoder.Memory newCharge() {
         return new PostMemory(posts);
     }
 
-    /** The node's own ID. */
+    /** Returns the local member ID. */
     public MemberId member() {
         return member;
     }
 
-    /** Why a message may not be sent; null if it may. */
+    /** Returns the reason to drop a message, or null if it is valid. */
     public @Nullable DropReason check(RoutedMessage routed) {
         @Nullable DropReason reason = Messages.validate(routed.message(), routed.group(), member, peers::isRemoved);
         return reason == null && !isKnown(routed.to()) ? DropReason.UNKNOWN_PEER : reason;
@@ -95,7 +92,7 @@ public final class Outgoing {
         return peers.isPeer(id) || (id != 0 && transport.isRemote(new MemberId(id)));
     }
 
-    /** What is wrong with a message that {@link #check} has refused, for the author of the node. */
+    /** Returns the error text for a message that {@link #check} rejected. */
     String explain(DropReason reason, RoutedMessage routed) {
         Message message = routed.message();
         return switch (reason) {
@@ -112,7 +109,7 @@ public final class Outgoing {
         return Long.toUnsignedString(id) + " (hexadecimal " + Long.toHexString(id) + ")";
     }
 
-    /** A hint if the decimal digits of an ID are the hexadecimal ones of a peer. */
+    /** Returns a hint if a peer's hexadecimal ID appears to have been sent as a decimal number. */
     private String meantPeer(long to) {
         String digits = Long.toUnsignedString(to);
         if (digits.length() > Long.BYTES * 2 || !peers.isPeer(Long.parseUnsignedLong(digits, 16))) {
@@ -122,11 +119,10 @@ public final class Outgoing {
     }
 
     /**
-     * Sends a message that has been checked. It waits for {@link #flush}, so that many messages share a write.
+     * Queues a validated message. The write is deferred until {@link #flush}, so that messages are batched.
      *
-     * @param unflushed gets the message
-     * @return false if it is dropped, because its lane is full, or because its peer cannot be reached or has just been
-     *     removed
+     * @param unflushed the list to which the message is added
+     * @return false if the message was dropped because its lane is full or its peer is unreachable or removed
      */
     boolean send(RoutedMessage routed, List<Envelope> unflushed) {
         raft.observe(routed.group(), member.value(), routed.to(), routed.message());
@@ -160,7 +156,7 @@ public final class Outgoing {
         return faults != null && faults.dropsSnapshot(snapshot, pathToPeer(snapshot));
     }
 
-    /** Tells a group at a peer that the node has dropped its messages. */
+    /** Notifies a group at a peer that the node dropped its messages. */
     void overflow(long group, MemberId sender) {
         transport.reportBacklogFull(new Envelope(
                 sender, group, Message.newBuilder().setType(MessageType.MsgApp).build()));
@@ -181,30 +177,30 @@ public final class Outgoing {
         return isQueued;
     }
 
-    /** Lets the lanes of these messages be written, and empties the list. */
+    /** Flushes the lanes of the given messages and clears the list. */
     void flush(List<Envelope> unflushed) {
         unflushed.forEach(transport::flush);
         unflushed.clear();
     }
 
-    /** The counts of messages that may not be sent. */
+    /** Returns the accounting for messages dropped before they reached the transport. */
     public UnsentMessages unsent() {
         return unsent;
     }
 
-    /** Shows the tap a message that is sent with its data, on a connection of its own. */
+    /** Passes a snapshot that is sent as an upload to the tap and the Raft observer. */
     public void sending(RoutedMessage routed) {
         raft.observe(routed.group(), member.value(), routed.to(), routed.message());
         tap.observe(routed);
     }
 
-    /** Counts a post of the node until it is complete. */
+    /** Counts a post as open until it completes. */
     public void track(Request post) {
         openPosts.incrementAndGet();
         Request.addCompletionListener(post, failure -> openPosts.decrementAndGet());
     }
 
-    /** Whether the body of a post may still bring messages. */
+    /** Returns whether an open post may still deliver messages. */
     public boolean hasOpenPosts() {
         return openPosts.get() > 0;
     }
@@ -213,7 +209,7 @@ public final class Outgoing {
         return closing;
     }
 
-    /** Makes requests that bring messages end. */
+    /** Stops accepting messages. Open posts complete at their next read. */
     public void close() {
         closing = true;
     }

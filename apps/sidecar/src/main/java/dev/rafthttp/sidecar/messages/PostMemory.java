@@ -3,7 +3,7 @@ package dev.rafthttp.sidecar.messages;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.sidecarclient.internal.NodeFrameDecoder;
 
-/** Charges the message that one post from the node is decoding to a quota. */
+/** Charges a quota for the message that a post is currently decoding. */
 final class PostMemory implements NodeFrameDecoder.Memory {
     private final Quota.Charge charge;
 

@@ -18,12 +18,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.eclipse.jetty.http.HttpStatus;
 
-/**
- * Reads the body of a {@code POST /v1/messages} with JSON. Each message is sent as soon as its whole object has
- * arrived.
- */
+/** Reads a JSON body of {@code POST /v1/messages}. Each message is sent as soon as it is complete. */
 final class PostedJson implements RequestBody.Sink, ObjectSplitter.Handler {
-    /** The largest message in JSON. Larger messages must be sent as frames. */
+    /** Size limit of a JSON message. Larger messages must be sent as frames. */
     static final int MAX_BYTES = Math.min(16 << 20, MemoryBudget.ofProcess().maxMessageBytes() / 2);
 
     private static final Pattern ROUTING_FIELD =
@@ -90,7 +87,7 @@ final class PostedJson implements RequestBody.Sink, ObjectSplitter.Handler {
         posted.unreadable(reason, route(outline), String.valueOf(cause.getMessage()));
     }
 
-    /** Finds the type and the addressee of an object that cannot be parsed, so that Raft can be told of the drop. */
+    /** Extracts the type and recipient of an unparsable object, so that the drop can be reported to Raft. */
     private RoutedMessage route(CharSequence outline) {
         String fields = ROUTING_FIELD
                 .matcher(outline)
@@ -105,8 +102,8 @@ final class PostedJson implements RequestBody.Sink, ObjectSplitter.Handler {
     }
 
     /**
-     * Refuses an object without a type. It would be a MsgHup, but is in fact an object for another API, or has a
-     * misspelt field.
+     * Rejects an object without a type. It would parse as a MsgHup, but most likely has a misspelled field or is meant
+     * for another API.
      */
     private static void checkType(Message message) {
         if (!message.hasType() && !message.getUnknownFields().hasField(Message.TYPE_FIELD_NUMBER)) {

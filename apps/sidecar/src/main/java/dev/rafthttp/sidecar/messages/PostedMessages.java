@@ -28,11 +28,11 @@ import org.eclipse.jetty.util.Callback;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends and counts the messages of one {@code POST /v1/messages}, and responds to it. Belongs to the thread that reads
- * the body.
+ * Sends and counts the messages of one {@code POST /v1/messages}, and writes the response. Confined to the thread that
+ * reads the body.
  *
- * <p>A message that cannot be sent fails alone. Only a framing error ends the request, because the start of the next
- * message is then unknown.
+ * <p>An invalid message does not affect the others. Only a framing error aborts the request, because the start of the
+ * next message is then unknown.
  */
 final class PostedMessages {
     private final Outgoing outgoing;
@@ -98,15 +98,15 @@ final class PostedMessages {
                         + Long.toHexString(message.to()) + "; GET /v1/status counts the reason");
     }
 
-    /** Starts collecting a MsgSnap of this encoded size on disk. */
+    /** Starts spooling a MsgSnap of the given encoded size to disk. */
     LargeSnapshot newLargeSnapshot(long bytes) {
         return largeSnapshots.create(bytes);
     }
 
     /**
-     * Sends a completely collected snapshot, or drops it. Blocks.
+     * Sends a fully spooled snapshot, or drops it if it is invalid. Blocks.
      *
-     * @param outline its route and its leading fields
+     * @param outline the snapshot's route and leading fields
      */
     void send(LargeSnapshot snapshot, RoutedMessage outline) {
         RoutedMessage routed;
@@ -143,7 +143,7 @@ final class PostedMessages {
     /**
      * Drops a message that could not be decoded.
      *
-     * @param outline as much of it as is known
+     * @param outline the fields that could be read
      */
     void unreadable(DropReason reason, RoutedMessage outline, String error) {
         if (firstUnreadable == null) {
@@ -174,7 +174,7 @@ final class PostedMessages {
         outgoing.flush(unflushed);
     }
 
-    /** Returns the node's own ID. */
+    /** Returns the local member ID. */
     MemberId member() {
         return outgoing.member();
     }
@@ -220,9 +220,9 @@ final class PostedMessages {
     }
 
     /**
-     * Ends a request whose body cannot be read.
+     * Fails a request whose body cannot be read.
      *
-     * @param offset how many bytes of the body have been read
+     * @param offset the number of body bytes read so far
      */
     void failed(Throwable cause, long offset) {
         Rejections.unreadable(request, response, callback, cause, offset, error -> account(Optional.of(error)));

@@ -71,7 +71,7 @@ public final class Readers implements NodeLink {
             Request request,
             Response response,
             Callback callback) {
-        // The connection closes with the response, which also tells a reader that it was replaced.
+        // Close the connection after the response, which also signals to a reader that it was replaced.
         response.getHeaders().put(HttpHeader.CONNECTION, "close");
         request.addIdleTimeoutListener(ignored -> false);
         Consumer<NodeReader> ended = reader -> {
@@ -116,7 +116,7 @@ public final class Readers implements NodeLink {
         return open.stream().allMatch(NodeReader::isDrained);
     }
 
-    /** Does nothing: readers end with their attachment. */
+    /** Does nothing, because readers are closed with their attachment. */
     @Override
     public void close() {}
 }

@@ -9,8 +9,8 @@ import org.eclipse.jetty.util.IO;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A MsgSnap on its way to the node. Its sender's post or upload stays open until the message has been written to the
- * node, so the sender gets a failure if the node detaches first. Thread-safe.
+ * A MsgSnap awaiting delivery to the node. The sender's post or upload remains open until the message has been written,
+ * so it fails if the node detaches first. Thread-safe.
  */
 public final class ReceivedSnapshot {
     private final Envelope envelope;

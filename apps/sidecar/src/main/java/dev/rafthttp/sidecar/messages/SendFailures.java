@@ -20,12 +20,12 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Remembers recurring failures to send to each peer, for the {@code problems} in the status. Thread-safe. */
+/** Tracks recurring send failures per peer, for the {@code problems} in the status. Thread-safe. */
 public final class SendFailures implements TransportListener {
-    /** Raft retries within seconds, so a failure that has not recurred for this long is over. */
+    /** Raft retries within seconds, so a failure that has not recurred for this long is considered resolved. */
     private static final long EXPIRY_NANOS = TimeUnit.SECONDS.toNanos(60);
 
-    /** Drops within this time belong to one overflow. */
+    /** Drops within this interval count as one overflow. */
     private static final long BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     private static final int MIN_OVERFLOWS = 3;
@@ -33,13 +33,13 @@ public final class SendFailures implements TransportListener {
 
     private final LongSupplier clock;
 
-    /** Has an entry for each current peer. */
+    /** Contains an entry for each current peer. */
     private final Map<MemberId, History> peers = new ConcurrentHashMap<>();
 
     /** Consecutive failures of one kind. */
     private record Streak(int count, long lastNanos, String cause) {}
 
-    /** @param clock nanoseconds, as {@link System#nanoTime} */
+    /** @param clock a nanosecond time source such as {@link System#nanoTime} */
     public SendFailures(LongSupplier clock) {
         this.clock = clock;
     }
@@ -62,7 +62,7 @@ public final class SendFailures implements TransportListener {
         return Optional.ofNullable(peers.get(peer)).flatMap(history -> history.snapshotFailure(group));
     }
 
-    /** Adds the failures that keep recurring. */
+    /** Adds recurring failures to the diagnosis. */
     public void addTo(Diagnosis diagnosis) {
         peers.values().forEach(history -> history.addTo(diagnosis));
     }
@@ -70,7 +70,7 @@ public final class SendFailures implements TransportListener {
     private final class History implements PeerListener {
         private final MemberId peer;
 
-        // Guarded by this. Snapshot failures are by group, the oldest first.
+        // Guarded by this. Snapshot failures are keyed by group, oldest first.
         private final Map<Long, Streak> snapshots = new LinkedHashMap<>();
         private @Nullable Streak overflows;
 

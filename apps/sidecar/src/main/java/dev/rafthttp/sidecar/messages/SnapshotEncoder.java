@@ -37,7 +37,6 @@ final class SnapshotEncoder implements Pieces {
         this.buffer = ByteBuffer.allocate((int) Math.min(dataBytes, PIECE_BYTES));
     }
 
-    /** Encodes a snapshot as a frame. */
     static SnapshotEncoder frame(ReceivedSnapshot snapshot) throws IOException {
         Envelope envelope = snapshot.envelope();
         Message message = envelope.message();
@@ -77,7 +76,7 @@ final class SnapshotEncoder implements Pieces {
         return bytes.toByteString();
     }
 
-    /** Returns the size of a frame in bytes. */
+    /** Returns the total frame size in bytes. */
     long frameBytes() {
         return prefix.limit() + dataBytes + suffix.limit();
     }

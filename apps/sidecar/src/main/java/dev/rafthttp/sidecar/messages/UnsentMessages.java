@@ -17,8 +17,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Accounts for the node's messages that cannot be sent because of what they are. Each is counted, logged, reported to
- * the node's Raft and explained in a {@code message-dropped} event. Thread-safe.
+ * Accounts for outgoing messages that are invalid or otherwise cannot be sent. Each is counted, logged, reported to the
+ * node's Raft and explained in a {@code message-dropped} event. Thread-safe.
  */
 public final class UnsentMessages {
     private static final long EVENT_INTERVAL_MILLIS = 1_000;
@@ -30,12 +30,12 @@ public final class UnsentMessages {
     private final Coalescer<DropReason, Drop> explanations;
     private final Map<DropReason, LongAdder> counts = new ConcurrentHashMap<>();
 
-    /** One limiter per reason, so that one error of the node does not hide another. */
+    /** One limiter per reason, so that one kind of error does not suppress another. */
     private final Map<DropReason, RateLimitedLogger> logs = new ConcurrentHashMap<>();
 
     private record Drop(String type, long from, long to, long group, String error) {}
 
-    /** The data of an event. All fields after {@code total} describe the last message. */
+    /** The event payload. All fields after {@code total} describe the last message. */
     private record Dropped(
             String reason,
             long messages,
@@ -67,10 +67,10 @@ public final class UnsentMessages {
     }
 
     /**
-     * Records a message that the sidecar has not passed to the transport.
+     * Records a message that the sidecar dropped before it reached the transport.
      *
-     * @param routed as much of the message as could be read
-     * @param error the cause, for the author of the node
+     * @param routed the fields that could be read
+     * @param error the cause, as reported to the node
      */
     public void add(DropReason reason, RoutedMessage routed, String error) {
         counts.computeIfAbsent(reason, any -> new LongAdder()).increment();
@@ -98,7 +98,7 @@ public final class UnsentMessages {
         }
     }
 
-    /** Tells the node why the transport has dropped a message. The transport counts, logs and reports it. */
+    /** Publishes the cause of a drop in the transport, which has already counted, logged and reported it. */
     public void explain(DropReason reason, MessageType type, MemberId from, MemberId to, long group, String error) {
         explanations.add(reason, new Drop(type.name(), from.value(), to.value(), group, error), later);
     }

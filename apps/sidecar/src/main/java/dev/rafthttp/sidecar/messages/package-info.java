@@ -1,4 +1,4 @@
-/** The way of messages from the node to its peers, and from the peers to the node. */
+/** Message flow between the node and its peers. */
 @NullMarked
 package dev.rafthttp.sidecar.messages;
 

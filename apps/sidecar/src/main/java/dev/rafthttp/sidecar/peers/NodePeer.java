@@ -12,24 +12,23 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * A peer, as the options, the file of peers and the API describe it.
+ * A peer's configuration, as used in the options, the peers file and the API.
  *
- * @param urls the URLs it listens on, which are tried in turn; 1 or more
- * @param dialect the dialect it speaks, which also decides which side dials the streams
+ * @param urls the peer's URLs, which are tried in order; not empty
+ * @param dialect the peer's dialect, which also determines which side dials the streams
  */
 public record NodePeer(MemberId id, List<URI> urls, Dialect dialect) {
-    /** The dialects' names, for messages. */
+    /** The dialect names, for error messages. */
     public static final String DIALECTS = "push or etcd";
 
-    /** Copies the URLs. */
     public NodePeer {
         urls = List.copyOf(urls);
     }
 
     /**
-     * Reads a dialect by its label.
+     * Parses a dialect label.
      *
-     * @throws IllegalArgumentException if there is no such dialect
+     * @throws IllegalArgumentException if the label is unknown
      */
     public static Dialect dialect(String label) {
         for (Dialect dialect : Dialect.values()) {
@@ -41,10 +40,10 @@ public record NodePeer(MemberId id, List<URI> urls, Dialect dialect) {
     }
 
     /**
-     * Reads {@code {"urls": […], "dialect": "push"}}.
+     * Parses {@code {"urls": […], "dialect": "push"}}.
      *
-     * @param usual the dialect if none is given
-     * @throws IllegalArgumentException naming every error, with the value and what is expected
+     * @param usual the dialect to use if none is specified
+     * @throws IllegalArgumentException if any field is invalid; the message lists all errors
      */
     static NodePeer parse(MemberId id, JsonObject json, Dialect usual) {
         JsonFields fields = new JsonFields(json);
@@ -53,7 +52,7 @@ public record NodePeer(MemberId id, List<URI> urls, Dialect dialect) {
         return peer;
     }
 
-    /** As {@link #parse}, but leaves the errors in the fields. */
+    /** Like {@link #parse}, but collects errors in {@code fields} instead of throwing. */
     static NodePeer read(MemberId id, JsonFields fields, Dialect usual) {
         fields.only("id", "urls", "dialect");
         fields.optional("id", "\"" + id + "\", as in the path", checked(text -> text, id.toString()::equals));

@@ -12,13 +12,13 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
-/** All peers, and all members that have been removed. It is the body of {@code PUT /v1/peers}. */
+/** The body of {@code PUT /v1/peers}: all peers and all removed members. */
 record PeerSet(List<NodePeer> peers, Set<MemberId> removed) {
     /**
-     * Reads {@code {"peers": {"HEX": {"urls": […], "dialect": "push"}}, "removed": ["HEX", …]}}.
+     * Parses {@code {"peers": {"HEX": {"urls": […], "dialect": "push"}}, "removed": ["HEX", …]}}.
      *
-     * @param usual the dialect of a peer without one
-     * @throws IllegalArgumentException naming every error, with the value and what is expected
+     * @param usual the dialect for peers that specify none
+     * @throws IllegalArgumentException if any field is invalid; the message lists all errors
      */
     static PeerSet parse(JsonObject json, Dialect usual) {
         JsonFields fields = new JsonFields(json).only("peers", "removed");

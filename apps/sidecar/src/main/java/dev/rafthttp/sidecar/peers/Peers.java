@@ -21,9 +21,11 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * The peers of this member. At first they are those of the options, with the changes that were made at run time and
- * kept on disk; later the API changes them. A change takes this object's lock, and holds it while the transport is
- * told. Questions, which come with every message, take no lock.
+ * The local member's peers. The initial set consists of the configured peers plus the persisted changes, and the API
+ * modifies it at run time.
+ *
+ * <p>Thread-safe. Updates hold this object's lock, also while they call the transport. Lookups run for every message
+ * and are lock-free.
  */
 public final class Peers {
     private final RaftTransport transport;
@@ -35,17 +37,15 @@ public final class Peers {
     private final Map<Long, NodePeer> peers = new ConcurrentHashMap<>();
 
     /**
-     * Reads the changes that were kept, and adds the peers to the transport.
+     * Loads the persisted changes and adds the peers to the transport.
      *
-     * @param transport the member's transport
-     * @param member the ID of this member
-     * @param cluster the ID of its cluster
-     * @param usual the dialect of peers that are added without one
-     * @param checksums the transport's setting; if it is on, peers of etcd's dialect are rejected
-     * @param removed gets the members that have been removed; thread-safe
-     * @param configured the peers that the options name
-     * @param stateDir the directory in which changes are kept
-     * @throws StateFileException if there is a file of peers that cannot be read, or belongs to another cluster
+     * @param member the local member ID
+     * @param usual the dialect for peers that specify none
+     * @param checksums the transport's checksum setting; if it is on, peers with the etcd dialect are rejected
+     * @param removed a thread-safe set to which removed members are added
+     * @param configured the peers from the options
+     * @param stateDir the directory in which changes are persisted
+     * @throws StateFileException if the peers file cannot be read or belongs to another cluster
      */
     public Peers(
             RaftTransport transport,
@@ -86,7 +86,7 @@ public final class Peers {
         return removed.contains(id);
     }
 
-    /** All peers, sorted by ID. */
+    /** Returns all peers, sorted by ID. */
     public List<NodePeer> all() {
         return peers.values().stream()
                 .sorted(Comparator.comparing(NodePeer::id))
@@ -97,17 +97,17 @@ public final class Peers {
         return Optional.ofNullable(peers.get(id.value()));
     }
 
-    /** All removed members, sorted by ID. */
+    /** Returns all removed members, sorted by ID. */
     List<MemberId> allRemoved() {
         return removed.stream().sorted().toList();
     }
 
     /**
-     * Adds a peer, or changes its URLs or its dialect.
+     * Adds a peer, or updates its URLs and dialect.
      *
-     * @throws RejectedRequestException if it is this member itself, has been removed, is one too many, or cannot have
-     *     the required checksums
-     * @throws StateFileException if the change cannot be written; nothing has changed then
+     * @throws RejectedRequestException if the peer is the local member, has been removed, exceeds the peer limit, or
+     *     does not support the required checksums
+     * @throws StateFileException if the change cannot be persisted, in which case it is not applied
      */
     synchronized void put(NodePeer peer) {
         checkIsOther(peer.id());
@@ -128,9 +128,9 @@ public final class Peers {
     }
 
     /**
-     * Removes a member, whether or not it is a peer. From then on its requests are refused.
+     * Removes a member, whether or not it is a peer, and rejects its future requests.
      *
-     * @throws StateFileException if the change cannot be written; nothing has changed then
+     * @throws StateFileException if the change cannot be persisted, in which case it is not applied
      */
     synchronized void remove(MemberId id) {
         commit(changes.without(id));
@@ -141,13 +141,12 @@ public final class Peers {
     }
 
     /**
-     * Sets all peers and all removed members in one step. Peers that do not change keep their connections.
+     * Replaces all peers and removed members in one step. Unchanged peers keep their connections.
      *
-     * @param all the peers, among which the local member is ignored. A peer that is not listed is forgotten, but does not count as removed
-     * @param allRemoved the removed members; a member that is not among them no longer counts as removed
-     * @throws RejectedRequestException if a peer is in both lists; nothing has
-     *     changed then
-     * @throws StateFileException if the change cannot be written; nothing has changed then
+     * @param all the new peers; the local member is ignored. Unlisted peers are dropped but not marked as removed
+     * @param allRemoved the removed members; unlisted members are no longer marked as removed
+     * @throws RejectedRequestException if a peer is in both lists, in which case nothing changes
+     * @throws StateFileException if the change cannot be persisted, in which case it is not applied
      */
     synchronized void set(List<NodePeer> all, Set<MemberId> allRemoved) {
         List<NodePeer> others =
@@ -164,8 +163,7 @@ public final class Peers {
         }
 
         commit(ChangesFile.Changes.whole(byId, allRemoved));
-        // This comes first: otherwise a removed member would for a moment be told that it is unknown, and not that it
-        // is removed.
+        // Mark removals first. Otherwise a removed member would briefly be rejected as unknown instead of removed.
         removed.addAll(allRemoved);
         peers.values().removeIf(peer -> !byId.containsKey(peer.id()));
         // A removed member may be a remote.
@@ -195,7 +193,7 @@ public final class Peers {
         }
     }
 
-    /** The transport would reject such a peer too, but only after the change has been written. */
+    /** The transport would reject such a peer too, but only after the change has been persisted. */
     private NodePeer checkDialect(NodePeer peer) {
         if (checksums == Checksums.ON && peer.dialect() == Dialect.ETCD) {
             throw RejectedRequestException.conflict(

@@ -14,7 +14,7 @@ import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
-/** Serves {@code /v1/peers}: shows the peers and the removed members, and changes them, one by one or all together. */
+/** Serves {@code /v1/peers}, which lists and updates peers and removed members, individually or as a set. */
 public final class PeersApi extends MemberResource {
     public static final String PATH = "/v1/peers";
 
@@ -23,7 +23,7 @@ public final class PeersApi extends MemberResource {
 
     private record All(List<NodePeer> peers, List<MemberId> removed) {}
 
-    /** @param usual the dialect of a peer that is added without one */
+    /** @param usual the dialect for peers that specify none */
     public PeersApi(Peers peers, Dialect usual) {
         super(PATH, "peer");
         this.peers = peers;

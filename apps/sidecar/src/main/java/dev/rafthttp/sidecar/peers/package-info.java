@@ -1,4 +1,4 @@
-/** Peers: the other members, and the members that have been removed. */
+/** Management of peers and removed members. */
 @NullMarked
 package dev.rafthttp.sidecar.peers;
 

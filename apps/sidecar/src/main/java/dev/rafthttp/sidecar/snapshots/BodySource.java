@@ -12,20 +12,20 @@ import org.eclipse.jetty.util.thread.Invocable;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The snapshot data in the rest of a request's body. While nobody reads it, the client gets backpressure. Any thread;
- * guarded by its own lock, because it may be closed during a read.
+ * Reads snapshot data from the remainder of a request body, applying backpressure to the client between reads.
+ * Synchronized, because it may be closed during a read.
  */
 final class BodySource implements SnapshotSource {
     private final Content.Source body;
     private final long size;
     private Content.@Nullable Chunk chunk;
 
-    /** Runs when Jetty calls back. Null unless a demand is pending. */
+    /** The task to run when Jetty signals content. Null unless a demand is pending. */
     private @Nullable Runnable demanded;
 
     /**
-     * @param first the beginning of the data, which has been read from the body. Released here
-     * @param size of the data in bytes, or {@link #UNKNOWN_SIZE}
+     * @param first the data already read from the body; this source releases it
+     * @param size the data size in bytes, or {@link #UNKNOWN_SIZE}
      */
     BodySource(Content.Chunk first, Content.Source body, long size) {
         this.chunk = first;
@@ -38,7 +38,7 @@ final class BodySource implements SnapshotSource {
         return size;
     }
 
-    /** A chunk with bytes, the end, or a failure; null if nothing has arrived. */
+    /** Returns a nonempty, last or failure chunk, or null if no content is available. */
     private Content.@Nullable Chunk current() {
         if (chunk == null) {
             chunk = body.read();
@@ -88,7 +88,7 @@ final class BodySource implements SnapshotSource {
         task.run();
     }
 
-    /** Stops reading. What is left of the body stays in the request. */
+    /** Stops reading, and leaves the rest of the body unconsumed. */
     @Override
     public synchronized void close() {
         if (chunk != null) {
@@ -97,7 +97,7 @@ final class BodySource implements SnapshotSource {
         chunk = Content.Chunk.from(new ClosedChannelException());
     }
 
-    /** After {@link #close}, runs a task as soon as others may read the body. Jetty allows one demand at a time. */
+    /** Runs a task after {@link #close}, once no demand is pending. Jetty allows only one demand at a time. */
     void whenReleased(Runnable task) {
         synchronized (this) {
             if (demanded != null) {

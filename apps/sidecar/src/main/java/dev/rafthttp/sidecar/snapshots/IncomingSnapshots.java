@@ -12,7 +12,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** Passes the snapshot data that peers send to the node: inside the MsgSnap, or as a stored file. Thread-safe. */
+/** Delivers snapshot data from peers to the node, either inside the MsgSnap or as a stored file. Thread-safe. */
 public final class IncomingSnapshots implements InlineSnapshotReceiver {
     private final ReceivedSnapshots store;
     private final Supplier<Node> node;
@@ -22,7 +22,7 @@ public final class IncomingSnapshots implements InlineSnapshotReceiver {
         /** Returns whether the node wants separate data inside the MsgSnap. */
         boolean inlinesData();
 
-        /** Returns a stage that completes when the node has the message. */
+        /** Returns a stage that completes when the message has been delivered to the node. */
         CompletionStage<Void> deliver(ReceivedSnapshot snapshot);
     }
 
@@ -36,7 +36,7 @@ public final class IncomingSnapshots implements InlineSnapshotReceiver {
         return node.get().deliver(ReceivedSnapshot.withInlineData(snapshot, FileChannel.open(data)));
     }
 
-    /** Bypasses {@code raft}, which cannot say that the message has separate data. */
+    /** Bypasses {@code raft}, which has no way to mark the message as having separate data. */
     @Override
     public CompletionStage<Void> receive(Envelope snapshot, Path data, Function<Envelope, CompletionStage<Void>> raft)
             throws IOException {

@@ -31,7 +31,7 @@ import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.IO;
 import org.jspecify.annotations.Nullable;
 
-/** Sends the snapshots that the node posts, and limits how many are pending. Any thread. */
+/** Sends the snapshots that the node posts, and limits how many are pending. Thread-safe. */
 public final class OutgoingSnapshots implements LargeSnapshot.Factory {
     private final RaftTransport transport;
     private final Outgoing outgoing;
@@ -42,18 +42,19 @@ public final class OutgoingSnapshots implements LargeSnapshot.Factory {
     private final int maxPostBytes;
     private final Executor executor;
 
-    /** Loads one snapshot at a time for peers that accept no upload. */
+    /** Loads one snapshot at a time into memory for peers that do not support uploads. */
     private final Executor loader;
 
     /** Guarded by this. */
     private final Map<SnapshotEvents.Sending, Pending> pending = new HashMap<>();
 
-    /** @param abort fails the node's request, if that is still open */
+    /** @param abort fails the node's request if it is still open */
     private record Pending(MemberId peer, BiConsumer<String, String> abort) {}
 
     /**
-     * @param store whose directory and quota the spool files use
-     * @param maxPending of all peers together; each holds a connection or a file. A peer that has none is exempt
+     * @param store provides the directory and quota for spool files
+     * @param maxPending the limit on pending snapshots across all peers, since each holds a connection or a file. A
+     *     peer's first snapshot is exempt
      * @param maxPostBytes the size limit of a message that is not sent as an upload
      */
     public OutgoingSnapshots(
@@ -87,7 +88,7 @@ public final class OutgoingSnapshots implements LargeSnapshot.Factory {
                 .start();
     }
 
-    /** Rejects the post if it is not. */
+    /** Validates the message, and rejects the post if it is invalid. */
     private boolean isValid(RoutedMessage routed, SnapshotPost post) {
         Message message = routed.message();
         if (message.getType() != MessageType.MsgSnap || !message.hasSnapshot()) {
@@ -143,7 +144,7 @@ public final class OutgoingSnapshots implements LargeSnapshot.Factory {
         return new InlineSnapshot(new SpooledMessage(spools, bytes));
     }
 
-    /** A MsgSnap that the node has sent like any other message. */
+    /** A MsgSnap that the node sent through {@code /v1/messages}. */
     private final class InlineSnapshot implements LargeSnapshot {
         private final SpooledMessage spooled;
 
@@ -250,12 +251,12 @@ public final class OutgoingSnapshots implements LargeSnapshot.Factory {
         pending.remove(progress);
     }
 
-    /** How many snapshots of the node are queued or being sent. */
+    /** Returns the number of snapshots that are queued or being sent. */
     public synchronized int inFlight() {
         return pending.size();
     }
 
-    /** Reports all pending snapshots as failed, before the transport is closed, which would report them too late. */
+    /** Fails all pending snapshots. Call before closing the transport, whose own reports would arrive too late. */
     public void giveUp() {
         String reason = "the sidecar is stopping, and the snapshot was not sent within --shutdown-grace";
         Map<SnapshotEvents.Sending, Pending> all;

@@ -24,19 +24,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The snapshot data that came from peers. Two snapshots with the same group, term and index share a file, which is
- * deleted with the last reference. Otherwise, a node that deletes the first snapshot would also delete the second, of
- * which it may not have heard yet.
+ * Stores snapshot data received from peers. Snapshots with the same group, term and index share a reference-counted
+ * file. Otherwise, deleting the first snapshot would also delete a second one that the node has not yet seen.
  *
- * <p>A file that the node does not delete expires. It is evicted before that if its space is needed, unless it has just
- * arrived or is the latest of its group: the node may still have to read those.
+ * <p>Files that the node does not delete expire. A file is evicted earlier if space is needed, unless it is recent or
+ * the latest in its group, because the node may still need to read it.
  *
- * <p>Any thread. Guarded by its own lock, which is not held while a snapshot is stored or delivered.
+ * <p>Thread-safe. The lock is not held while a snapshot is stored or delivered.
  */
 public final class ReceivedSnapshots implements SnapshotReceiver {
     private static final Logger LOG = LoggerFactory.getLogger(ReceivedSnapshots.class);
 
-    /** A node that runs has begun to read by then, and a read that has begun outlasts the file. */
+    /** Minimum age for eviction. A running node has started reading by then, and an open download survives deletion. */
     private static final Duration MIN_AGE = Duration.ofMinutes(5);
 
     private final FileSnapshotStore store;
@@ -44,7 +43,7 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
     /** A file without an entry has one reference, from an unknown member. */
     private final Map<FileSnapshotStore.Key, References> references = new HashMap<>();
 
-    /** The files whose messages the node has not been given yet, once for each. */
+    /** Files whose messages have not yet been delivered to the node, with one element per message. */
     private final List<FileSnapshotStore.Key> arriving = new ArrayList<>();
 
     private record References(MemberId sender, int count) {}
@@ -67,7 +66,7 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
     public CompletionStage<Void> receive(Envelope snapshot, Path data, Function<Envelope, CompletionStage<Void>> raft)
             throws IOException {
         FileSnapshotStore.Key key = FileSnapshotStore.Key.of(snapshot);
-        // The reference comes first, so that the file stays if the node deletes the earlier snapshot meanwhile.
+        // Retain first, so that the file survives if the node concurrently deletes the earlier snapshot.
         retain(key, snapshot.peer());
         try {
             CompletionStage<Void> delivered = store.receive(snapshot, data, raft);
@@ -100,7 +99,7 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
         }
     }
 
-    /** Releases a reference, and deletes the file with the last. Returns whether there was such a file. */
+    /** Releases a reference, and deletes the file if it was the last. Returns whether the file existed. */
     synchronized boolean delete(FileSnapshotStore.Key key) throws IOException {
         boolean exists = Files.exists(path(key));
         if (exists) {
@@ -118,7 +117,7 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
         }
     }
 
-    /** A member whose snapshots take more than is left gets no further one, so that the next leader's fits. */
+    /** Rejects a member whose stored snapshots exceed the free space, to leave room for the next leader's snapshot. */
     @Override
     public synchronized void admit(MemberId sender, long partialBytes) throws IOException {
         while (true) {
@@ -152,7 +151,7 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
         }
     }
 
-    /** The oldest first. */
+    /** Returns the files that may be evicted, oldest first. */
     private List<Stored> evictable() throws IOException {
         List<Stored> all = list();
         return IntStream.range(0, all.size() - 1)
@@ -163,7 +162,7 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
                 .toList();
     }
 
-    /** Deletes the files that are older than an age. */
+    /** Deletes files older than the given age. */
     synchronized void expire(Duration age) {
         try {
             for (Stored file : list()) {
@@ -191,12 +190,12 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
         }
     }
 
-    /** The snapshot data that is stored, by group, term and index. */
+    /** Returns the stored snapshots, sorted by group, term and index. */
     List<Stored> list() throws IOException {
         return store.list();
     }
 
-    /** The path of a snapshot's data file, which need not exist. */
+    /** Returns the path of a snapshot's data file, which may not exist. */
     Path path(FileSnapshotStore.Key key) {
         return store.path(key);
     }

@@ -29,12 +29,12 @@ import org.eclipse.jetty.util.IO;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Responds to a {@code GET} or {@code HEAD} with snapshot data, whole or one range of it. Length, {@code ETag} and
- * bytes all come from the same file, even if that is deleted or replaced meanwhile. Jetty's {@code ResourceService}
- * does not promise that, and ignores {@code If-Range}.
+ * Serves snapshot data, or a single range of it, for a {@code GET} or {@code HEAD}. The length, {@code ETag} and
+ * content always describe the same file, even if it is deleted or replaced concurrently. Jetty's {@code
+ * ResourceService} does not guarantee this, and ignores {@code If-Range}.
  */
 final class SnapshotDownload {
-    /** The largest buffer that Jetty's pool keeps. */
+    /** The largest buffer size that Jetty pools. */
     private static final int BUFFER_BYTES = 64 << 10;
 
     private final FileChannel file;
@@ -62,7 +62,7 @@ final class SnapshotDownload {
             Version before = Version.of(path);
             FileChannel file = FileChannel.open(path);
             try {
-                // A name never returns to an earlier file. So if the version is still the same, that file was opened.
+                // A path never reverts to an earlier file, so an unchanged version proves that this file was opened.
                 if (before.equals(Version.of(path))) {
                     return new SnapshotDownload(file, before);
                 }
@@ -74,7 +74,7 @@ final class SnapshotDownload {
         }
     }
 
-    /** Responds, and then closes the file. */
+    /** Writes the response and closes the file. */
     void respond(Request request, Response response, Callback callback) {
         Callback closing = Callback.from(callback, () -> IO.close(file));
         try {
@@ -115,7 +115,7 @@ final class SnapshotDownload {
             response.write(true, BufferUtil.EMPTY_BUFFER, callback);
             return;
         }
-        // Given the channel and an offset, Jetty would read and discard all bytes before the offset.
+        // Seek here. With a channel and an offset, Jetty would read and discard all bytes before the offset.
         InputStream data = Channels.newInputStream(file.position(first));
         ByteBufferPool pool = request.getComponents().getByteBufferPool();
         Content.copy(
@@ -124,7 +124,9 @@ final class SnapshotDownload {
                 callback);
     }
 
-    /** Empty for the whole: also if the client asks for several ranges, or for a range of other data. */
+    /**
+     * Returns the requested range, or empty if there is none, there are several, or {@code If-Range} does not match.
+     */
     private Optional<String> rangeOf(Request request) {
         String ifRange = request.getHeaders().get(HttpHeader.IF_RANGE);
         return Optional.ofNullable(request.getHeaders().get(HttpHeader.RANGE))

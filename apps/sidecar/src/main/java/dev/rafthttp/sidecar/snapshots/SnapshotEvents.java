@@ -21,11 +21,11 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Tells the node how far snapshots have come, in both directions. Any thread; no method blocks. */
+/** Publishes the progress of incoming and outgoing snapshots to the node. Thread-safe; no method blocks. */
 public final class SnapshotEvents implements TransportListener {
     private final NodeEvents events;
 
-    /** In the order in which they are sent. */
+    /** Outgoing snapshots, in send order. */
     private final Collection<Sending> sending = new ConcurrentLinkedQueue<>();
 
     public SnapshotEvents(NodeEvents events) {
@@ -56,7 +56,7 @@ public final class SnapshotEvents implements TransportListener {
                 }
             }
 
-            // At once, so that the last event has all retries.
+            // Publishes progress immediately, so that the final event includes all retries.
             @Override
             public void snapshotRetried(Direction direction, SnapshotProgress.RetryReason reason) {
                 Supplier<PeerStatus> known = status;
@@ -73,7 +73,7 @@ public final class SnapshotEvents implements TransportListener {
         return SnapshotIds.of(peer, new FileSnapshotStore.Key(progress.group(), progress.term(), progress.index()));
     }
 
-    /** The fields that all these events have. */
+    /** Returns the fields common to all progress events. */
     private static JsonObject counts(String id, MemberId peer, SnapshotProgress progress, OptionalLong total) {
         JsonObject data = SnapshotIds.json(id);
         data.addProperty("peer", peer.toString());
@@ -99,9 +99,9 @@ public final class SnapshotEvents implements TransportListener {
     }
 
     /**
-     * The node has posted a snapshot.
+     * Starts tracking an outgoing snapshot.
      *
-     * @param dataBytes -1 if unknown
+     * @param dataBytes the data size, or -1 if unknown
      */
     Sending begin(Envelope snapshot, long dataBytes) {
         SnapshotMetadata metadata = snapshot.message().getSnapshot().getMetadata();
@@ -122,13 +122,13 @@ public final class SnapshotEvents implements TransportListener {
         return begun;
     }
 
-    /** The events of one snapshot of the node. Guarded by its own lock, so that no progress follows the end. */
+    /** Publishes the events of one outgoing snapshot. Synchronized, so that no progress event follows the final one. */
     final class Sending {
         private final String id;
         private final Envelope snapshot;
         private final MemberId peer;
 
-        /** Of the snapshot data alone. The transport also counts the message. */
+        /** The size of the snapshot data only. The transport's total also includes the message. */
         private OptionalLong total;
 
         private SnapshotProgress last;
@@ -155,7 +155,7 @@ public final class SnapshotEvents implements TransportListener {
             }
         }
 
-        /** The post has been read to its end. */
+        /** Sets the data size once the post has been read completely. */
         synchronized void setTotal(long dataBytes) {
             total = OptionalLong.of(dataBytes);
         }
@@ -166,7 +166,7 @@ public final class SnapshotEvents implements TransportListener {
             end("finished", data);
         }
 
-        /** Ends the progress events, because the snapshot is sent as an ordinary message instead. */
+        /** Stops publishing progress, because the snapshot is sent as an ordinary message instead. */
         synchronized void withdrawn() {
             isOver = true;
             sending.remove(this);
@@ -179,7 +179,7 @@ public final class SnapshotEvents implements TransportListener {
             end("failed", data);
         }
 
-        /** Also reports the failure to Raft, in place of the transport. */
+        /** Fails the snapshot, and reports the failure to Raft on behalf of the transport. */
         synchronized void givenUp(String reason) {
             if (!isOver) {
                 events.snapshot(snapshot, SnapshotStatus.FAILURE, Optional.of(reason));

@@ -7,24 +7,30 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The IDs of snapshots in paths and events. Numbers are unsigned, decimal and unpadded, as in a message's JSON. */
+/**
+ * Formats and parses snapshot IDs for paths and events. Numbers are unsigned decimals without padding, as in JSON
+ * messages.
+ */
 final class SnapshotIds {
     private static final Pattern ID = Pattern.compile("(?:([1-9][0-9]*)-)?(0|[1-9][0-9]*)-(0|[1-9][0-9]*)");
 
     private SnapshotIds() {}
 
-    /** GROUP-TERM-INDEX, or TERM-INDEX in group 0. */
+    /** Returns GROUP-TERM-INDEX, or TERM-INDEX for group 0. */
     static String of(FileSnapshotStore.Key key) {
         return (key.group() == 0 ? "" : Long.toUnsignedString(key.group()) + "-") + Long.toUnsignedString(key.term())
                 + "-" + Long.toUnsignedString(key.index());
     }
 
-    /** Of a transfer to or from a peer. */
+    /** Returns the ID of a transfer to or from a peer. */
     static String of(MemberId peer, FileSnapshotStore.Key key) {
         return peer + "-" + of(key);
     }
 
-    /** The inverse of {@link #of(FileSnapshotStore.Key)}; empty if the text has another form, or a number of more than 64 bits. */
+    /**
+     * Parses the result of {@link #of(FileSnapshotStore.Key)}. Returns empty if the ID is malformed or a number exceeds
+     * 64 bits.
+     */
     static Optional<FileSnapshotStore.Key> parse(String id) {
         Matcher numbers = ID.matcher(id);
         if (!numbers.matches()) {
@@ -40,7 +46,7 @@ final class SnapshotIds {
         }
     }
 
-    /** The JSON {@code {"id": …}}, with which responses and events begin. */
+    /** Returns {@code {"id": …}}, the base object for responses and events. */
     static JsonObject json(String id) {
         JsonObject json = new JsonObject();
         json.addProperty("id", id);

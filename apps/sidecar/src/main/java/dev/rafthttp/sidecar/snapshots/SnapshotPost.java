@@ -36,10 +36,10 @@ import org.eclipse.jetty.util.UrlEncoded;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The HTTP side of one {@code POST /v1/snapshots}: reads the frame with the message, leaves the rest of the body to a
- * {@link BodySource}, and responds exactly once. No thread waits for the node.
+ * Handles one {@code POST /v1/snapshots} without blocking: reads the message frame, exposes the rest of the body as a
+ * {@link BodySource}, and responds exactly once.
  *
- * <p>One thread at a time reads the frame. Afterwards any thread may respond, also while another reads the data.
+ * <p>One thread at a time reads the frame. After that, any thread may respond, even while another is reading the data.
  */
 final class SnapshotPost implements RequestBody.Sink, NodeFrameDecoder.Sink {
     private static final String FORMAT =
@@ -57,7 +57,7 @@ final class SnapshotPost implements RequestBody.Sink, NodeFrameDecoder.Sink {
     private @Nullable RoutedMessage message;
     private volatile @Nullable BodySource data;
 
-    /** @param sender gets the message when it has been read, and then has to respond */
+    /** @param sender receives the decoded message, and is responsible for completing the post */
     SnapshotPost(
             Request request,
             Response response,
@@ -92,19 +92,19 @@ final class SnapshotPost implements RequestBody.Sink, NodeFrameDecoder.Sink {
             throw new IllegalArgumentException("the query is not percent-encoded UTF-8: expected ?file=NAME", e);
         }
         List<String> names = fields.getValuesOrEmpty("file");
-        // A misspelt name would send a snapshot without data.
+        // Reject unknown parameters, because a typo would send a snapshot without data.
         if (names.size() > 1 || fields.getSize() != names.size()) {
             throw new IllegalArgumentException("query " + query + ": expected ?file=NAME, or none");
         }
         return names.stream().findFirst();
     }
 
-    /** The name of the file with the snapshot data; empty if the data is in the body. */
+    /** Returns the name of the snapshot data file, or empty if the data is in the body. */
     Optional<String> file() {
         return file;
     }
 
-    /** The rest of the body. Closed by the response. */
+    /** Returns the rest of the body. Responding closes it. */
     BodySource data() {
         return Objects.requireNonNull(data);
     }
@@ -125,7 +125,9 @@ final class SnapshotPost implements RequestBody.Sink, NodeFrameDecoder.Sink {
         return false;
     }
 
-    /** Returns whether to read on: to the end of the frame or, if a file is named, of the body. */
+    /**
+     * Returns whether to continue reading. Reading stops after the frame or, if a file is specified, after the body.
+     */
     private boolean take(ByteBuffer arrived) {
         if (message == null) {
             decoder.decode(arrived, this);
@@ -167,12 +169,13 @@ final class SnapshotPost implements RequestBody.Sink, NodeFrameDecoder.Sink {
         long size = request.getLength() < 0 ? SnapshotSource.UNKNOWN_SIZE : request.getLength() - decoder.offset();
         data = new BodySource(Content.Chunk.from(first, false), request, size);
         decoder.close();
-        // Nothing is read while the snapshot waits for its turn, or for a slow peer. The transport has its own timeout.
+        // Ignore idle timeouts: the body is not read while the snapshot is queued or the peer is slow. The transport
+        // has its own timeout.
         request.addIdleTimeoutListener(timeout -> false);
         sender.accept(snapshot, this);
     }
 
-    /** Stops the decoder, because what follows is snapshot data. */
+    /** Stops the decoder, because snapshot data follows the message. */
     @Override
     public boolean message(Message first, int encodedBytes) {
         message = RoutedMessage.of(first);
@@ -185,14 +188,14 @@ final class SnapshotPost implements RequestBody.Sink, NodeFrameDecoder.Sink {
         return false;
     }
 
-    /** Responds, unless that has happened: the whole body has been read. */
+    /** Responds with 202 once the whole body has been read, unless a response was already sent. */
     void accept(String id) {
         if (stopReading()) {
             Json.respond(response, callback, HttpStatus.ACCEPTED_202, SnapshotIds.json(id));
         }
     }
 
-    /** Responds, unless that has happened: the transfer has failed. */
+    /** Responds with 502 after a failed transfer, unless a response was already sent. */
     void fail(String id, String reason) {
         JsonObject error = SnapshotIds.json(id);
         error.addProperty("error", "the snapshot was not sent: " + reason);
@@ -204,7 +207,7 @@ final class SnapshotPost implements RequestBody.Sink, NodeFrameDecoder.Sink {
         respondEarly(status, Json.errorOf(error));
     }
 
-    /** Rejects the request for now. */
+    /** Rejects the request with 503 and {@code Retry-After}. */
     void busy(String error) {
         response.getHeaders().put(HttpHeader.RETRY_AFTER, 1L);
         reject(HttpStatus.SERVICE_UNAVAILABLE_503, error);
@@ -224,7 +227,7 @@ final class SnapshotPost implements RequestBody.Sink, NodeFrameDecoder.Sink {
         }
     }
 
-    /** Returns whether the caller is the first, and so has to end the exchange. */
+    /** Returns true for the first caller, which must then complete the exchange. */
     private boolean stopReading() {
         if (responded.getAndSet(true)) {
             return false;

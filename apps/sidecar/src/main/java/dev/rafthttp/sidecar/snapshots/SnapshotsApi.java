@@ -16,7 +16,7 @@ import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
-/** {@code /v1/snapshots}: takes the node's snapshots, and lists, serves and deletes those that came from peers. */
+/** Serves {@code /v1/snapshots}: accepts outgoing snapshots, and lists, serves and deletes received ones. */
 public final class SnapshotsApi extends Handler.Abstract {
     static final String PATH = "/v1/snapshots";
 
@@ -28,7 +28,7 @@ public final class SnapshotsApi extends Handler.Abstract {
 
     private record Listing(List<Listed> snapshots) {}
 
-    /** Group, term and index are decimal strings, as in a message's JSON. */
+    /** Group, term and index are decimal strings, as in JSON messages. */
     private record Listed(String id, Optional<String> group, String term, String index, long bytes, Instant stored) {
         static Listed of(FileSnapshotStore.Stored data) {
             FileSnapshotStore.Key key = data.key();
@@ -42,7 +42,7 @@ public final class SnapshotsApi extends Handler.Abstract {
         }
     }
 
-    /** @param maxAge after which received data expires, while this handler runs */
+    /** @param maxAge the age at which received data expires while this handler is running */
     public SnapshotsApi(OutgoingSnapshots outgoing, ReceivedSnapshots received, Duration maxAge) {
         this.outgoing = outgoing;
         this.received = received;
@@ -55,7 +55,7 @@ public final class SnapshotsApi extends Handler.Abstract {
         expire();
     }
 
-    /** Repeats itself until the server's scheduler stops. */
+    /** Deletes expired data, and reschedules itself until the server's scheduler stops. */
     private void expire() {
         getServer()
                 .getScheduler()

@@ -13,26 +13,26 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * Opens the files that the node names as snapshot data: regular files that are directly in one directory. Any thread.
+ * Opens snapshot data files by name. Only regular files directly inside the source directory are allowed. Thread-safe.
  */
 public final class SourceDirectory {
-    /** The option that names the directory. Errors quote it. */
+    /** The option that sets the directory, for error messages. */
     public static final String OPTION = "--snapshot-source-dir";
 
-    /** Without a separator, no link on the way can lead elsewhere. */
+    /** Excludes path separators, so that a name cannot escape the directory through a symbolic link. */
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9_.-]{0,254}");
 
-    /** To close this file would release the sidecar's lock on the directory, if it has one. */
+    /** Must not be opened, because closing it would release any lock that the sidecar holds on the directory. */
     private static final String LOCK = "rafthttp.lock";
 
     private final Optional<Path> directory;
 
-    /** @param directory empty if the node may name no files */
+    /** @param directory the source directory, or empty to disable sending files */
     public SourceDirectory(Optional<Path> directory) {
         this.directory = directory;
     }
 
-    /** @throws IllegalArgumentException if the name is not that of such a file, or the file cannot be read */
+    /** @throws IllegalArgumentException if the name is invalid or does not refer to a readable regular file */
     SnapshotSource open(String name) {
         Path from = directory.orElseThrow(
                 () -> RejectedRequestException.forbidden("no files are read: expected a start with " + OPTION));

@@ -15,25 +15,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Copies the data that the node posts to a file as fast as it comes, while the transport reads that file at the pace
- * of the peer. What does not fit is read straight from the post. The copying begins when the transport first asks for
- * data, so nothing is written for a peer that is down or rejects the snapshot.
+ * Copies posted snapshot data to a file at the node's speed, while the transport reads the file at the peer's speed.
+ * Data that does not fit is read directly from the post. Copying starts on the transport's first demand, so nothing is
+ * written for a peer that is down or rejects the snapshot.
  *
- * <p>One thread at a time copies, and one reads. Guarded by its own lock, which is not held while they move data.
+ * <p>One thread at a time copies, and one reads. The state is guarded by this object's lock, which is not held while
+ * data is transferred.
  */
 final class Spool implements SnapshotSource {
     private static final Logger LOG = LoggerFactory.getLogger(Spool.class);
 
     private static final int BUFFER_BYTES = 64 << 10;
 
-    /** How much is reserved at a time if the size is unknown. */
+    /** Reservation increment if the size is unknown. */
     private static final long STRIDE_BYTES = 4 << 20;
 
     private enum State {
         NEW,
         COPYING,
         COMPLETE,
-        /** No more fits. The copying has ended, and the post belongs to the reader. */
+        /** Out of space. Copying has stopped, and the reader reads the post directly. */
         FULL,
         FAILED
     }
@@ -53,8 +54,8 @@ final class Spool implements SnapshotSource {
     private volatile boolean isPassingThrough;
 
     /**
-     * @param post is not closed here
-     * @param consumed gets the size when the post has been read to its end
+     * @param post the posted data; the spool does not close it
+     * @param consumed receives the data size once the post has been read completely
      */
     Spool(SnapshotSource post, SpoolSpace space, Executor executor, LongConsumer consumed) {
         this.post = post;
@@ -101,7 +102,7 @@ final class Spool implements SnapshotSource {
         }
     }
 
-    /** The file, with space for another buffer; null if there is none, or the spool is closed. */
+    /** Returns the file with space reserved for another buffer, or null if there is no space or the spool is closed. */
     private synchronized @Nullable FileChannel fileWithSpace() {
         if (state != State.COPYING) {
             return null;
@@ -132,7 +133,7 @@ final class Spool implements SnapshotSource {
         advance(State.FAILED, 0);
     }
 
-    /** Notes the progress of the copying, and wakes the reader. */
+    /** Records copy progress and wakes the reader. */
     private void advance(State next, int bytes) {
         Runnable reader;
         synchronized (this) {

@@ -7,7 +7,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
-/** Gives out spool files, and the space that received snapshots leave of the store's disk and quota. Any thread. */
+/**
+ * Creates spool files and reserves space for them within the snapshot store's free disk space and quota. Thread-safe.
+ */
 final class SpoolSpace {
     private final FileSnapshotStore store;
     private long reserved;
@@ -16,9 +18,9 @@ final class SpoolSpace {
         this.store = store;
     }
 
-    /** Opens a file that has no name, and therefore ends with its channel or the process. */
+    /** Opens an unlinked file, which disappears when its channel is closed or the process exits. */
     FileChannel open() throws IOException {
-        // If the process is killed between these two calls, the transport removes a file of this name.
+        // If the process is killed between these two calls, the transport cleans up the file by its name pattern.
         Path file = Files.createTempFile(store.directory(), "upload-spool-", ".tmp");
         return FileChannel.open(
                 file,
@@ -28,7 +30,7 @@ final class SpoolSpace {
                 StandardOpenOption.DELETE_ON_CLOSE);
     }
 
-    /** @throws IOException if so many bytes do not fit */
+    /** @throws IOException if there is not enough space */
     synchronized void reserve(long bytes) throws IOException {
         long free = Math.max(0, store.freeBytes() - reserved);
         if (bytes > free) {

@@ -32,7 +32,7 @@ final class SpooledMessage implements AutoCloseable {
     private final SpoolSpace space;
     private final long bytes;
 
-    /** Bytes that arrived on an event loop, which must not wait for the disk. At most one read. */
+    /** Bytes received on an event loop, which must not block on disk I/O. Contains at most one read. */
     private ByteString unwritten = ByteString.EMPTY;
 
     private @Nullable IOException failure;
@@ -94,10 +94,10 @@ final class SpooledMessage implements AutoCloseable {
     }
 
     /**
-     * Parses everything but the snapshot data, and locates that.
+     * Parses all fields except the snapshot data, and records the data's position.
      *
      * @param maxBytes the size limit of the message without its data
-     * @throws FrameTooLargeException if that limit is exceeded
+     * @throws FrameTooLargeException if the limit is exceeded
      */
     Message parse(int maxBytes) throws IOException {
         if (failure != null) {

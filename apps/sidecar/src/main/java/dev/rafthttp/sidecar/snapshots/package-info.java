@@ -1,4 +1,4 @@
-/** Snapshots with data: those that the node posts, and those that peers have sent. */
+/** Transfer and storage of outgoing and incoming snapshot data. */
 @NullMarked
 package dev.rafthttp.sidecar.snapshots;
 

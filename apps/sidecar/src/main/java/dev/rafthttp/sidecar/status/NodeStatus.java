@@ -25,7 +25,7 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
-/** Collects the status of all parts of a sidecar for {@code GET /v1/status} and {@code /metrics}. Any thread. */
+/** Collects the sidecar's status for {@code GET /v1/status} and {@code /metrics}. Thread-safe. */
 public final class NodeStatus implements AdminApi.Subject {
     private final JettyRaftTransport transport;
     private final NodeAttachment attachment;
@@ -37,11 +37,11 @@ public final class NodeStatus implements AdminApi.Subject {
     private final Consumer<Diagnosis> sendProblems;
 
     /**
-     * The document.
+     * The status document.
      *
-     * @param refused how many requests to the API were refused, by HTTP status
-     * @param refusedConnections how many connections of peers and unauthenticated clients were closed, by reason
-     * @param refusedPeerRequests how many of their requests were refused, by HTTP status
+     * @param refused rejected API requests, by HTTP status
+     * @param refusedConnections rejected connections on the peer port, by reason
+     * @param refusedPeerRequests rejected requests on the peer port, by HTTP status
      */
     record Document(
             MemberId member,
@@ -58,7 +58,7 @@ public final class NodeStatus implements AdminApi.Subject {
             Map<Integer, Long> refusedPeerRequests,
             List<PeerDocument> peers) {}
 
-    /** The part of the document about the node, and about the messages to and from it. */
+    /** The node's attachment state and message counters. */
     record Node(
             boolean attached,
             int waitingMessages,
@@ -93,7 +93,7 @@ public final class NodeStatus implements AdminApi.Subject {
         return transport.threads();
     }
 
-    /** Only the node can be missing, because the sidecar listens for peers before it opens its API. */
+    /** Checks only the node, because the sidecar binds its peer port before it starts the API. */
     @Override
     public Optional<String> notReady() {
         return attachment.isAttached()

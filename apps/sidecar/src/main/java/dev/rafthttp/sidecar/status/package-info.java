@@ -1,4 +1,4 @@
-/** The status document of a sidecar. */
+/** The sidecar's status document and metrics. */
 @NullMarked
 package dev.rafthttp.sidecar.status;
 

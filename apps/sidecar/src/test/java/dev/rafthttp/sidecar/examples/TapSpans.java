@@ -9,7 +9,7 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Makes a span for each MsgApp with entries. It ends when the follower acknowledges them. */
+/** Creates a span for each MsgApp with entries. The span ends when the follower acknowledges them. */
 public final class TapSpans {
     private final Tracer tracer;
     private final Map<String, Span> open = new HashMap<>();

@@ -32,9 +32,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A node whose server refuses some bodies. */
+/** Tests posting to a node that rejects some requests. */
 class CallbackLimitTest {
-    /** In place of a status: no response. */
+    /** Pseudo status that closes the connection without a response. */
     private static final int CLOSE = 444;
 
     private static final MemberId PEER = new MemberId(1);

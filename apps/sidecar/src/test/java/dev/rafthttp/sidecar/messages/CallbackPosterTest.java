@@ -25,7 +25,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** A node that begins to respond, and never comes to an end. */
+/** Tests posting to a node whose responses never complete. */
 class CallbackPosterTest {
     private static final Duration LIMIT = Duration.ofSeconds(20);
     private static final long WHOLE_POST_MILLIS = 300;
@@ -41,7 +41,7 @@ class CallbackPosterTest {
         threads.shutdownNow();
     }
 
-    /** Responds to every post with headers, and then a byte at a time, faster than any idle timeout. */
+    /** Responds to every post with the headers, then writes single bytes often enough to avoid the idle timeout. */
     private URI dripping(String headers) throws IOException {
         ServerSocket node = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
         threads.execute(() -> {
@@ -70,7 +70,7 @@ class CallbackPosterTest {
                 return closed;
             });
         } catch (IOException hungUp) {
-            // As it should.
+            // Expected: the poster aborts the exchange.
         } catch (RuntimeException hungUp) {
             assertThat(hungUp).hasRootCauseInstanceOf(IOException.class);
         }

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Peers share the inbox. The test simulates their streams and the node, on one thread. */
+/** Tests an inbox shared by several peers. Their streams and the node are simulated on one thread. */
 class NodeInboxTest {
     private static final int MESSAGES = 100;
     private static final int BYTES = 1 << 20;
@@ -36,7 +36,7 @@ class NodeInboxTest {
     private final Stream flood = new Stream(1);
     private final Stream other = new Stream(2);
 
-    /** Numbers its messages, and stops while it is backpressured. */
+    /** A simulated stream that numbers its messages and pauses under backpressure. */
     private final class Stream {
         private final MemberId peer;
         private long sent;
@@ -54,7 +54,7 @@ class NodeInboxTest {
             last = inbox.put(new Envelope(peer, 0, message(peer, sent++, size)));
         }
 
-        /** Sends at most so many messages. */
+        /** Sends up to {@code count} messages. */
         void send(int count, int size) {
             for (int i = 0; i < count && !isBackpressured(); i++) {
                 send(size);
@@ -126,7 +126,7 @@ class NodeInboxTest {
         assertThat(take(1)).contains(message(other.peer, 0, 10));
     }
 
-    /** With small messages the number is the bound that is reached, with large ones the bytes. */
+    /** Small messages reach the count limit first, and large ones the byte limit. */
     @ParameterizedTest
     @ValueSource(ints = {1000, 100_000})
     void shouldGiveTheNodeAsManyBytesOfEachPeer(int size) {
@@ -158,7 +158,7 @@ class NodeInboxTest {
         List<Message> taken = new ArrayList<>();
         for (int step = 0; step < 3000; step++) {
             Stream stream = streams.get(random.nextInt(streams.size()));
-            // As a post does, which may come while the stream is backpressured.
+            // Simulates a post, which may arrive while the stream is paused.
             stream.send(random.nextInt(100));
             stream.send(random.nextInt(20), 1 << random.nextInt(16));
             if (random.nextBoolean()) {

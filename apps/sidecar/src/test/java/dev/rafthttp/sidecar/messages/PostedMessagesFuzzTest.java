@@ -38,7 +38,7 @@ import org.eclipse.jetty.util.Callback;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ArgumentsSource;
 
-/** Gives any body to {@code POST /v1/messages}, as frames and as JSON, without a connection. */
+/** Fuzzes the frame and JSON bodies of {@code POST /v1/messages} without a connection. */
 public class PostedMessagesFuzzTest {
     private static final int ALLOCATED_PER_BYTE = 20_000;
     private static final MemberId NODE = MemberId.parse("a");
@@ -46,9 +46,9 @@ public class PostedMessagesFuzzTest {
     private static final List<Object> OFFERED = new ArrayList<>();
     private static final Outgoing OUTGOING = outgoing();
 
-    /** The response to a body, and what was sent until then. */
+    /** The response to a body, and the messages sent before it. */
     private record Outcome(int status, JsonObject responseBody, List<Object> sent) {
-        /** Whether both say the same. An error may say more, the more of the body has arrived. */
+        /** Compares outcomes, ignoring the error text, which depends on how much of the body has arrived. */
         boolean isLike(Outcome other) {
             return sent.equals(other.sent)
                     && responseBody.get("accepted").equals(other.responseBody.get("accepted"))
@@ -75,7 +75,7 @@ public class PostedMessagesFuzzTest {
         public void close() {}
     }
 
-    /** Jazzer's entry. */
+    /** Jazzer entry point. */
     public static void fuzzerTestOneInput(byte[] input) {
         Cost.check(input, ALLOCATED_PER_BYTE, each -> {
             check(each, PostedFrames::new);

@@ -40,11 +40,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** Readers that come and go at the same moment, each with a connection in memory. */
+/** Tests readers that connect and disconnect concurrently, using in-memory connections. */
 class ReadersTest {
     private static final int RACES = 2_000;
 
-    /** The leaving reader waits up to this number of spins longer than the new one, so that they meet at every step. */
+    /** Maximum spin delay of the disconnecting reader. Varying the delay covers different interleavings. */
     private static final int SPINS = 500;
 
     private final NodeAttachment attachment = Parts.attachment();
@@ -63,7 +63,7 @@ class ReadersTest {
         going.shutdownNow();
     }
 
-    /** As much of Jetty's interface as a reader asks; whatever it asks of a part of it is handled by the same object. */
+    /** Stubs the parts of a Jetty interface that a reader uses, including the interfaces that it returns. */
     private <T> T part(Class<T> type, ByteArrayEndPoint connection) {
         HttpFields.Mutable headers = HttpFields.build();
         Object part = Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (proxy, method, given) -> {
@@ -119,7 +119,7 @@ class ReadersTest {
         }
     }
 
-    /** Runs a task as if the loop had read it from a connection, and waits for the writes that follow. */
+    /** Runs a task on an event loop and waits for the deferred writes. */
     private static void onEventLoop(Runnable task) throws Exception {
         Server server = new Server();
         EventLoop loop = new EventLoop(server.getThreadPool());
@@ -169,9 +169,7 @@ class ReadersTest {
         assertThat(attachment.status().taken()).isEqualTo(100);
     }
 
-    /**
-     * The last one comes at the moment when the second one has the first one's place, and the first one ends for it.
-     */
+    /** The third reader connects from the completion callback of the first, which the second has just replaced. */
     @Test
     void shouldSignalTheLastReaderWhenItComesWhileTheSecondTakesOver() throws Exception {
         ByteArrayEndPoint last = new ByteArrayEndPoint();
@@ -182,7 +180,7 @@ class ReadersTest {
         assertTheLastReaderGetsMessages();
     }
 
-    /** It comes after the end of the older reader has been noticed, but before anything was done about it. */
+    /** The new reader connects after the old connection reports EOF, but before the EOF is handled. */
     @Test
     void shouldKeepTheReaderThatComesWhileTheOlderOnesEndIsNoticed() throws Exception {
         ByteArrayEndPoint newer = new ByteArrayEndPoint();
@@ -205,7 +203,7 @@ class ReadersTest {
         assertTheLastReaderGetsMessages();
     }
 
-    /** It comes when the older one, whose connection closed, has no place any more, and ends. */
+    /** The new reader connects from the completion callback of a disconnected reader that is already detached. */
     @Test
     void shouldSignalTheReaderThatComesWhileTheOlderOneEndsByItself() throws Exception {
         ByteArrayEndPoint older = new ByteArrayEndPoint();

@@ -23,7 +23,7 @@ import java.util.concurrent.RejectedExecutionException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** How long the file of snapshot data is kept. */
+/** Tests the retention of received snapshot files. */
 class ReceivedSnapshotsTest {
     private static final long TERM = 7;
     private static final long INDEX = 1_200;
@@ -43,7 +43,7 @@ class ReceivedSnapshotsTest {
         return new ReceivedSnapshots(new FileSnapshotStore(folder));
     }
 
-    /** As the transport does. */
+    /** Receives a snapshot in the same way as the transport. */
     private void receive(ReceivedSnapshots snapshotStore, Message snapshot, int bytes) throws IOException {
         MemberId sender = new MemberId(snapshot.getFrom());
         snapshotStore.admit(sender, 0);
@@ -122,7 +122,7 @@ class ReceivedSnapshotsTest {
         assertThat(snapshotStore.path(key(3))).hasSize(100);
     }
 
-    /** As an earlier run has left it. */
+    /** Creates a file as if it were left over from an earlier run. */
     private static void leave(ReceivedSnapshots snapshotStore, long index, Duration age) throws IOException {
         Path file = Files.write(snapshotStore.path(key(index)), new byte[100]);
         Files.setLastModifiedTime(file, FileTime.from(Instant.now().minus(age)));

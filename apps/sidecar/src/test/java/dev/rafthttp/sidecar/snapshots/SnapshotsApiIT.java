@@ -52,7 +52,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code POST /v1/snapshots}, over HTTP, before a transport that does what a test says. */
+/** Tests {@code /v1/snapshots} over HTTP with a stub transport. */
 class SnapshotsApiIT {
     private static final int MAX_PENDING = 2;
     private static final MemberId A = MemberId.parse("a");
@@ -109,7 +109,7 @@ class SnapshotsApiIT {
         server.close();
     }
 
-    /** Does nothing, but for what is to be sent. */
+    /** Returns a stub that implements only {@code sendSnapshot}. */
     private <T> T doing(Class<T> type) {
         return type.cast(Proxy.newProxyInstance(
                 type.getClassLoader(),
@@ -136,7 +136,7 @@ class SnapshotsApiIT {
                 .containsExactly("7-1200 100", "18446744073709551615-5 3");
     }
 
-    /** To read the hole before the range would take much longer than the test may. */
+    /** Reading the sparse region before the range would exceed the test timeout. */
     @Test
     void shouldNotReadWhatIsBeforeARange() throws Exception {
         long offset = 1L << 40;
@@ -201,7 +201,7 @@ class SnapshotsApiIT {
         for (int i = 0; i <= MAX_PENDING; i++) {
             assertThat(post()).as("of post %d", i).isNotEqualTo(503);
         }
-        // The response may come first.
+        // The response may arrive before the slot is released.
         await().untilAsserted(() -> assertThat(snapshots.inFlight()).isZero());
     }
 
