@@ -376,18 +376,18 @@ class RelayApiIT {
         assertBadRequest(
                 "/v1/members/b",
                 "{\"name\":\"b\"",
-                "not JSON: there is an error at or after $.name; expected a JSON object with name, frontend and target");
+                "malformed JSON near $.name; expected a JSON object with name, frontend and target");
         assertBadRequest(
                 "/v1/members/b",
                 "{\"name\":\"\",\"frontend\":\"ftp://x:1\",\"target\":7,\"uplink\":\"x\"}",
-                "uplink is unknown: expected only id, name, frontend, learner, target;"
-                        + " name \"\": expected a name without '=' and ',';"
-                        + " frontend \"ftp://x:1\": expected http://HOST:PORT; its scheme is neither http nor https; target"
+                "unknown field uplink (supported: id, name, frontend, learner, target);"
+                        + " invalid name \"\": expected a name without '=' and ',';"
+                        + " invalid frontend \"ftp://x:1\": expected http://HOST:PORT; its scheme is neither http nor https; invalid target"
                         + " 7: expected http://HOST:PORT; the scheme must be http or https");
         assertBadRequest(
                 "/v1/members/b",
                 "{\"name\":\"b\"}",
-                "frontend is missing: expected http://HOST:PORT; target is missing: expected http://HOST:PORT");
+                "missing field frontend: expected http://HOST:PORT; missing field target: expected http://HOST:PORT");
         assertBadRequest("/v1/members/b", member("member-a", Relays.freeUrl(), Relays.freeUrl()), "name \"member-a\"");
         assertBadRequest("/v1/members/b", member("b", frontend, Relays.freeUrl()), "URL \"" + frontend + "\"");
         for (String host : List.of("127.0.0.1", "localhost", "0.0.0.0")) {

@@ -14,7 +14,7 @@ final class Drain {
     private static final Logger LOG = LoggerFactory.getLogger(Drain.class);
 
     /** Draining polls, because no event signals that the last queue is empty. */
-    private static final long LOOK_EVERY_MILLIS = 10;
+    private static final long POLL_INTERVAL_MILLIS = 10;
 
     /** Minimum time to flush the last messages, even if the node has used up the grace period. */
     private static final Duration MIN_FLUSH = Duration.ofSeconds(1);
@@ -23,7 +23,7 @@ final class Drain {
     private final NodeAttachment attachment;
     private final NodeLink link;
     private final OutgoingSnapshots snapshots;
-    private OptionalLong beganNanos = OptionalLong.empty();
+    private OptionalLong startNanos = OptionalLong.empty();
 
     Drain(RaftTransport transport, NodeAttachment attachment, NodeLink link, OutgoingSnapshots snapshots) {
         this.transport = transport;
@@ -34,7 +34,7 @@ final class Drain {
 
     /** Starts the grace period before {@link #await} is called. */
     void begin() {
-        beganNanos = OptionalLong.of(System.nanoTime());
+        startNanos = OptionalLong.of(System.nanoTime());
     }
 
     /**
@@ -45,20 +45,20 @@ final class Drain {
      */
     boolean await(Duration grace) {
         long now = System.nanoTime();
-        long left = grace.toNanos() - (now - beganNanos.orElse(now));
-        long end = now + Math.max(left, Math.min(grace.toNanos(), MIN_FLUSH.toNanos()));
+        long remaining = grace.toNanos() - (now - startNanos.orElse(now));
+        long deadline = now + Math.max(remaining, Math.min(grace.toNanos(), MIN_FLUSH.toNanos()));
         try {
             while (!isDone()) {
-                if (System.nanoTime() - end >= 0) {
+                if (System.nanoTime() - deadline >= 0) {
                     LOG.warn(
-                            "{} messages and {} snapshots to peers and {} messages to the node are given up",
-                            toPeers(),
+                            "shutdown grace period expired; discarding {} messages and {} snapshots to peers and {} messages to the node",
+                            pendingToPeers(),
                             snapshots.inFlight(),
                             attachment.status().messages());
-                    snapshots.giveUp();
+                    snapshots.abortAll();
                     return false;
                 }
-                Thread.sleep(LOOK_EVERY_MILLIS);
+                Thread.sleep(POLL_INTERVAL_MILLIS);
             }
             return true;
         } catch (InterruptedException e) {
@@ -68,11 +68,11 @@ final class Drain {
     }
 
     private boolean isDone() {
-        boolean toNode = !attachment.isAttached() || (attachment.status().messages() == 0 && link.isIdle());
-        return toNode && toPeers() == 0 && snapshots.inFlight() == 0;
+        boolean nodeDrained = !attachment.isAttached() || (attachment.status().messages() == 0 && link.isIdle());
+        return nodeDrained && pendingToPeers() == 0 && snapshots.inFlight() == 0;
     }
 
-    private long toPeers() {
+    private long pendingToPeers() {
         return transport.status().peers().stream()
                 .flatMap(peer -> peer.lanes().values().stream())
                 .mapToLong(lane -> lane.queuedMessages() + lane.inFlight())

@@ -57,7 +57,7 @@ public final class Sidecar implements Service {
 
     private final SidecarOptions options;
     private final ServiceThreads threads = ServiceThreads.named("sidecar");
-    private final Directories folders;
+    private final Directories directories;
     private final NodeAttachment attachment;
     private final SuspensionDetector suspension;
     private final Incoming incoming;
@@ -87,13 +87,13 @@ public final class Sidecar implements Service {
         this.options = options;
         SidecarOptions.Cluster cluster = options.cluster();
 
-        folders = new Directories("the sidecar of member " + options.member());
+        directories = new Directories("the sidecar of member " + options.member());
         instruments = Instruments.of(options.experiment(), Optional.of(options.member()));
         NodeEvents nodeEvents = new NodeEvents(instruments.events(), options.member(), cluster.names());
         Set<MemberId> removed = ConcurrentHashMap.newKeySet();
-        DropReports drops = new DropReports(nodeEvents, this::later);
+        DropReports drops = new DropReports(nodeEvents, this::schedule);
         SendFailures failures = new SendFailures(System::nanoTime);
-        UnsentMessages unsent = new UnsentMessages(nodeEvents, drops, failures, this::later);
+        UnsentMessages unsent = new UnsentMessages(nodeEvents, drops, failures, this::schedule);
         NodeCallback node = new NodeCallback(
                 options.member(),
                 removed,
@@ -102,17 +102,17 @@ public final class Sidecar implements Service {
                 unsent,
                 failures,
                 envelope -> incoming().process(envelope));
-        FileSnapshotStore files = orReleased(() -> new FileSnapshotStore(
-                folders.lock(Directories.SNAPSHOT_DIR, options.storage().snapshotDir()),
+        FileSnapshotStore files = releaseOnFailure(() -> new FileSnapshotStore(
+                directories.lock(Directories.SNAPSHOT_DIR, options.storage().snapshotDir()),
                 options.storage().snapshotQuota()));
         snapshotStore = new ReceivedSnapshots(files);
         SnapshotEvents progress = new SnapshotEvents(nodeEvents);
-        transport = orReleased(() -> transport(node, progress, failures));
+        transport = releaseOnFailure(() -> transport(node, progress, failures));
         int maxMessageBytes = options.transport().maxMessageBytes();
         attachment = new NodeAttachment(transport, MemoryBudget.ofProcess());
         suspension = new SuspensionDetector(System::nanoTime, () -> attachment.detach("the sidecar was suspended"));
         incoming = new Incoming(options.member(), instruments, transport, attachment, suspension);
-        peers = orReleased(() -> new Peers(
+        peers = releaseOnFailure(() -> new Peers(
                 transport,
                 options.member(),
                 cluster.id(),
@@ -120,7 +120,7 @@ public final class Sidecar implements Service {
                 options.transport().encoding().checksums(),
                 removed,
                 cluster.peers(),
-                folders.lock(Directories.STATE_DIR, options.storage().stateDir())));
+                directories.lock(Directories.STATE_DIR, options.storage().stateDir())));
         outgoing = new Outgoing(options.member(), peers, transport, unsent, suspension, instruments, maxMessageBytes);
         link = options.callback()
                 .<NodeLink>map(to -> new CallbackPoster(to.url(), options.api().token(), to.trustedCa(), attachment))
@@ -149,7 +149,7 @@ public final class Sidecar implements Service {
         return incoming;
     }
 
-    private void later(Runnable task, long delayMillis) {
+    private void schedule(Runnable task, long delayMillis) {
         api.schedule(task, delayMillis);
     }
 
@@ -194,25 +194,25 @@ public final class Sidecar implements Service {
         }
         link.start();
         api.start();
-        suspension.start(this::later);
-        folders.keep();
+        suspension.start(this::schedule);
+        directories.keep();
         SidecarOptions.Cluster cluster = options.cluster();
         LOG.info(
-                "sidecar of member {} in cluster {}, peers {}, for its node at {}",
-                cluster.names().shown(options.member()),
+                "started sidecar for member {} in cluster {} with peers {}; node API listening on {}",
+                cluster.names().displayName(options.member()),
                 cluster.id(),
                 peers.all().stream()
-                        .map(peer -> cluster.names().shown(peer.id()))
+                        .map(peer -> cluster.names().displayName(peer.id()))
                         .toList(),
                 options.api().listen());
     }
 
     /** Runs an initialization step, and releases the directory locks if it fails. */
-    private <T> T orReleased(Supplier<T> step) {
+    private <T> T releaseOnFailure(Supplier<T> step) {
         try {
             return step.get();
         } catch (RuntimeException e) {
-            folders.close();
+            directories.close();
             throw e instanceof UncheckedIOException ? new CannotRunException(String.valueOf(e.getMessage()), e) : e;
         }
     }
@@ -253,23 +253,23 @@ public final class Sidecar implements Service {
             api.detach();
             transport.close();
         }
-        end();
+        closeAll();
     }
 
     /** Simulates a crash: closes all components without reporting the outcome of pending messages to the node. */
     public void kill() {
         // Close the API first, because closing the transport emits events.
         api.close();
-        end();
+        closeAll();
     }
 
-    private void end() {
+    private void closeAll() {
         attachment.close();
         link.close();
         api.detach();
         transport.close();
         api.close();
         LifeCycle.stop(threads.pool());
-        folders.close();
+        directories.close();
     }
 }

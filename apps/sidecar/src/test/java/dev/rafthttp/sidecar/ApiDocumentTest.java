@@ -102,7 +102,7 @@ class ApiDocumentTest extends SidecarFixture {
         exercised.add(operation.replaceFirst("^head", "get"));
         String method = operation.substring(0, operation.indexOf(' '));
         HttpRequest.Builder request = HttpRequest.newBuilder(nodeA.resolve(path))
-                .timeout(LIMIT)
+                .timeout(TIMEOUT)
                 .header("Content-Type", type)
                 .method(method.toUpperCase(Locale.ROOT), BodyPublishers.ofByteArray(body));
         if (headers.length > 0) {
@@ -129,16 +129,16 @@ class ApiDocumentTest extends SidecarFixture {
             assertThat(httpResponse.body().read()).as(at).isEqualTo(-1);
             return httpResponse.statusCode();
         }
-        String given =
+        String contentType =
                 httpResponse.headers().firstValue("Content-Type").orElse("").replaceFirst(";.*", "");
         if (!response.has("content")) {
-            assertThat(given).as(at).isEmpty();
+            assertThat(contentType).as(at).isEmpty();
             return httpResponse.statusCode();
         }
-        assertThat(response.get("content").has(given)).as(at + " " + given).isTrue();
-        if (given.equals("application/json")) {
+        assertThat(response.get("content").has(contentType)).as(at + " " + contentType).isTrue();
+        if (contentType.equals("application/json")) {
             JsonNode json = mapper.readTree(whole(httpResponse.body()));
-            assertThat(schema(response.get("content").get(given).get("schema")).validate(json))
+            assertThat(schema(response.get("content").get(contentType).get("schema")).validate(json))
                     .as(at + " " + json)
                     .isEmpty();
         }
@@ -169,7 +169,7 @@ class ApiDocumentTest extends SidecarFixture {
     }
 
     @Test
-    void shouldRespondAsTheDocumentSays() throws Exception {
+    void shouldConformToOpenApiResponses() throws Exception {
         aWithExperiments();
         b(Optional.empty());
         awaitStreams();
@@ -284,7 +284,7 @@ class ApiDocumentTest extends SidecarFixture {
     }
 
     @Test
-    void shouldTellEventsAsTheDocumentSays() throws Exception {
+    void shouldConformToOpenApiEventSchema() throws Exception {
         Sidecar first = a();
         String earlier = lines(nodeA.resolve("/v1/events")).readLine().substring("id: ".length());
         first.close();
@@ -294,12 +294,12 @@ class ApiDocumentTest extends SidecarFixture {
         Message.Builder message =
                 Sidecars.message(0).toBuilder().setType(MessageType.MsgSnap).clearIndex();
         message.getSnapshotBuilder().getMetadataBuilder().setTerm(1).setIndex(9);
-        ask("POST", nodeA.resolve("/v1/snapshots"), "application/octet-stream", Sidecars.frame(message.build()));
-        ask("DELETE", nodeB.resolve("/v1/peers/a"), "application/json", new byte[0]);
+        request("POST", nodeA.resolve("/v1/snapshots"), "application/octet-stream", Sidecars.frame(message.build()));
+        request("DELETE", nodeB.resolve("/v1/peers/a"), "application/json", new byte[0]);
         post(frames(1, 1));
         post(new byte[Long.BYTES]);
         // Member a votes both for itself and for b in the same term.
-        ask("POST", nodeA.resolve("/v1/messages"), "application/json", utf8("""
+        request("POST", nodeA.resolve("/v1/messages"), "application/json", utf8("""
                 {"type":"MsgVote","from":"10","to":"11","term":"5"}
                 {"type":"MsgVoteResp","from":"10","to":"11","term":"5"}
                 """));
@@ -341,12 +341,12 @@ class ApiDocumentTest extends SidecarFixture {
                 .isEqualTo(415);
         assertThat(exercise("post /v1/snapshots", "/v1/snapshots", frames, new byte[1]))
                 .isEqualTo(400);
-        byte[] toNobody = Sidecars.frame(message.setTo(0x77).build());
-        assertThat(exercise("post /v1/snapshots", "/v1/snapshots", frames, toNobody))
+        byte[] toUnknownPeer = Sidecars.frame(message.setTo(0x77).build());
+        assertThat(exercise("post /v1/snapshots", "/v1/snapshots", frames, toUnknownPeer))
                 .isEqualTo(404);
         // Simulate a snapshot received from a peer.
         Files.write(
-                folder.resolve("snapshots-a").resolve("0000000000000001-0000000000000009.snap.db"), new byte[100_000]);
+                directory.resolve("snapshots-a").resolve("0000000000000001-0000000000000009.snap.db"), new byte[100_000]);
         assertThat(exercise("get /v1/snapshots", "/v1/snapshots")).isEqualTo(200);
         assertThat(exercise("head /v1/snapshots", "/v1/snapshots")).isEqualTo(200);
         for (String method : List.of("get", "head", "delete")) {
@@ -370,7 +370,7 @@ class ApiDocumentTest extends SidecarFixture {
     }
 
     @Test
-    void shouldAskForTheTokenWhereTheDocumentSaysSo() throws Exception {
+    void shouldRequireTokenForDocumentedOperations() throws Exception {
         startWithToken("secret");
         Map<String, String> values = Map.of("{id}", "b", "{group}", "7", "{term}-{index}", "1-9");
 
@@ -396,7 +396,7 @@ class ApiDocumentTest extends SidecarFixture {
     }
 
     @Test
-    void shouldRefuseWhatAWebPageSendsWhateverItAsksForAndCountIt() throws Exception {
+    void shouldRejectAndCountCrossOriginRequests() throws Exception {
         a();
         String json = "application/json";
         Set<String> all = operations();
@@ -418,7 +418,7 @@ class ApiDocumentTest extends SidecarFixture {
     }
 
     @Test
-    void shouldNameTheTypesThatThereAre() {
+    void shouldDocumentAllMessageAndEntryTypes() {
         assertThat(names("MessageType"))
                 .containsExactlyElementsOf(
                         Stream.of(MessageType.values()).map(Enum::name).toList());
@@ -434,7 +434,7 @@ class ApiDocumentTest extends SidecarFixture {
     }
 
     @Test
-    void shouldHaveNoReferenceToNothing() {
+    void shouldResolveAllReferences() {
         List<String> references = document.findValuesAsText("$ref");
 
         assertThat(references)

@@ -13,11 +13,11 @@ import org.junit.jupiter.api.Test;
 class DrainTest extends SidecarFixture {
     /** The message is dequeued immediately, but is several times larger than the socket buffers. */
     @Test
-    void shouldStopOnlyWhenThePeerHasAMessageThatWasBeingWritten() throws Exception {
+    void shouldDeliverInFlightMessageBeforeClosing() throws Exception {
         Sidecar a = start(Sidecars.withGrace(
                 Sidecars.options(
-                        Sidecars.A, peerA, Sidecars.B, peerB, nodeA, folder, Optional.empty(), Optional.empty()),
-                LIMIT));
+                        Sidecars.A, peerA, Sidecars.B, peerB, nodeA, directory, Optional.empty(), Optional.empty()),
+                TIMEOUT));
         b(Optional.empty());
         awaitStreams();
         Message large = Sidecars.message(1).toBuilder()

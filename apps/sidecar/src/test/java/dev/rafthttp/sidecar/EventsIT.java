@@ -24,7 +24,7 @@ class EventsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldTellThatAPeerComesAndGoes() throws Exception {
+    void shouldEmitEventsWhenPeerConnectsAndDisconnects() throws Exception {
         a();
         BufferedReader events = lines(nodeA.resolve("/v1/events"));
 
@@ -37,7 +37,7 @@ class EventsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldResumeAfterTheLastEventThatTheNodeSaw() throws Exception {
+    void shouldResumeAfterLastEventId() throws Exception {
         a();
         BufferedReader first = lines(nodeA.resolve("/v1/events"));
         Sidecar b = b(Optional.empty());
@@ -52,7 +52,7 @@ class EventsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldTellAllThatIsKeptWhenTheNodeSawAnEarlierRunOfTheSidecar() throws Exception {
+    void shouldReplayRetainedEventsWhenLastEventIdIsFromEarlierRun() throws Exception {
         Sidecar earlier = a();
         String earlierRun = run(lines(nodeA.resolve("/v1/events")));
         earlier.close();
@@ -75,7 +75,7 @@ class EventsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldBeginEveryResponseWithTheRunAndNotGoBackInIt() throws Exception {
+    void shouldStartWithRunEventAndKeepPositionWhenResuming() throws Exception {
         a();
         BufferedReader first = lines(nodeA.resolve("/v1/events"));
         b(Optional.empty());
@@ -90,20 +90,20 @@ class EventsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldTellEveryNodeThatComesThatItsMemberHasBeenRemoved() throws Exception {
+    void shouldReplayMemberRemovedEventToNewReaders() throws Exception {
         a();
         BufferedReader events = lines(nodeA.resolve("/v1/events"));
         b(Optional.empty());
         awaitStreams();
 
-        ask("DELETE", nodeB.resolve("/v1/peers/a"), "application/json", new byte[0]);
+        request("DELETE", nodeB.resolve("/v1/peers/a"), "application/json", new byte[0]);
         post(frames(1, 1));
-        String told = next(events, "member-removed");
+        String reported = next(events, "member-removed");
         BufferedReader later = lines(nodeA.resolve("/v1/events"));
         BufferedReader resumed =
-                lines(nodeA.resolve("/v1/events"), "Last-Event-ID", told.substring(0, told.indexOf(' ')));
+                lines(nodeA.resolve("/v1/events"), "Last-Event-ID", reported.substring(0, reported.indexOf(' ')));
 
-        assertThat(told).contains("\"member\":\"a\"");
+        assertThat(reported).contains("\"member\":\"a\"");
         assertThat(next(later, "member-removed")).contains("\"member\":\"a\"");
         assertThat(next(resumed, "member-removed")).contains("\"member\":\"a\"");
     }
@@ -114,13 +114,13 @@ class EventsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldNameAWrongIdAndEndTheResponsesProperlyWhenTheSidecarEnds() throws Exception {
+    void shouldRejectInvalidRequestsAndCompleteStreamOnClose() throws Exception {
         Sidecar a = a();
         BufferedReader events = lines(nodeA.resolve("/v1/events"));
 
         assertThat(lines(nodeA.resolve("/v1/events"), "Last-Event-ID", "seven").readLine())
                 .isEqualTo("{");
-        assertThat(ask("POST", nodeA.resolve("/v1/events"), "text/plain", new byte[0])
+        assertThat(request("POST", nodeA.resolve("/v1/events"), "text/plain", new byte[0])
                         .statusCode())
                 .isEqualTo(405);
         a.close();

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /** Verifies that malformed bodies get a response and leave the sidecar working. */
 class GarbageTest extends SidecarFixture {
-    private static final int SILENCE_MILLIS = 60_000;
+    private static final int READ_TIMEOUT_MILLIS = 60_000;
 
     /** The client keeps writing until it receives the response, so the body never ends. */
     @Test
@@ -23,7 +23,7 @@ class GarbageTest extends SidecarFixture {
         a();
 
         try (Socket client = new Socket(nodeA.getHost(), nodeA.getPort())) {
-            client.setSoTimeout(SILENCE_MILLIS);
+            client.setSoTimeout(READ_TIMEOUT_MILLIS);
             Thread writer = new Thread(() -> writeGarbage(client), "garbage");
             writer.setDaemon(true);
             writer.start();
@@ -52,7 +52,7 @@ class GarbageTest extends SidecarFixture {
             while (true) {
                 out.write(garbage);
             }
-        } catch (IOException closedByTheTest) {
+        } catch (IOException closed) {
             // Expected: the test closes the socket when it finishes.
         }
     }
@@ -69,7 +69,7 @@ class GarbageTest extends SidecarFixture {
     }
 
     @Test
-    void shouldRespondToEveryKindOfGarbage() throws Exception {
+    void shouldRejectRandomBodies() throws Exception {
         a();
         Random random = new Random(20261125);
         for (int i = 0; i < 200; i++) {

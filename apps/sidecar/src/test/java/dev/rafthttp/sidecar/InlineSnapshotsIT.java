@@ -46,12 +46,12 @@ class InlineSnapshotsIT extends SidecarFixture {
 
     private SidecarOptions optionsOfA() {
         return limited(Sidecars.options(
-                Sidecars.A, peerA, Sidecars.B, peerB, nodeA, folder, Optional.empty(), Optional.empty()));
+                Sidecars.A, peerA, Sidecars.B, peerB, nodeA, directory, Optional.empty(), Optional.empty()));
     }
 
     private SidecarOptions optionsOfB(Optional<URI> callback) {
         return limited(
-                Sidecars.options(Sidecars.B, peerB, Sidecars.A, peerA, nodeB, folder, callback, Optional.empty()));
+                Sidecars.options(Sidecars.B, peerB, Sidecars.A, peerA, nodeB, directory, callback, Optional.empty()));
     }
 
     private static SidecarOptions limited(SidecarOptions options) {
@@ -64,7 +64,7 @@ class InlineSnapshotsIT extends SidecarFixture {
     }
 
     private List<Path> snapshotFiles() throws IOException {
-        try (Stream<Path> files = Files.walk(folder)) {
+        try (Stream<Path> files = Files.walk(directory)) {
             return files.filter(file -> file.toString().matches(".*(upload-.*|\\.snap\\.db)"))
                     .toList();
         }
@@ -95,7 +95,7 @@ class InlineSnapshotsIT extends SidecarFixture {
         DataInputStream snapshots = open(nodeB.resolve("/v1/messages/snapshots"));
         awaitStreams();
         post(Sidecars.frame(LARGE));
-        await().atMost(PATIENCE).until(() -> nodeStatus(nodeB).get("taken").getAsInt() == 1);
+        await().atMost(AWAIT_TIMEOUT).until(() -> nodeStatus(nodeB).get("taken").getAsInt() == 1);
 
         post(frames(1, 1));
 
@@ -106,13 +106,13 @@ class InlineSnapshotsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldCarryLargeSnapshotBetweenJsonNodes() throws Exception {
+    void shouldDeliverLargeSnapshotBetweenJsonNodes() throws Exception {
         startA();
         startWithoutNode(optionsOfB(Optional.empty()));
         BufferedReader reader = lines(nodeB.resolve("/v1/messages"), "Accept", "application/json");
         Message snapshot = Sidecars.snapshot(LIMIT_BYTES + 2);
 
-        ask(
+        request(
                 "POST",
                 nodeA.resolve("/v1/messages"),
                 "application/json",
@@ -149,7 +149,7 @@ class InlineSnapshotsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldPutSeparateDataIntoMessageWhenReaderAsksForIt() throws Exception {
+    void shouldInlineSeparateDataWhenRequested() throws Exception {
         startA();
         startWithoutNode(optionsOfB(Optional.empty()));
         DataInputStream reader = open(nodeB.resolve("/v1/messages?snapshot-data=inline"));
@@ -158,20 +158,20 @@ class InlineSnapshotsIT extends SidecarFixture {
         ByteString body = ByteString.copyFrom(Sidecars.frame(withoutData.build()))
                 .concat(LARGE.getSnapshot().getData());
 
-        ask("POST", nodeA.resolve("/v1/snapshots"), "application/octet-stream", body.toByteArray());
+        request("POST", nodeA.resolve("/v1/snapshots"), "application/octet-stream", body.toByteArray());
 
         assertThat(next(reader)).isEqualTo(LARGE);
         await().untilAsserted(() -> assertThat(snapshotFiles()).isEmpty());
     }
 
     @Test
-    void shouldFallBackToPostAndNameTheLimitWhenPeerIsNotASidecar() throws Exception {
+    void shouldFallBackToSizeLimitedPostWhenPeerIsNotSidecar() throws Exception {
         BufferedReader events = startA();
         BlockingQueue<Message> received = new LinkedBlockingQueue<>();
         RaftTransport library = JettyRaftTransport.builder(Sidecars.B, ClusterId.parse("cafe"))
                 .listen(peerB.getHost(), peerB.getPort())
                 .peer(Sidecars.A, peerA.toString())
-                .snapshotReceiver(new FileSnapshotStore(folder.resolve("library")))
+                .snapshotReceiver(new FileSnapshotStore(directory.resolve("library")))
                 .build(envelope -> {
                     received.add(envelope.message());
                     return RaftCallback.ACCEPTED;
@@ -202,7 +202,7 @@ class InlineSnapshotsIT extends SidecarFixture {
             assertThat(awaitEvent(events, "snapshot-status").toString()).contains("failure", cause);
         }
 
-        assertThat(problems()).contains("snapshot_failing", "to bert has failed 2 times", cause, "quota");
+        assertThat(problems()).contains("snapshot_failing", "to bert failed 2 times", cause, "quota");
         post(Sidecars.frame(Sidecars.snapshot(10)));
         awaitEvent(events, "snapshot-status");
         assertThat(problems()).doesNotContain("snapshot_failing");

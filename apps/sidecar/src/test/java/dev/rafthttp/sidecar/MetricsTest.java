@@ -57,7 +57,7 @@ class MetricsTest extends SidecarFixture {
         }
 
         // Counters are updated after delivery.
-        await().atMost(PATIENCE).untilAsserted(() -> assertCounted(metrics(nodeA), metrics(nodeB), frames.length));
+        await().atMost(AWAIT_TIMEOUT).untilAsserted(() -> assertCounted(metrics(nodeA), metrics(nodeB), frames.length));
     }
 
     private static void assertCounted(String sent, String received, int bytes) {
@@ -79,19 +79,19 @@ class MetricsTest extends SidecarFixture {
     }
 
     @Test
-    void shouldForgetAPeerWhenItIsRemoved() throws Exception {
+    void shouldRemoveMetricsWhenPeerIsRemoved() throws Exception {
         a();
         b(Optional.empty());
         awaitStreams();
         assertThat(metrics(nodeA)).contains("\"b\"");
 
-        ask("DELETE", nodeA.resolve("/v1/peers/b"), JSON, new byte[0]);
+        request("DELETE", nodeA.resolve("/v1/peers/b"), JSON, new byte[0]);
 
         assertThat(metrics(nodeA)).doesNotContain("\"b\"");
     }
 
     @Test
-    void shouldAskForTheTokenAndForGetWhenMetricsAreRead() throws Exception {
+    void shouldRequireTokenAndGetMethodForMetrics() throws Exception {
         startWithToken("s3cret");
 
         assertThat(get(nodeA.resolve("/metrics")).statusCode()).isEqualTo(401);
@@ -106,19 +106,19 @@ class MetricsTest extends SidecarFixture {
 
     /** Triggers every kind of event first, so that all metrics are exported. */
     @Test
-    void shouldExportEveryMetricThatTheAlertsAndTheGrafanaDashboardQuery() throws Exception {
+    void shouldExportAllMetricsUsedByAlertsAndDashboard() throws Exception {
         a();
         start(Sidecars.with(
                 Sidecars.options(
-                        Sidecars.B, peerB, Sidecars.A, peerA, nodeB, folder, Optional.empty(), Optional.empty()),
+                        Sidecars.B, peerB, Sidecars.A, peerA, nodeB, directory, Optional.empty(), Optional.empty()),
                 builder -> builder.accessLimits(new AccessLimits(16, 8, Duration.ofSeconds(10), 0, 0))));
         awaitStreams();
         post(frames(1, 1));
         Message fromUnknownMember =
                 Sidecars.message(1).toBuilder().setFrom(0x77).build();
         post(Sidecars.frame(fromUnknownMember));
-        ask("POST", nodeB.resolve("/v1/messages"), "text/plain", new byte[0]);
-        ask(
+        request("POST", nodeB.resolve("/v1/messages"), "text/plain", new byte[0]);
+        request(
                 "PUT",
                 nodeA.resolve("/v1/peers/c"),
                 JSON,
@@ -140,7 +140,7 @@ class MetricsTest extends SidecarFixture {
                 .map(MatchResult::group)
                 .toList();
 
-        await().atMost(PATIENCE)
+        await().atMost(AWAIT_TIMEOUT)
                 .untilAsserted(() -> assertThat(metrics(nodeA) + metrics(nodeB)).contains(queried));
     }
 }

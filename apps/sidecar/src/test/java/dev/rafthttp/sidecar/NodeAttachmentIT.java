@@ -49,7 +49,7 @@ class NodeAttachmentIT extends SidecarFixture {
                 TransportSettings.DEFAULT,
                 ApiSettings.plain(node),
                 Optional.empty(),
-                Storage.in(folder.resolve(member.toString())),
+                Storage.in(directory.resolve(member.toString())),
                 Optional.empty(),
                 Duration.ofMillis(500),
                 Experiment.NONE);
@@ -75,7 +75,7 @@ class NodeAttachmentIT extends SidecarFixture {
                     }
                 },
                 task -> new Thread(task).start());
-        await().atMost(PATIENCE).until(() -> {
+        await().atMost(AWAIT_TIMEOUT).until(() -> {
             post(frame(type, group, FRESH, 0));
             return first.isDone();
         });
@@ -88,15 +88,15 @@ class NodeAttachmentIT extends SidecarFixture {
 
     @ParameterizedTest
     @EnumSource
-    void shouldReportUnreachableAndKeepNothingWhileNoNodeIsAttached(Dialect dialect) throws Exception {
+    void shouldReportUnreachableAndDropMessagesWhileNodeIsDetached(Dialect dialect) throws Exception {
         startBoth(dialect);
         DataInputStream old = attach(nodeB);
         awaitStreams();
         BufferedReader events = lines(nodeA.resolve("/v1/events"));
 
         old.close();
-        await().atMost(PATIENCE).until(() -> !nodeStatus(nodeB).get("attached").getAsBoolean());
-        await().atMost(PATIENCE).until(() -> {
+        await().atMost(AWAIT_TIMEOUT).until(() -> !nodeStatus(nodeB).get("attached").getAsBoolean());
+        await().atMost(AWAIT_TIMEOUT).until(() -> {
             post(frame(MessageType.MsgProp, 0, 1, 0));
             return lane("pipeline").toString().contains("no Raft node is attached");
         });
@@ -104,7 +104,7 @@ class NodeAttachmentIT extends SidecarFixture {
         assertThat(awaitEvent(events, "unreachable").get("peer").getAsString()).isEqualTo("b");
         assertThat(lane("pipeline").get("delivered").getAsLong()).isZero();
         assertThat(nodeStatus(nodeB).get("waitingMessages").getAsInt()).isZero();
-        await().atMost(PATIENCE)
+        await().atMost(AWAIT_TIMEOUT)
                 .until(() -> lane("pipeline").get("inFlight").getAsInt()
                                 + lane("pipeline").get("queuedMessages").getAsInt()
                         == 0);
@@ -113,27 +113,27 @@ class NodeAttachmentIT extends SidecarFixture {
     }
 
     @Test
-    void shouldShowPeerAsInactiveUntilItsNodeAttaches() throws Exception {
+    void shouldShowPeerAsInactiveUntilNodeAttaches() throws Exception {
         startBoth(Dialect.PUSH);
-        await().atMost(PATIENCE).until(() -> lane("message").toString().contains("no Raft node is attached"));
+        await().atMost(AWAIT_TIMEOUT).until(() -> lane("message").toString().contains("no Raft node is attached"));
         assertThat(firstPeerOf(nodeA).has("activeSince")).isFalse();
 
         attach(nodeB);
 
-        await().atMost(PATIENCE).until(() -> firstPeerOf(nodeA).has("activeSince"));
+        await().atMost(AWAIT_TIMEOUT).until(() -> firstPeerOf(nodeA).has("activeSince"));
     }
 
     /** The backlog fills the inbox, the receiver's transport, the sockets and, without groups, the sender's queue. */
     @ParameterizedTest
     @CsvSource({"PUSH, MsgApp, 0", "PUSH, MsgProp, 0", "PUSH, MsgApp, 7", "ETCD, MsgApp, 0", "ETCD, MsgProp, 0"})
-    void shouldNotDeliverBacklogOfStalledNodeToItsReplacement(Dialect dialect, MessageType type, long group)
+    void shouldDiscardBacklogWhenStalledNodeIsReplaced(Dialect dialect, MessageType type, long group)
             throws Exception {
         startBoth(dialect);
         attach(nodeB);
         awaitStreams();
         byte[] stale = frame(type, group, 1, 1 << 20);
         boolean backsUpToSender = type == MessageType.MsgApp && group == 0;
-        await().atMost(PATIENCE).pollInterval(Duration.ofMillis(1)).until(() -> {
+        await().atMost(AWAIT_TIMEOUT).pollInterval(Duration.ofMillis(1)).until(() -> {
             post(stale);
             return backsUpToSender
                     ? nodeStatus(nodeB).get("backpressured").getAsInt() > 0
@@ -149,15 +149,15 @@ class NodeAttachmentIT extends SidecarFixture {
 
     @ParameterizedTest
     @ValueSource(ints = {100, 1 << 20})
-    void shouldFailSnapshotWhenNodeIsReplacedBeforeItReadsIt(int bytes) throws Exception {
+    void shouldFailUnreadSnapshotWhenNodeIsReplaced(int bytes) throws Exception {
         startBoth(Dialect.PUSH);
         attach(nodeB);
         awaitStreams();
         BufferedReader events = lines(nodeA.resolve("/v1/events"));
         post(frame(MessageType.MsgApp, 0, 1, 24 << 20));
-        await().atMost(PATIENCE).until(() -> nodeStatus(nodeB).get("taken").getAsInt() == 1);
+        await().atMost(AWAIT_TIMEOUT).until(() -> nodeStatus(nodeB).get("taken").getAsInt() == 1);
         post(Sidecars.frame(Sidecars.snapshot(bytes)));
-        await().atMost(PATIENCE)
+        await().atMost(AWAIT_TIMEOUT)
                 .until(() -> nodeStatus(nodeB).get("waitingMessages").getAsInt() == 1);
 
         DataInputStream replacement = attach(nodeB);
@@ -173,7 +173,7 @@ class NodeAttachmentIT extends SidecarFixture {
         attach(nodeB);
         BufferedReader sent = lines(nodeA.resolve("/v1/events"));
         BufferedReader received = lines(nodeB.resolve("/v1/events"));
-        ask(
+        request(
                 "PUT",
                 nodeA.resolve("/v1/snapshot-rate"),
                 "application/json",

@@ -26,9 +26,9 @@ class NodeHttpTest extends SidecarFixture {
         return nodeA.resolve(path);
     }
 
-    private HttpResponse<String> ask(String method, String path, byte[] body, String... headers) throws Exception {
+    private HttpResponse<String> request(String method, String path, byte[] body, String... headers) throws Exception {
         HttpRequest.Builder request = HttpRequest.newBuilder(at(path))
-                .timeout(LIMIT)
+                .timeout(TIMEOUT)
                 .method(method, body.length == 0 ? BodyPublishers.noBody() : BodyPublishers.ofByteArray(body));
         if (headers.length > 0) {
             request.headers(headers);
@@ -37,7 +37,7 @@ class NodeHttpTest extends SidecarFixture {
     }
 
     @Test
-    void shouldRespond405AndTheAllowedOnesWhenAPathHasNoSuchMethod() throws Exception {
+    void shouldReturn405WithAllowHeaderForUnsupportedMethod() throws Exception {
         a();
         Map<String, String> paths = Map.of(
                 "/v1/messages", "GET, HEAD, POST",
@@ -52,7 +52,7 @@ class NodeHttpTest extends SidecarFixture {
         for (Map.Entry<String, String> path : paths.entrySet()) {
             for (String method : List.of("GET", "HEAD", "POST", "PUT", "DELETE", "PATCH", "OPTIONS", "TRACE")) {
                 if (!List.of(path.getValue().split(", ")).contains(method)) {
-                    HttpResponse<String> response = ask(method, path.getKey(), new byte[0]);
+                    HttpResponse<String> response = request(method, path.getKey(), new byte[0]);
 
                     assertThat(response.statusCode())
                             .as("%s %s", method, path.getKey())
@@ -66,48 +66,48 @@ class NodeHttpTest extends SidecarFixture {
     }
 
     @Test
-    void shouldRespondToHeadWithTheHeadersOfGetAndNotReadMessages() throws Exception {
+    void shouldServeHeadWithoutAttachingNode() throws Exception {
         a();
         for (String path : List.of("/v1/messages", "/v1/events", "/v1/tap", "/v1/peers", "/v1/peers/b", "/v1/status")) {
-            HttpResponse<String> response = ask("HEAD", path, new byte[0]);
+            HttpResponse<String> response = request("HEAD", path, new byte[0]);
 
             assertThat(response.statusCode()).as(path).isEqualTo(200);
             assertThat(response.headers().firstValue("Content-Type")).as(path).isPresent();
             assertThat(response.body()).as(path).isEmpty();
         }
-        assertThat(ask("GET", "/readyz", new byte[0]).statusCode()).isEqualTo(503);
-        assertThat(ask("HEAD", "/readyz", new byte[0]).statusCode()).isEqualTo(503);
+        assertThat(request("GET", "/readyz", new byte[0]).statusCode()).isEqualTo(503);
+        assertThat(request("HEAD", "/readyz", new byte[0]).statusCode()).isEqualTo(503);
     }
 
     @Test
-    void shouldRefuseABodyOfAnotherTypeOrInAnEncoding() throws Exception {
+    void shouldRejectUnsupportedContentTypeOrEncoding() throws Exception {
         a();
         String octets = "application/octet-stream";
-        assertThat(ask("POST", "/v1/snapshots", new byte[9], "Content-Type", "text/plain")
+        assertThat(request("POST", "/v1/snapshots", new byte[9], "Content-Type", "text/plain")
                         .statusCode())
                 .isEqualTo(415);
-        assertThat(ask("PUT", "/v1/peers/c", URLS, "Content-Type", "application/x-www-form-urlencoded")
+        assertThat(request("PUT", "/v1/peers/c", URLS, "Content-Type", "application/x-www-form-urlencoded")
                         .body())
                 .contains("application/x-www-form-urlencoded: expected application/json");
-        assertThat(ask("PUT", "/v1/peers/c", URLS, "Content-Type", "application/JSON; charset=UTF-8")
+        assertThat(request("PUT", "/v1/peers/c", URLS, "Content-Type", "application/JSON; charset=UTF-8")
                         .statusCode())
                 .isEqualTo(200);
-        assertThat(ask("PUT", "/v1/peers/c", URLS, "Content-Type", "application/json;charset=utf-16")
+        assertThat(request("PUT", "/v1/peers/c", URLS, "Content-Type", "application/json;charset=utf-16")
                         .statusCode())
                 .isEqualTo(415);
         for (String path : List.of("/v1/messages", "/v1/snapshots")) {
-            HttpResponse<String> response = ask(
+            HttpResponse<String> response = request(
                     "POST", path, new byte[] {0x1f, (byte) 0x8b}, "Content-Type", octets, "Content-Encoding", "gzip");
             assertThat(response.statusCode()).as(path).isEqualTo(415);
             assertThat(response.body()).contains("Content-Encoding gzip");
         }
-        assertThat(ask("POST", "/v1/messages", frames(1, 1), "Content-Encoding", "identity")
+        assertThat(request("POST", "/v1/messages", frames(1, 1), "Content-Encoding", "identity")
                         .statusCode())
                 .isEqualTo(200);
     }
 
     @Test
-    void shouldChooseTheFormThatIsAcceptedMost() throws Exception {
+    void shouldNegotiateContentTypeByQuality() throws Exception {
         a();
         Map<String, String> tap = Map.of(
                 "APPLICATION/JSON", JSON,
@@ -118,25 +118,25 @@ class NodeHttpTest extends SidecarFixture {
                 "*/*", "text/plain",
                 "text/html,application/xhtml+xml,*/*;q=0.8", "text/plain");
         for (Map.Entry<String, String> accept : tap.entrySet()) {
-            HttpResponse<String> response = ask("HEAD", "/v1/tap", new byte[0], "Accept", accept.getKey());
+            HttpResponse<String> response = request("HEAD", "/v1/tap", new byte[0], "Accept", accept.getKey());
             assertThat(response.headers().firstValue("Content-Type").orElse(""))
                     .as(accept.getKey())
                     .startsWith(accept.getValue());
         }
-        assertThat(ask("GET", "/v1/tap", new byte[0], "Accept", "text/html").statusCode())
+        assertThat(request("GET", "/v1/tap", new byte[0], "Accept", "text/html").statusCode())
                 .isEqualTo(406);
-        assertThat(ask("GET", "/v1/messages", new byte[0], "Accept", "application/json;q=0")
+        assertThat(request("GET", "/v1/messages", new byte[0], "Accept", "application/json;q=0")
                         .body())
                 .contains("q=0")
                 .contains("supported types: application/octet-stream");
     }
 
     @Test
-    void shouldTakeAnIdOnlyInTheFormInWhichItIsWritten() throws Exception {
+    void shouldRejectNonCanonicalIds() throws Exception {
         a();
         for (String id : List.of("0", "0b", "B", "00000000000000000b", "-1", "")) {
             for (String method : List.of("GET", "PUT", "DELETE")) {
-                assertThat(ask(
+                assertThat(request(
                                         method,
                                         "/v1/peers/" + id,
                                         method.equals("PUT") ? URLS : new byte[0],
@@ -147,22 +147,22 @@ class NodeHttpTest extends SidecarFixture {
                         .isEqualTo(400);
             }
         }
-        assertThat(ask("GET", "/v1/tap?from=0B", new byte[0]).statusCode()).isEqualTo(400);
+        assertThat(request("GET", "/v1/tap?from=0B", new byte[0]).statusCode()).isEqualTo(400);
         for (String name : List.of("01-9", "1-09", "1", "x-1", "18446744073709551616-1")) {
-            assertThat(ask("GET", "/v1/snapshots/" + name, new byte[0]).statusCode())
+            assertThat(request("GET", "/v1/snapshots/" + name, new byte[0]).statusCode())
                     .as(name)
                     .isEqualTo(400);
         }
     }
 
     @Test
-    void shouldNameTheSizeWhenARangeIsOutsideOfTheSnapshotData() throws Exception {
+    void shouldReportSizeWhenRangeIsNotSatisfiable() throws Exception {
         a();
-        Path snapshotData = folder.resolve("snapshots-a").resolve("0000000000000001-0000000000000009.snap.db");
+        Path snapshotData = directory.resolve("snapshots-a").resolve("0000000000000001-0000000000000009.snap.db");
         Files.write(snapshotData, new byte[100]);
         String path = "/v1/snapshots/1-9";
 
-        HttpResponse<String> outside = ask("GET", path, new byte[0], "Range", "bytes=200-300");
+        HttpResponse<String> outside = request("GET", path, new byte[0], "Range", "bytes=200-300");
 
         assertThat(outside.statusCode()).isEqualTo(416);
         assertThat(outside.headers().firstValue("Content-Range")).hasValue("bytes */100");
@@ -170,25 +170,25 @@ class NodeHttpTest extends SidecarFixture {
     }
 
     @Test
-    void shouldSpeakWordsOfItsOwnOfWhatIsNoJson() throws Exception {
+    void shouldHideParserDetailsWhenJsonIsInvalid() throws Exception {
         a();
 
         HttpResponse<String> response =
-                ask("PUT", "/v1/peers/c", "{\"urls\":]".getBytes(StandardCharsets.UTF_8), "Content-Type", JSON);
+                request("PUT", "/v1/peers/c", "{\"urls\":]".getBytes(StandardCharsets.UTF_8), "Content-Type", JSON);
 
         assertThat(response.statusCode()).isEqualTo(400);
         assertThat(response.body())
-                .contains("not JSON")
+                .contains("malformed JSON")
                 .contains("expected a JSON object")
                 .doesNotContain("gson");
     }
 
     /** Some clients write the entire request before they read the response. */
     @Test
-    void shouldRespondToAClientThatWritesAllBeforeItReadsAPutThatIsTooLarge() throws Exception {
+    void shouldReturn413WhenClientWritesOversizedPutBeforeReading() throws Exception {
         a();
         try (Socket client = new Socket("127.0.0.1", nodeA.getPort())) {
-            client.setSoTimeout((int) LIMIT.toMillis());
+            client.setSoTimeout((int) TIMEOUT.toMillis());
             OutputStream out = client.getOutputStream();
             int length = 20 << 20;
             out.write(("PUT /v1/peers/c HTTP/1.1\r\nHost: localhost\r\nContent-Length: " + length + "\r\n\r\n")

@@ -15,7 +15,7 @@ class OddHeadersIT extends SidecarFixture {
     @BeforeEach
     void start() throws Exception {
         a();
-        Path snapshotData = folder.resolve("snapshots-a").resolve("0000000000000001-0000000000000009.snap.db");
+        Path snapshotData = directory.resolve("snapshots-a").resolve("0000000000000001-0000000000000009.snap.db");
         Files.write(snapshotData, new byte[100]);
     }
 
@@ -31,7 +31,7 @@ class OddHeadersIT extends SidecarFixture {
                 "POST /v1/snapshots",
                 "PUT /v1/peers/c"
             })
-    void shouldBlameTheClientWhenTheNodeSendsAnOddHeader(String request) throws Exception {
+    void shouldNotReturn5xxWhenNodeSendsMalformedHeader(String request) throws Exception {
         assertThat(OddHeaders.findServerErrors(nodeA, request)).isEmpty();
     }
 
@@ -45,7 +45,7 @@ class OddHeadersIT extends SidecarFixture {
                 "POST /raft/stream/message",
                 "GET /raft/stream/message/b"
             })
-    void shouldBlameTheClientWhenAPeerSendsAnOddHeader(String request) throws Exception {
+    void shouldNotReturn5xxWhenPeerSendsMalformedHeader(String request) throws Exception {
         String asPeer = request + "\nX-Server-From: b\nX-Server-Version: 3.6.0\nX-Etcd-Cluster-ID: cafe\nX-Raft-To: a";
 
         assertThat(OddHeaders.findServerErrors(peerA, asPeer)).isEmpty();

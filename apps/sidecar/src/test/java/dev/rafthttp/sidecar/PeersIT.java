@@ -29,11 +29,11 @@ class PeersIT extends SidecarFixture {
     private final URI peers = nodeA.resolve("/v1/peers");
 
     private HttpResponse<String> put(URI at, String body) throws Exception {
-        return ask("PUT", at, "application/json", body.getBytes(StandardCharsets.UTF_8));
+        return request("PUT", at, "application/json", body.getBytes(StandardCharsets.UTF_8));
     }
 
     private int delete(URI at) throws Exception {
-        return ask("DELETE", at, "application/json", new byte[0]).statusCode();
+        return request("DELETE", at, "application/json", new byte[0]).statusCode();
     }
 
     private URI one(String id) {
@@ -57,11 +57,11 @@ class PeersIT extends SidecarFixture {
     }
 
     @Test
-    void shouldRejectEtcdsDialectWhenChecksumsAreOn() throws Exception {
-        SidecarOptions usual = Sidecars.options(
-                Sidecars.A, peerA, Sidecars.B, peerB, nodeA, folder, Optional.empty(), Optional.empty());
+    void shouldRejectEtcdDialectWhenChecksumsAreOn() throws Exception {
+        SidecarOptions defaults = Sidecars.options(
+                Sidecars.A, peerA, Sidecars.B, peerB, nodeA, directory, Optional.empty(), Optional.empty());
         SidecarOptions strict =
-                usual.withTransport(usual.transport().withEncoding(new PeerEncoding(Checksums.ON, Optional.empty())));
+                defaults.withTransport(defaults.transport().withEncoding(new PeerEncoding(Checksums.ON, Optional.empty())));
         String etcd = "{\"urls\":[\"" + peerB + "\"],\"dialect\":\"etcd\"}";
         String error = "--peer-checksums is on";
         Sidecar first = start(strict);
@@ -73,7 +73,7 @@ class PeersIT extends SidecarFixture {
         }
         first.close();
 
-        Sidecar second = start(usual);
+        Sidecar second = start(defaults);
         assertSet(json(get(peers)), List.of("b"), List.of());
         put(one("c"), etcd);
         second.close();
@@ -83,7 +83,7 @@ class PeersIT extends SidecarFixture {
     }
 
     @Test
-    void shouldRememberTheRemovalOfAMemberThatWasNoPeerYet() throws Exception {
+    void shouldPersistRemovalOfUnknownMember() throws Exception {
         Sidecar first = a();
 
         assertThat(delete(one("4"))).isEqualTo(204);
@@ -99,7 +99,7 @@ class PeersIT extends SidecarFixture {
     }
 
     @Test
-    void shouldTellAMemberThatWasNoPeerYetThatItHasBeenRemoved() throws Exception {
+    void shouldNotifyUnknownMemberOfRemoval() throws Exception {
         a();
         delete(one("b"));
         put(peers, "{\"peers\":{},\"removed\":[]}");
@@ -112,19 +112,19 @@ class PeersIT extends SidecarFixture {
     }
 
     @Test
-    void shouldNotTakeARemovedMemberForAPeer() throws Exception {
+    void shouldRejectAddingRemovedMember() throws Exception {
         a();
         delete(one("b"));
 
         HttpResponse<String> response = put(one("b"), peer(peerB));
 
         assertThat(response.statusCode()).isEqualTo(409);
-        assertThat(response.body()).contains("peer b has been removed").contains("expected another ID");
+        assertThat(response.body()).contains("cannot add peer b: it has been removed", "use a new ID");
         assertSet(json(get(peers)), List.of(), List.of("b"));
     }
 
     @Test
-    void shouldSetAllAtOnceAndKnowItAgainWhateverTheOptionsSay() throws Exception {
+    void shouldPreferPersistedPeerSetOverOptionsAfterRestart() throws Exception {
         Sidecar first = a();
         put(one("c"), peer(URI.create("http://127.0.0.1:9")));
         delete(one("d"));
@@ -142,7 +142,7 @@ class PeersIT extends SidecarFixture {
     }
 
     @Test
-    void shouldRefuseMorePeersThanTheLimit() throws Exception {
+    void shouldRejectPeerSetAboveLimit() throws Exception {
         a();
         String many = IntStream.rangeClosed(1, ApiSettings.MAX_PEERS + 1)
                 .mapToObj(id -> "\"" + Integer.toHexString(0x1000 + id) + "\":" + peer(peerB))
@@ -151,12 +151,12 @@ class PeersIT extends SidecarFixture {
         HttpResponse<String> response = put(peers, "{\"peers\":{" + many + "},\"removed\":[]}");
 
         assertThat(response.statusCode()).isEqualTo(409);
-        assertThat(response.body()).contains("257 peers: expected at most 256");
+        assertThat(response.body()).contains("too many peers: 257 (limit 256)");
         assertSet(json(get(peers)), List.of("b"), List.of());
     }
 
     @Test
-    void shouldKeepTheConnectionsOfPeersThatStayAsTheyAre() throws Exception {
+    void shouldKeepConnectionsOfUnchangedPeers() throws Exception {
         a();
         b(Optional.empty());
         awaitStreams();
@@ -180,7 +180,7 @@ class PeersIT extends SidecarFixture {
     }
 
     /** @param expected the request body, followed by the expected error fragments */
-    private static void assertRefused(HttpResponse<String> response, int status, String[] expected) {
+    private static void assertRejected(HttpResponse<String> response, int status, String[] expected) {
         assertThat(response.statusCode()).as(expected[0]).isEqualTo(status);
         String error = json(response).get("error").getAsString();
         for (int part = 1; part < expected.length; part++) {
@@ -189,26 +189,26 @@ class PeersIT extends SidecarFixture {
     }
 
     @Test
-    void shouldChangeNothingWhenAnythingIsWrong() throws Exception {
+    void shouldKeepPeersUnchangedWhenRequestIsInvalid() throws Exception {
         a();
         String c = "\"c\":{\"urls\":[\"http://127.0.0.1:9\"]}";
 
-        for (String[] wrong : new String[][] {
-            {"{}", "peers is missing", "removed is missing"},
+        for (String[] invalid : new String[][] {
+            {"{}", "missing field peers", "missing field removed"},
             {"{\"peers\":[],\"removed\":{}}", "peers []", "removed {}"},
             {"{\"peers\":{" + c + "},\"removed\":[\"xyz\"]}", "xyz"},
             {"{\"peers\":{" + c + ",\"d\":{\"urls\":[]}},\"removed\":[]}", "peers.d.urls []"},
             {"{\"peers\":{" + c + "},\"removed\":[7]}", "removed"},
-            {"{\"peers\":{" + c + "},\"removed\":[],\"more\":1}", "more is unknown: expected only peers, removed"},
+            {"{\"peers\":{" + c + "},\"removed\":[],\"more\":1}", "unknown field more (supported: peers, removed)"},
         }) {
-            assertRefused(put(peers, wrong[0]), 400, wrong);
+            assertRejected(put(peers, invalid[0]), 400, invalid);
         }
-        for (String[] impossible : new String[][] {
-            {"{\"peers\":{" + c + "},\"removed\":[\"c\"]}", "member c", "not among both"},
+        for (String[] conflict : new String[][] {
+            {"{\"peers\":{" + c + "},\"removed\":[\"c\"]}", "member c", "both peers and removed"},
         }) {
-            assertRefused(put(peers, impossible[0]), 409, impossible);
+            assertRejected(put(peers, conflict[0]), 409, conflict);
         }
-        assertThat(ask("POST", peers, "application/json", new byte[0]).statusCode())
+        assertThat(request("POST", peers, "application/json", new byte[0]).statusCode())
                 .isEqualTo(405);
 
         assertSet(json(get(peers)), List.of("b"), List.of());
@@ -239,9 +239,9 @@ class PeersIT extends SidecarFixture {
     }
 
     @Test
-    void shouldChangeNothingWhenTheChangeCannotBeWritten() throws Exception {
+    void shouldKeepPeersUnchangedWhenPersistingFails() throws Exception {
         a();
-        Files.createDirectories(folder.resolve("state-a/peers.json.new"));
+        Files.createDirectories(directory.resolve("state-a/peers.json.new"));
 
         assertThat(delete(one("b"))).isEqualTo(500);
         assertThat(put(one("c"), peer(peerB)).statusCode()).isEqualTo(500);
@@ -252,7 +252,7 @@ class PeersIT extends SidecarFixture {
     }
 
     @Test
-    void shouldWarnAtTheStartWhenAConfiguredPeerIsListedAsRemoved() throws Exception {
+    void shouldWarnAtStartupWhenConfiguredPeerIsRemoved() throws Exception {
         Sidecar first = a();
         delete(one("b"));
         first.close();

@@ -43,7 +43,7 @@ class PostedMessagesIT extends SidecarFixture {
     private static final String JSON = "application/json";
 
     private HttpResponse<String> postJson(String body) throws Exception {
-        return ask("POST", nodeA.resolve("/v1/messages"), JSON, body.getBytes(StandardCharsets.UTF_8));
+        return request("POST", nodeA.resolve("/v1/messages"), JSON, body.getBytes(StandardCharsets.UTF_8));
     }
 
     private static String heartbeat(int commit) {
@@ -55,7 +55,7 @@ class PostedMessagesIT extends SidecarFixture {
     }
 
     @Test
-    void shouldCountEveryObjectWhenThereAreManyInABody() throws Exception {
+    void shouldAcceptMultipleJsonObjectsInOneBody() throws Exception {
         a();
         b(Optional.empty());
         awaitStreams();
@@ -70,7 +70,7 @@ class PostedMessagesIT extends SidecarFixture {
     }
 
     @Test
-    void shouldPostWhatAJsonReaderWasGiven() throws Exception {
+    void shouldAcceptJsonReaderOutputAsInput() throws Exception {
         a();
         bWithoutNode();
         BufferedReader lines = lines(nodeB.resolve("/v1/messages"), "Accept", JSON);
@@ -85,7 +85,7 @@ class PostedMessagesIT extends SidecarFixture {
     }
 
     @Test
-    void shouldNameTheOffsetAndWhatWasTakenBeforeWhenThereIsNoMessageBehindTheLast() throws Exception {
+    void shouldReportOffsetAndCountsWhenJsonIsInvalid() throws Exception {
         a();
 
         HttpResponse<String> response = postJson(heartbeat(1) + "\n" + heartbeat(2) + "\nnonsense");
@@ -103,13 +103,13 @@ class PostedMessagesIT extends SidecarFixture {
                 .contains("offset " + heartbeat(1).length())
                 .contains("typ");
         assertThat(json(postJson(heartbeat(1) + "{")).get("error").getAsString())
-                .contains("within the object at offset " + heartbeat(1).length());
+                .contains("truncated JSON object at offset " + heartbeat(1).length());
         assertThat(postJson("").statusCode()).isEqualTo(400);
-        assertThat(postJson("{]").body()).contains("not JSON").doesNotContain("gson");
+        assertThat(postJson("{]").body()).contains("malformed JSON").doesNotContain("gson");
     }
 
     @Test
-    void shouldTakeAnObjectWithoutATypeForNoMessage() throws Exception {
+    void shouldRejectObjectWithoutType() throws Exception {
         a();
 
         for (String each : List.of("{}", "{\"term\":\"7\"}", "{\"responses\":[]}")) {
@@ -123,9 +123,9 @@ class PostedMessagesIT extends SidecarFixture {
     }
 
     @Test
-    void shouldSayWhatToWriteWhenAnIdIsHexadecimal() throws Exception {
+    void shouldSuggestDecimalIdWhenIdIsHexadecimal() throws Exception {
         a();
-        ask(
+        request(
                 "PUT",
                 nodeA.resolve("/v1/peers/21"),
                 JSON,
@@ -141,7 +141,7 @@ class PostedMessagesIT extends SidecarFixture {
     }
 
     @Test
-    void shouldDropAndTellWhatMayNotBeSentAndGoOn() throws Exception {
+    void shouldReportInvalidMessagesAndContinue() throws Exception {
         a();
         b(Optional.empty());
         awaitStreams();
@@ -166,22 +166,22 @@ class PostedMessagesIT extends SidecarFixture {
         assertThat(response.getAsJsonObject("reasons").asMap())
                 .containsOnlyKeys("from_mismatch", "unknown_peer", "local_type")
                 .containsValue(
-                        new JsonPrimitive("from is 5 (hexadecimal 5): expected this member, 10 (hexadecimal a)"));
+                        new JsonPrimitive("sender 5 (hexadecimal 5) is not the local member 10 (hexadecimal a)"));
         assertThat(next(in)).isEqualTo(good);
         JsonObject dropped = dropped();
         assertThat(dropped.get("from_mismatch").getAsLong()).isEqualTo(51);
         assertThat(dropped.get("unknown_peer").getAsLong()).isEqualTo(1);
         assertThat(dropped.get("local_type").getAsLong()).isEqualTo(1);
-        long told = 0;
+        long reported = 0;
         int count = 0;
-        while (told < 51) {
+        while (reported < 51) {
             JsonObject event = nextDropped(events);
             if (event.get("reason").getAsString().equals("from_mismatch")) {
-                told += event.get("messages").getAsLong();
+                reported += event.get("messages").getAsLong();
                 count++;
             }
         }
-        assertThat(told).isEqualTo(51);
+        assertThat(reported).isEqualTo(51);
         assertThat(count).isBetween(1, 10);
     }
 
@@ -202,7 +202,7 @@ class PostedMessagesIT extends SidecarFixture {
 
     @ParameterizedTest
     @MethodSource("badFrames")
-    void shouldDropOnlyTheBadMessageAndReportItToItsGroup(String reason, byte[] start, int length) throws Exception {
+    void shouldDropOnlyInvalidMessageAndNotifyGroup(String reason, byte[] start, int length) throws Exception {
         a();
         b(Optional.empty());
         awaitStreams();
@@ -256,7 +256,7 @@ class PostedMessagesIT extends SidecarFixture {
     }
 
     @Test
-    void shouldTellTheNumberOfATypeWithoutANameWhenItIsDropped() throws Exception {
+    void shouldReportTypeNumberWhenUnknownTypeIsDropped() throws Exception {
         a();
         BufferedReader events = lines(nodeA.resolve("/v1/events"));
 
@@ -270,7 +270,7 @@ class PostedMessagesIT extends SidecarFixture {
 
     /** A follower in go.etcd.io/raft forwards a MsgTransferLeader with the transferee in {@code from}. */
     @Test
-    void shouldSendATransferThatIsFromTheMemberThatIsToLead() throws Exception {
+    void shouldSendLeaderTransferOnBehalfOfTransferee() throws Exception {
         a();
         b(Optional.empty());
         awaitStreams();
@@ -289,7 +289,7 @@ class PostedMessagesIT extends SidecarFixture {
     }
 
     @Test
-    void shouldNameTheOffsetAndTheFramingWhenABodyHasNoFrames() throws Exception {
+    void shouldExplainFrameFormatWhenLengthPrefixIsWrong() throws Exception {
         a();
         byte[] message = Sidecars.message(1).toByteArray();
         byte[] u32 = ByteBuffer.allocate(Integer.BYTES + message.length)
@@ -300,17 +300,17 @@ class PostedMessagesIT extends SidecarFixture {
 
         assertThat(response.statusCode()).isEqualTo(400);
         assertThat(response.body()).contains("offset 0", "big-endian u64 length");
-        assertThat(ask("POST", nodeA.resolve("/v1/snapshots"), "application/octet-stream", u32)
+        assertThat(request("POST", nodeA.resolve("/v1/snapshots"), "application/octet-stream", u32)
                         .body())
                 .contains("first frame", "big-endian u64 length");
     }
 
     /** The response must survive even if the client writes the entire body before it reads. */
     @Test
-    void shouldRespondToAClientThatWritesAllBeforeItReads() throws Exception {
+    void shouldRespondWhenClientWritesEntireBodyBeforeReading() throws Exception {
         a();
         try (Socket client = new Socket("127.0.0.1", nodeA.getPort())) {
-            client.setSoTimeout((int) LIMIT.toMillis());
+            client.setSoTimeout((int) TIMEOUT.toMillis());
             OutputStream out = client.getOutputStream();
             int chunk = 1 << 16;
             int chunks = 4_000;
@@ -331,10 +331,10 @@ class PostedMessagesIT extends SidecarFixture {
     }
 
     @Test
-    void shouldSayWhatWasTakenWhenAChunkIsBad() throws Exception {
+    void shouldReportCountsWhenChunkIsMalformed() throws Exception {
         a();
         try (Socket client = new Socket("127.0.0.1", nodeA.getPort())) {
-            client.setSoTimeout((int) LIMIT.toMillis());
+            client.setSoTimeout((int) TIMEOUT.toMillis());
             byte[] frame = Sidecars.frame(Sidecars.message(1));
             OutputStream out = client.getOutputStream();
             out.write("POST /v1/messages HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n"

@@ -49,10 +49,10 @@ class SidecarClientIT extends SidecarFixture {
     @BeforeEach
     void start() throws IOException {
         new Random(20261130).nextBytes(snapshotData);
-        TokenFile token = TokenFile.read(Files.writeString(folder.resolve("token"), "secret\n"));
+        TokenFile token = TokenFile.read(Files.writeString(directory.resolve("token"), "secret\n"));
         sidecarA = a();
         startWithoutNode(Sidecars.options(
-                Sidecars.B, peerB, Sidecars.A, peerA, nodeB, folder, Optional.empty(), Optional.of(token)));
+                Sidecars.B, peerB, Sidecars.A, peerA, nodeB, directory, Optional.empty(), Optional.of(token)));
         a = started(client(nodeA, Sidecars.A, raftA).snapshotProgress(progress::add));
         b = started(client(nodeB, Sidecars.B, raftB)
                 .token("secret")
@@ -63,7 +63,7 @@ class SidecarClientIT extends SidecarFixture {
     }
 
     @Test
-    void shouldCarryMessagesInOrderWhenTwoNodesHaveAClientEach() {
+    void shouldDeliverMessagesInOrderBetweenClients() {
         List<Message> messages =
                 LongStream.rangeClosed(1, 1000).mapToObj(Sidecars::message).toList();
 
@@ -75,7 +75,7 @@ class SidecarClientIT extends SidecarFixture {
     }
 
     @Test
-    void shouldCarrySnapshotDataAndTellItsEndWhenASnapshotIsSent() throws Exception {
+    void shouldDeliverSnapshotDataAndReportFinish() throws Exception {
         a.sendSnapshot(Envelope.of(snapshot(Sidecars.B)), new ByteArrayInputStream(snapshotData));
 
         await().until(() -> raftB.processed().size() == 1);
@@ -94,8 +94,8 @@ class SidecarClientIT extends SidecarFixture {
     }
 
     @Test
-    void shouldSendAFileAndTellItsProgressWhenTheNodeNamesIt() throws Exception {
-        Path file = Files.write(Files.createDirectory(folder.resolve("sources")).resolve("7.db"), snapshotData);
+    void shouldSendSnapshotFileAndReportProgress() throws Exception {
+        Path file = Files.write(Files.createDirectory(directory.resolve("sources")).resolve("7.db"), snapshotData);
         a.setSnapshotRate(1L << 30);
 
         a.sendSnapshotFile(Envelope.of(snapshot(Sidecars.B)), "7.db");
@@ -118,7 +118,7 @@ class SidecarClientIT extends SidecarFixture {
     }
 
     @Test
-    void shouldSayWhyAndReportAFailureWhenASnapshotIsToNobody() {
+    void shouldFailSnapshotWhenPeerIsUnknown() {
         assertThatThrownBy(() -> a.sendSnapshot(
                         Envelope.of(snapshot(MemberId.parse("c"))), new ByteArrayInputStream(snapshotData)))
                 .isInstanceOf(IOException.class)
@@ -129,7 +129,7 @@ class SidecarClientIT extends SidecarFixture {
     }
 
     @Test
-    void shouldReachNobodyWhenItsSidecarHasEnded() {
+    void shouldDropMessagesWhenSidecarIsClosed() {
         sidecarA.close();
 
         await().until(() -> !a.isConnected() && !a.isReachable(Sidecars.B));
@@ -153,7 +153,7 @@ class SidecarClientIT extends SidecarFixture {
     }
 
     @Test
-    void shouldSetPeersUnlessTheyAreInvalid() throws Exception {
+    void shouldSetValidPeersAndRejectInvalidUrl() throws Exception {
         MemberId c = MemberId.parse("c");
 
         a.setPeers(Map.of(Sidecars.A, List.of(peerA), c, List.of(peerB)), Set.of())
@@ -165,7 +165,7 @@ class SidecarClientIT extends SidecarFixture {
     }
 
     @Test
-    void shouldSayWhoItIsWhenAsked() throws Exception {
+    void shouldReturnMemberClusterAndActivePeersInStatus() throws Exception {
         assertThat(a.status().member()).isEqualTo(Sidecars.A);
         assertThat(a.status().cluster()).isEqualTo(CLUSTER);
         assertThat(a.status().active()).containsExactly(Sidecars.B);

@@ -14,11 +14,11 @@ import org.junit.jupiter.api.Test;
 /** Tests {@code /v1/faults} with two connected sidecars. */
 class SidecarFaultsTest extends SidecarFixture {
     private HttpResponse<String> faults(String method, String body) throws Exception {
-        return ask(method, nodeA.resolve("/v1/faults"), "application/json", body.getBytes(StandardCharsets.UTF_8));
+        return request(method, nodeA.resolve("/v1/faults"), "application/json", body.getBytes(StandardCharsets.UTF_8));
     }
 
     @Test
-    void shouldLoseAndRepeatMessagesUntilTheFaultsEnd() throws Exception {
+    void shouldDropAndDuplicateMessagesUntilRulesAreDeleted() throws Exception {
         aWithExperiments();
         b(Optional.empty());
         awaitStreams();
@@ -45,7 +45,7 @@ class SidecarFaultsTest extends SidecarFixture {
     }
 
     @Test
-    void shouldLoseWhatComesFromAPeerWhenARuleIsForThatDirection() throws Exception {
+    void shouldDropInboundMessageWhenRuleMatchesSender() throws Exception {
         aWithExperiments();
         b(Optional.empty());
         BufferedReader atA = lines(nodeA.resolve("/v1/messages"), "Accept", "application/json");
@@ -53,7 +53,7 @@ class SidecarFaultsTest extends SidecarFixture {
         faults("PUT", "{\"rules\":[{\"action\":\"drop\",\"from\":\"b\",\"limit\":1}]}");
         String toA = "{\"type\":\"MsgHeartbeat\",\"from\":\"11\",\"to\":\"10\",\"term\":\"1\",\"commit\":\"%d\"}";
         for (int commit = 1; commit <= 2; commit++) {
-            ask(
+            request(
                     "POST",
                     nodeB.resolve("/v1/messages"),
                     "application/json",
@@ -64,7 +64,7 @@ class SidecarFaultsTest extends SidecarFixture {
     }
 
     @Test
-    void shouldNameTheOptionWhenFaultsAreNotEnabled() throws Exception {
+    void shouldMentionOptionWhenFaultsAreDisabled() throws Exception {
         a();
 
         for (String method : new String[] {"GET", "PUT", "DELETE"}) {

@@ -98,7 +98,7 @@ class SidecarGroupsIT extends SidecarFixture {
     }
 
     private HttpResponse<String> postJson(String text) throws Exception {
-        return ask("POST", nodeA.resolve("/v1/messages"), JSON, utf8(text));
+        return request("POST", nodeA.resolve("/v1/messages"), JSON, utf8(text));
     }
 
     private BufferedReader events(URI node) throws Exception {
@@ -106,7 +106,7 @@ class SidecarGroupsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldCarryGroupsInJsonBesideMessagesOfNone() throws Exception {
+    void shouldDeliverGroupAndUngroupedMessagesAsJson() throws Exception {
         BufferedReader atB = lines(nodeB.resolve("/v1/messages"), "Accept", JSON);
         awaitStreams();
 
@@ -129,7 +129,7 @@ class SidecarGroupsIT extends SidecarFixture {
             "member":"11","to":"2"          | 200 | from_mismatch
             "group":"7","to":"2"            | 200 | unknown peer 2
             """)
-    void shouldSayWhatIsWrongWhenAnEnvelopeIs(String fields, int status, String text) throws Exception {
+    void shouldReportCauseWhenEnvelopeIsInvalid(String fields, int status, String text) throws Exception {
         HttpResponse<String> response = postJson("{\"type\":\"MsgVote\"," + fields + "}");
 
         assertThat(response.statusCode()).isEqualTo(status);
@@ -137,7 +137,7 @@ class SidecarGroupsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldDropFrameWithoutAddressee() throws Exception {
+    void shouldDropFrameWithoutRecipient() throws Exception {
         attachB();
         HttpResponse<String> response = post(join(
                 frame(7, HEARTBEAT),
@@ -150,7 +150,7 @@ class SidecarGroupsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldHoldARoundOfTenThousandHeartbeatsWhenTheNodeDoesNotRead() throws Exception {
+    void shouldBufferTenThousandHeartbeatsWhenNodeIsStalled() throws Exception {
         DataInputStream atB = attachB();
         byte[] round = join(LongStream.rangeClosed(1, 10_000)
                 .mapToObj(group -> frame(group, HEARTBEAT))
@@ -158,7 +158,7 @@ class SidecarGroupsIT extends SidecarFixture {
 
         assertThat(json(post(round)).get("accepted").getAsInt()).isEqualTo(10_000);
 
-        await().atMost(PATIENCE).until(() -> firstPeerOf(nodeB).get("received").getAsLong() == 10_000);
+        await().atMost(AWAIT_TIMEOUT).until(() -> firstPeerOf(nodeB).get("received").getAsLong() == 10_000);
         Set<Long> groups = new HashSet<>();
         for (int i = 0; i < 10_000; i++) {
             Envelope envelope = nextInGroup(atB);
@@ -169,7 +169,7 @@ class SidecarGroupsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldDropOnlyTheMessagesOfAGroupThatFloods() throws Exception {
+    void shouldDropOnlyMessagesOfFloodingGroup() throws Exception {
         DataInputStream atB = attachB();
         BufferedReader events = events(nodeA);
         Message append = HEARTBEAT.toBuilder().setType(MessageType.MsgApp).build();
@@ -182,7 +182,7 @@ class SidecarGroupsIT extends SidecarFixture {
         for (long sent = 1; !firstPeerOf(nodeB).toString().contains("backlog_full"); sent++) {
             post(large);
             long expected = sent;
-            await().atMost(PATIENCE)
+            await().atMost(AWAIT_TIMEOUT)
                     .pollInterval(Duration.ofMillis(5))
                     .until(() -> firstPeerOf(nodeB).get("received").getAsLong() == expected);
         }
@@ -199,7 +199,7 @@ class SidecarGroupsIT extends SidecarFixture {
                         .get("accepted")
                         .getAsInt())
                 .isEqualTo(2);
-        await().atMost(PATIENCE).until(() -> firstPeerOf(nodeB).get("received").getAsLong() >= before + 2);
+        await().atMost(AWAIT_TIMEOUT).until(() -> firstPeerOf(nodeB).get("received").getAsLong() >= before + 2);
         Set<Long> groups = new HashSet<>();
         while (groups.size() < 3) {
             groups.add(nextInGroup(atB).group());
@@ -208,11 +208,11 @@ class SidecarGroupsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldReportToSendingGroupWhenNodeDropsItsMessages() throws Exception {
+    void shouldNotifySendingGroupWhenNodeReportsOverflow() throws Exception {
         attachB();
         BufferedReader events = events(nodeA);
 
-        ask(
+        request(
                 "POST",
                 nodeB.resolve("/v1/messages"),
                 FRAMES,
@@ -225,14 +225,14 @@ class SidecarGroupsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldGiveEachGroupItsOwnDataWhenSnapshotsHaveTheSameTermAndIndex() throws Exception {
+    void shouldStoreSnapshotsPerGroupWhenTermAndIndexMatch() throws Exception {
         BufferedReader events = events(nodeA);
         DataInputStream atB = attachB();
         URI snapshots = nodeA.resolve("/v1/snapshots");
 
         for (long group : new long[] {7, 8}) {
             HttpResponse<String> posted =
-                    ask("POST", snapshots, FRAMES, join(frame(group, SNAPSHOT), utf8("of " + group)));
+                    request("POST", snapshots, FRAMES, join(frame(group, SNAPSHOT), utf8("of " + group)));
             assertThat(json(posted).get("id").getAsString()).isEqualTo("b-" + group + "-3-9");
             assertThat(skipDataMarker(atB)).isEqualTo(4);
             assertThat(nextInGroup(atB)).isEqualTo(new Envelope(Sidecars.A, group, SNAPSHOT));
@@ -240,15 +240,15 @@ class SidecarGroupsIT extends SidecarFixture {
                     .contains("\"peer\":\"b\",\"status\":\"finish\",\"group\":\"" + group + "\",\"replica\":\"2\"");
         }
         assertThat(get(nodeB.resolve("/v1/snapshots/3-9")).statusCode()).isEqualTo(404);
-        Message ofNone = SNAPSHOT.toBuilder().setFrom(0xa).setTo(0xb).build();
-        ask("POST", snapshots, FRAMES, join(Sidecars.frame(ofNone), utf8("of none")));
-        assertThat(nextWithData(atB)).isEqualTo(ofNone);
+        Message ungrouped = SNAPSHOT.toBuilder().setFrom(0xa).setTo(0xb).build();
+        request("POST", snapshots, FRAMES, join(Sidecars.frame(ungrouped), utf8("of none")));
+        assertThat(nextWithData(atB)).isEqualTo(ungrouped);
 
         assertThat(json(get(nodeB.resolve("/v1/snapshots"))).getAsJsonArray("snapshots"))
                 .extracting(each -> each.getAsJsonObject().get("id").getAsString())
                 .containsExactly("3-9", "7-3-9", "8-3-9");
         assertThat(get(nodeB.resolve("/v1/snapshots/7-3-9")).body()).isEqualTo("of 7");
-        assertThat(ask("DELETE", nodeB.resolve("/v1/snapshots/7-3-9"), FRAMES, new byte[0])
+        assertThat(request("DELETE", nodeB.resolve("/v1/snapshots/7-3-9"), FRAMES, new byte[0])
                         .statusCode())
                 .isEqualTo(204);
         assertThat(get(nodeB.resolve("/v1/snapshots/7-3-9")).statusCode()).isEqualTo(404);
@@ -257,20 +257,20 @@ class SidecarGroupsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldQueueTheSnapshotsOfManyGroupsWhenTheyWaitForTheirTurn() throws Exception {
+    void shouldQueueGroupSnapshotsWhenRateLimited() throws Exception {
         attachB();
-        Files.write(Files.createDirectories(folder.resolve("sources")).resolve("data"), new byte[32 << 10]);
+        Files.write(Files.createDirectories(directory.resolve("sources")).resolve("data"), new byte[32 << 10]);
         URI rate = nodeA.resolve("/v1/snapshot-rate");
-        ask("PUT", rate, JSON, utf8("{\"bytesPerSecond\":32768}"));
+        request("PUT", rate, JSON, utf8("{\"bytesPerSecond\":32768}"));
 
         for (int group = 1; group <= 40; group++) {
-            assertThat(ask("POST", nodeA.resolve("/v1/snapshots?file=data"), FRAMES, frame(group, SNAPSHOT))
+            assertThat(request("POST", nodeA.resolve("/v1/snapshots?file=data"), FRAMES, frame(group, SNAPSHOT))
                             .statusCode())
                     .isEqualTo(202);
         }
-        ask("PUT", rate, JSON, utf8("{\"bytesPerSecond\":0}"));
+        request("PUT", rate, JSON, utf8("{\"bytesPerSecond\":0}"));
 
-        await().atMost(PATIENCE)
+        await().atMost(AWAIT_TIMEOUT)
                 .until(() -> json(get(nodeB.resolve("/v1/snapshots")))
                                 .getAsJsonArray("snapshots")
                                 .size()
@@ -278,10 +278,10 @@ class SidecarGroupsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldTapAndDisturbOneGroupByItsMembers() throws Exception {
+    void shouldFilterTapAndFaultsByGroupAndMember() throws Exception {
         BufferedReader tap = lines(nodeA.resolve("/v1/tap?group=8&to=b"));
         DataInputStream atB = attachB();
-        ask(
+        request(
                 "PUT",
                 nodeA.resolve("/v1/faults"),
                 JSON,
@@ -295,11 +295,11 @@ class SidecarGroupsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldFindTwoLeadersOnlyWithinAGroup() throws Exception {
+    void shouldDetectTwoLeadersOnlyWithinSameGroup() throws Exception {
         attachB();
-        Message ofAnother = HEARTBEAT.toBuilder().setFrom(5).build();
+        Message fromOtherReplica = HEARTBEAT.toBuilder().setFrom(5).build();
 
-        post(join(frame(7, HEARTBEAT), frame(8, ofAnother), frame(8, HEARTBEAT)));
+        post(join(frame(7, HEARTBEAT), frame(8, fromOtherReplica), frame(8, HEARTBEAT)));
 
         assertThat(json(get(nodeA.resolve("/v1/safety"))).getAsJsonArray("violations"))
                 .extracting(each -> each.getAsJsonObject().get("group").getAsString())
@@ -307,11 +307,11 @@ class SidecarGroupsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldCountGroupsInTheStatusAndNameNoneInMetrics() throws Exception {
+    void shouldCountGroupsInStatusWithoutGroupLabelsInMetrics() throws Exception {
         attachB();
         post(frame(7002, HEARTBEAT.toBuilder().setType(MessageType.MsgProp).build()));
 
-        await().atMost(PATIENCE).untilAsserted(() -> {
+        await().atMost(AWAIT_TIMEOUT).untilAsserted(() -> {
             post(join(frame(7001, HEARTBEAT), frame(7002, HEARTBEAT)));
             assertThat(json(get(nodeA.resolve("/v1/status")))
                             .getAsJsonObject("raft")
@@ -319,7 +319,7 @@ class SidecarGroupsIT extends SidecarFixture {
                             .toString())
                     .contains("\"count\":2");
         });
-        await().atMost(PATIENCE)
+        await().atMost(AWAIT_TIMEOUT)
                 .untilAsserted(() -> assertThat(get(nodeA.resolve("/metrics")).body())
                         .containsPattern(
                                 "rafthttp_sent_messages_total\\{[^}]*lane=\"msgapp\"[^}]*type=\"MsgProp\"[^}]*} 1")
@@ -328,17 +328,17 @@ class SidecarGroupsIT extends SidecarFixture {
 
     /** Records all callbacks. */
     private static final class Node implements RaftCallback {
-        private final BlockingQueue<Object> told = new LinkedBlockingQueue<>();
+        private final BlockingQueue<Object> reported = new LinkedBlockingQueue<>();
 
         @Override
         public CompletionStage<Void> process(Envelope envelope) {
-            told.add(envelope);
+            reported.add(envelope);
             return ACCEPTED;
         }
 
         @Override
         public void reportSnapshot(Envelope snapshot, SnapshotStatus status) {
-            told.add(List.of(snapshot, status));
+            reported.add(List.of(snapshot, status));
         }
     }
 
@@ -348,12 +348,12 @@ class SidecarGroupsIT extends SidecarFixture {
                 .build();
         running.add(0, client);
         client.start();
-        await().atMost(PATIENCE).until(client::isConnected);
+        await().atMost(AWAIT_TIMEOUT).until(client::isConnected);
         return client;
     }
 
     @Test
-    void shouldCarryGroupsAndTheirSnapshotsWhenNodesUseTheJavaClient() throws Exception {
+    void shouldDeliverGroupMessagesAndSnapshotsWithJavaClient() throws Exception {
         Node atA = new Node();
         Node atB = new Node();
         SidecarClient a = client(nodeA, Sidecars.A, atA);
@@ -361,17 +361,17 @@ class SidecarGroupsIT extends SidecarFixture {
         awaitStreams();
 
         a.send(new Envelope(Sidecars.B, -1, HEARTBEAT));
-        assertThat(atB.told.take()).isEqualTo(new Envelope(Sidecars.A, -1, HEARTBEAT));
+        assertThat(atB.reported.take()).isEqualTo(new Envelope(Sidecars.A, -1, HEARTBEAT));
 
         Envelope small = new Envelope(Sidecars.B, 6, SNAPSHOT);
         a.send(small);
-        assertThat(atB.told.take()).isEqualTo(new Envelope(Sidecars.A, 6, SNAPSHOT));
-        assertThat(atA.told.take()).isEqualTo(List.of(small, SnapshotStatus.FINISH));
+        assertThat(atB.reported.take()).isEqualTo(new Envelope(Sidecars.A, 6, SNAPSHOT));
+        assertThat(atA.reported.take()).isEqualTo(List.of(small, SnapshotStatus.FINISH));
 
         Envelope large = new Envelope(Sidecars.B, 7, SNAPSHOT);
         a.sendSnapshot(large, new ByteArrayInputStream(utf8("of 7")));
-        assertThat(atB.told.take()).isEqualTo(new Envelope(Sidecars.A, 7, SNAPSHOT));
-        assertThat(atA.told.take()).isEqualTo(List.of(large, SnapshotStatus.FINISH));
+        assertThat(atB.reported.take()).isEqualTo(new Envelope(Sidecars.A, 7, SNAPSHOT));
+        assertThat(atA.reported.take()).isEqualTo(List.of(large, SnapshotStatus.FINISH));
         try (InputStream data = b.readSnapshot(7, 3, 9)) {
             assertThat(data).hasContent("of 7");
         }

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
 /** End-to-end tests of two sidecars over loopback HTTP. */
 class SidecarIT extends SidecarFixture {
     @Test
-    void shouldGiveEveryMessageToTheOtherNodeInOrderWhenFramesArePosted() throws Exception {
+    void shouldDeliverPostedFramesInOrder() throws Exception {
         a();
         b(Optional.empty());
         awaitStreams();
@@ -55,7 +55,7 @@ class SidecarIT extends SidecarFixture {
     }
 
     @Test
-    void shouldWriteALineOfJsonWhenTheReaderAcceptsJson() throws Exception {
+    void shouldWriteJsonLinesWhenReaderAcceptsJson() throws Exception {
         a();
         bWithoutNode();
         HttpResponse<InputStream> reader = http.send(
@@ -66,7 +66,7 @@ class SidecarIT extends SidecarFixture {
         running.add(0, reader.body());
         awaitStreams();
 
-        HttpResponse<String> response = ask(
+        HttpResponse<String> response = request(
                 "POST",
                 nodeA.resolve("/v1/messages"),
                 "application/json",
@@ -83,7 +83,7 @@ class SidecarIT extends SidecarFixture {
     }
 
     @Test
-    void shouldNameOffsetAndValueAndLiveOnWhenABodyIsWrong() throws Exception {
+    void shouldRejectMalformedBodiesAndRemainHealthy() throws Exception {
         a();
         byte[] huge = ByteBuffer.allocate(Long.BYTES).putLong(1L << 41).array();
 
@@ -91,19 +91,19 @@ class SidecarIT extends SidecarFixture {
         assertThat(post(huge).body())
                 .contains("2199023255552")
                 .contains(Integer.toString(MemoryBudget.ofProcess().maxMessageBytes()));
-        assertThat(post(new byte[] {0, 0, 0}).body()).contains("within the frame at offset 0");
+        assertThat(post(new byte[] {0, 0, 0}).body()).contains("truncated frame at offset 0");
         assertThat(post(new byte[1 << 20]).statusCode()).isEqualTo(400);
-        assertThat(ask("POST", nodeA.resolve("/v1/messages"), "text/plain", frames(1, 1))
+        assertThat(request("POST", nodeA.resolve("/v1/messages"), "text/plain", frames(1, 1))
                         .statusCode())
                 .isEqualTo(415);
-        assertThat(ask("POST", nodeA.resolve("/v1/messages"), "application/json", new byte[] {'{'})
+        assertThat(request("POST", nodeA.resolve("/v1/messages"), "application/json", new byte[] {'{'})
                         .statusCode())
                 .isEqualTo(400);
         assertThat(get(nodeA.resolve("/healthz")).statusCode()).isEqualTo(200);
     }
 
     @Test
-    void shouldRefuseWhatIsAboveTheLimitsOfItsOptionsAndTakeTheNext() throws Exception {
+    void shouldRejectOversizedMessageAndAcceptNext() throws Exception {
         int maxMessage = 64 << 10;
         int maxPost = 16 << 10;
         Message large = Sidecars.message(1).toBuilder()
@@ -112,14 +112,14 @@ class SidecarIT extends SidecarFixture {
         a();
         start(Sidecars.with(
                 Sidecars.options(
-                        Sidecars.B, peerB, Sidecars.A, peerA, nodeB, folder, Optional.empty(), Optional.empty()),
+                        Sidecars.B, peerB, Sidecars.A, peerA, nodeB, directory, Optional.empty(), Optional.empty()),
                 builder -> builder.maxMessageBytes(maxMessage).maxMessageBytes(maxPost)));
         awaitStreams();
         DataInputStream in = read();
 
         try (LogLines log = LogLines.named("dev.rafthttp")) {
             post(Sidecars.frame(large));
-            await().atMost(PATIENCE)
+            await().atMost(AWAIT_TIMEOUT)
                     .until(() -> log.texts().stream().anyMatch(line -> line.contains("member b is " + maxMessage)));
         }
         postUntilReceived(frames(2, 2));
@@ -147,7 +147,7 @@ class SidecarIT extends SidecarFixture {
 
         // Far more than the inbox, the lane's queue and the socket buffers can hold together.
         JsonObject response = json(post(largeFrames(40_000)));
-        await().atMost(PATIENCE)
+        await().atMost(AWAIT_TIMEOUT)
                 .until(() -> nodeStatus(nodeB).get("backpressured").getAsInt() == 1);
         assertThat(nodeStatus(nodeB).get("waitingMessages").getAsInt()).isEqualTo(4096);
         assertThat(response.get("dropped").getAsLong()).isPositive();
@@ -161,7 +161,7 @@ class SidecarIT extends SidecarFixture {
     }
 
     @Test
-    void shouldLoseAndReorderNothingWhenTheCallbackFailsForAWhile() throws Exception {
+    void shouldDeliverAllMessagesInOrderAfterCallbackRecovers() throws Exception {
         List<Long> taken = Collections.synchronizedList(new ArrayList<>());
         AtomicInteger failures = new AtomicInteger(3);
         HttpServer node = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
@@ -191,7 +191,7 @@ class SidecarIT extends SidecarFixture {
                     .isEqualTo(100);
         }
 
-        await().atMost(PATIENCE).until(() -> taken.size() >= 3000);
+        await().atMost(AWAIT_TIMEOUT).until(() -> taken.size() >= 3000);
         assertThat(taken)
                 .containsExactlyElementsOf(
                         LongStream.rangeClosed(1, 3000).boxed().toList());
@@ -199,14 +199,14 @@ class SidecarIT extends SidecarFixture {
     }
 
     @Test
-    void shouldKnowItsPeersAgainWhenItIsStartedAgain() throws Exception {
+    void shouldRestorePeersAfterRestart() throws Exception {
         Sidecar first = a();
         URI peers = nodeA.resolve("/v1/peers/");
         byte[] body = "{\"urls\":[\"http://127.0.0.1:9\"],\"dialect\":\"etcd\"}".getBytes(StandardCharsets.UTF_8);
 
-        assertThat(ask("PUT", peers.resolve("c"), "application/json", body).statusCode())
+        assertThat(request("PUT", peers.resolve("c"), "application/json", body).statusCode())
                 .isEqualTo(200);
-        assertThat(ask("DELETE", peers.resolve("b"), "application/json", new byte[0])
+        assertThat(request("DELETE", peers.resolve("b"), "application/json", new byte[0])
                         .statusCode())
                 .isEqualTo(204);
         first.close();
@@ -221,17 +221,17 @@ class SidecarIT extends SidecarFixture {
                         .getAsString())
                 .isEqualTo("c");
         assertThat(json(post(frames(1, 1))).get("dropped").getAsLong()).isEqualTo(1);
-        assertThat(ask("PUT", peers.resolve("a"), "application/json", body).statusCode())
+        assertThat(request("PUT", peers.resolve("a"), "application/json", body).statusCode())
                 .isEqualTo(409);
     }
 
     @Test
-    void shouldNameMembersInItsStatusAndTheKeptPeersWhenItStarts() throws Exception {
+    void shouldShowMemberNamesInStatusAndStartupLog() throws Exception {
         Sidecar first = a();
         byte[] set =
                 "{\"peers\":{\"b\":{\"urls\":[\"http://127.0.0.1:9\"]},\"c\":{\"urls\":[\"http://127.0.0.1:9\"]}},\"removed\":[]}"
                         .getBytes(StandardCharsets.UTF_8);
-        ask("PUT", nodeA.resolve("/v1/peers"), "application/json", set);
+        request("PUT", nodeA.resolve("/v1/peers"), "application/json", set);
         first.close();
 
         try (LogLines log = LogLines.of(Sidecar.class)) {
@@ -239,14 +239,14 @@ class SidecarIT extends SidecarFixture {
 
             assertThat(log.texts())
                     .anySatisfy(line -> assertThat(line)
-                            .contains("sidecar of member anna (a)")
+                            .contains("sidecar for member anna (a)")
                             .contains("peers [bert (b), c]"));
         }
         JsonObject status = json(get(nodeA.resolve("/v1/status")));
         assertThat(status.get("name").getAsString()).isEqualTo("anna");
         JsonObject peer = status.getAsJsonArray("peers").get(0).getAsJsonObject();
         assertThat(peer.get("name").getAsString()).isEqualTo("bert");
-        await().atMost(PATIENCE)
+        await().atMost(AWAIT_TIMEOUT)
                 .until(() -> json(get(nodeA.resolve("/v1/status")))
                         .getAsJsonArray("peers")
                         .get(0)
@@ -272,12 +272,12 @@ class SidecarIT extends SidecarFixture {
         });
         node.start();
 
-        await().atMost(PATIENCE).until(() -> get(nodeB.resolve("/readyz")).statusCode() == 200);
+        await().atMost(AWAIT_TIMEOUT).until(() -> get(nodeB.resolve("/readyz")).statusCode() == 200);
         assertThat(posts).containsOnly(0);
     }
 
     @Test
-    void shouldAskForTheTokenButNotWhenAskedWhetherItIsHealthy() throws Exception {
+    void shouldRequireTokenExceptForHealthChecks() throws Exception {
         startWithToken("secret");
 
         assertThat(get(nodeA.resolve("/v1/status")).statusCode()).isEqualTo(401);
@@ -294,16 +294,16 @@ class SidecarIT extends SidecarFixture {
 
     /** The temporary path at which the socket is created must fit within the limit too. */
     @Test
-    void shouldListenAtASocketOfTheLongestPathThatIsTaken() throws Exception {
-        int left = 102 - folder.toString().length() - "//a.sock".length();
-        Path socket = Files.createDirectory(folder.resolve("x".repeat(left))).resolve("a.sock");
+    void shouldListenOnUnixSocketWithMaximumPathLength() throws Exception {
+        int left = 102 - directory.toString().length() - "//a.sock".length();
+        Path socket = Files.createDirectory(directory.resolve("x".repeat(left))).resolve("a.sock");
         start(Sidecars.options(
                 Sidecars.A,
                 peerA,
                 Sidecars.B,
                 peerB,
                 URI.create("unix:" + socket),
-                folder,
+                directory,
                 Optional.empty(),
                 Optional.empty()));
 
@@ -314,8 +314,8 @@ class SidecarIT extends SidecarFixture {
     }
 
     @Test
-    void shouldListenAtASocketOfItsOwnerOnlyAndRemoveItWhenItEnds() throws Exception {
-        Path socket = folder.resolve("node.sock");
+    void shouldCreateOwnerOnlyUnixSocketAndDeleteOnClose() throws Exception {
+        Path socket = directory.resolve("node.sock");
         MemberId member = Sidecars.A;
         Sidecar sidecar = start(Sidecars.options(
                 member,
@@ -323,7 +323,7 @@ class SidecarIT extends SidecarFixture {
                 Sidecars.B,
                 peerB,
                 URI.create("unix:" + socket),
-                folder,
+                directory,
                 Optional.empty(),
                 Optional.empty()));
 

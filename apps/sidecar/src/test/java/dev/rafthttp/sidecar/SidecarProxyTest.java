@@ -11,14 +11,14 @@ import org.junit.jupiter.api.Test;
 
 class SidecarProxyTest extends SidecarFixture {
     @Test
-    void shouldShowBatchesInStatusAndMetricsWhenAProxyPassesNoStream() throws Exception {
+    void shouldShowBatchingInStatusAndMetricsWhenProxyBlocksStreams() throws Exception {
         TunnelProxy proxy = new TunnelProxy();
         running.add(proxy);
         proxy.blockStreams();
         b(Optional.empty());
         start(Sidecars.withForwardProxy(
                 Sidecars.options(
-                        Sidecars.A, peerA, Sidecars.B, peerB, nodeA, folder, Optional.empty(), Optional.empty()),
+                        Sidecars.A, peerA, Sidecars.B, peerB, nodeA, directory, Optional.empty(), Optional.empty()),
                 proxy.url()));
         awaitStreams();
         postUntilReceived(frames(1, 1));

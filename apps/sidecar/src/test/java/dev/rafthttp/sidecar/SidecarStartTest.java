@@ -19,11 +19,11 @@ class SidecarStartTest extends SidecarFixture {
     /** Returns options for a second sidecar of member a, which conflicts only on the given ports and directory. */
     private SidecarOptions second(URI own, URI other, URI node, String name) {
         return Sidecars.options(
-                Sidecars.A, own, Sidecars.B, other, node, folder.resolve(name), Optional.empty(), Optional.empty());
+                Sidecars.A, own, Sidecars.B, other, node, directory.resolve(name), Optional.empty(), Optional.empty());
     }
 
     @Test
-    void shouldDialNobodyWhenTheNodesSideIsTaken() throws IOException {
+    void shouldNotDialWhenNodePortIsInUse() throws IOException {
         a();
         try (DialWatch peer = new DialWatch()) {
             SidecarOptions options = second(Sidecars.freeUrl(), peer.url(), nodeA, "second");
@@ -37,7 +37,7 @@ class SidecarStartTest extends SidecarFixture {
     }
 
     @Test
-    void shouldDialNobodyWhenThePeersSideIsTaken() throws IOException {
+    void shouldNotDialWhenPeerPortIsInUse() throws IOException {
         a();
         try (DialWatch peer = new DialWatch()) {
             SidecarOptions options = second(peerA, peer.url(), Sidecars.freeUrl(), "second");
@@ -52,8 +52,8 @@ class SidecarStartTest extends SidecarFixture {
     }
 
     @Test
-    void shouldDialNobodyWhenTheNodesSocketIsTaken() throws IOException {
-        URI socket = URI.create("unix:" + folder.resolve("node.sock"));
+    void shouldNotDialWhenUnixSocketIsInUse() throws IOException {
+        URI socket = URI.create("unix:" + directory.resolve("node.sock"));
         start(second(peerA, peerB, socket, "first"));
         try (DialWatch peer = new DialWatch()) {
             SidecarOptions options = second(Sidecars.freeUrl(), peer.url(), socket, "second");
@@ -67,17 +67,17 @@ class SidecarStartTest extends SidecarFixture {
     }
 
     @Test
-    void shouldNameTheFolderAndItsHolderWhenItIsStartedTwice() throws IOException {
+    void shouldReportLockHolderWhenDirectoryIsInUse() throws IOException {
         a();
         try (DialWatch peer = new DialWatch()) {
-            Path snapshots = folder.resolve("snapshots-a");
+            Path snapshots = directory.resolve("snapshots-a");
             SidecarOptions options = Sidecars.options(
                     Sidecars.A,
                     Sidecars.freeUrl(),
                     Sidecars.B,
                     peer.url(),
                     Sidecars.freeUrl(),
-                    folder,
+                    directory,
                     Optional.empty(),
                     Optional.empty());
 
@@ -93,8 +93,8 @@ class SidecarStartTest extends SidecarFixture {
     }
 
     @Test
-    void shouldNameTheOptionWhenAFolderCannotBeMade() throws IOException {
-        Path file = Files.createFile(folder.resolve("file"));
+    void shouldMentionOptionWhenDirectoryCannotBeCreated() throws IOException {
+        Path file = Files.createFile(directory.resolve("file"));
 
         assertThatExceptionOfType(CannotRunException.class)
                 .isThrownBy(() -> new Sidecar(
@@ -105,8 +105,8 @@ class SidecarStartTest extends SidecarFixture {
     }
 
     @Test
-    void shouldNotStartWithTheStateOfAnotherCluster() throws IOException {
-        Path state = Files.createDirectory(folder.resolve("state-a")).resolve("peers.json");
+    void shouldFailToStartWhenStateBelongsToAnotherCluster() throws IOException {
+        Path state = Files.createDirectory(directory.resolve("state-a")).resolve("peers.json");
         Files.writeString(state, "{\"cluster\":\"77\",\"put\":[],\"removed\":[\"b\"]}");
 
         assertThatExceptionOfType(CannotRunException.class)
@@ -115,8 +115,8 @@ class SidecarStartTest extends SidecarFixture {
     }
 
     @Test
-    void shouldLeaveItsFoldersToTheNextWhenItsStateCannotBeRead() throws IOException {
-        Path state = Files.createDirectory(folder.resolve("state-a")).resolve("peers.json");
+    void shouldReleaseDirectoriesWhenStateIsUnreadable() throws IOException {
+        Path state = Files.createDirectory(directory.resolve("state-a")).resolve("peers.json");
         Files.writeString(state, "nonsense");
         assertThatExceptionOfType(CannotRunException.class).isThrownBy(this::a).withMessageContaining("peers.json");
 

@@ -41,7 +41,7 @@ class SidecarTlsIT extends SidecarFixture {
 
     @BeforeEach
     void issue() {
-        filesA = ca.mutual(folder, "a", "127.0.0.1");
+        filesA = ca.mutual(directory, "a", "127.0.0.1");
     }
 
     @AfterEach
@@ -59,14 +59,14 @@ class SidecarTlsIT extends SidecarFixture {
     private void startA() {
         start(Sidecars.withTls(
                 Sidecars.options(
-                        Sidecars.A, secureA, Sidecars.B, secureB, nodeA, folder, Optional.empty(), Optional.empty()),
+                        Sidecars.A, secureA, Sidecars.B, secureB, nodeA, directory, Optional.empty(), Optional.empty()),
                 filesA));
     }
 
     private void startB(PeerTls files) {
         start(Sidecars.withTls(
                 Sidecars.options(
-                        Sidecars.B, secureB, Sidecars.A, secureA, nodeB, folder, Optional.empty(), Optional.empty()),
+                        Sidecars.B, secureB, Sidecars.A, secureA, nodeB, directory, Optional.empty(), Optional.empty()),
                 files));
     }
 
@@ -78,9 +78,9 @@ class SidecarTlsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldCarryMessagesAndTellHttpsUrlsWhenBothHaveCertificates() throws Exception {
+    void shouldDeliverMessagesOverMutualTls() throws Exception {
         startA();
-        startB(ca.mutual(folder, "b", "127.0.0.1"));
+        startB(ca.mutual(directory, "b", "127.0.0.1"));
         awaitStreams();
         DataInputStream in = read();
 
@@ -96,15 +96,15 @@ class SidecarTlsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldDialWithTlsWhenItsOwnListenerIsPlain() throws Exception {
-        PeerTls ofB = ca.mutual(folder, "b", "127.0.0.1");
+    void shouldDialWithTlsWhenListenerIsPlaintext() throws Exception {
+        PeerTls ofB = ca.mutual(directory, "b", "127.0.0.1");
         start(Sidecars.withTls(
                 Sidecars.options(
-                        Sidecars.A, peerA, Sidecars.B, secureB, nodeA, folder, Optional.empty(), Optional.empty()),
+                        Sidecars.A, peerA, Sidecars.B, secureB, nodeA, directory, Optional.empty(), Optional.empty()),
                 PeerTls.trustOnly(ofB.trustedCaFile().orElseThrow())));
         start(Sidecars.withTls(
                 Sidecars.options(
-                        Sidecars.B, secureB, Sidecars.A, peerA, nodeB, folder, Optional.empty(), Optional.empty()),
+                        Sidecars.B, secureB, Sidecars.A, peerA, nodeB, directory, Optional.empty(), Optional.empty()),
                 PeerTls.of(ofB.certFile(), ofB.keyFile())));
 
         attach(nodeA);
@@ -114,12 +114,12 @@ class SidecarTlsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldTakeHttpsUrlsWhenAPeerIsPutAtRunTime() throws Exception {
+    void shouldAcceptHttpsUrlsWhenPeerIsUpdated() throws Exception {
         startA();
-        startB(ca.mutual(folder, "b", "127.0.0.1"));
+        startB(ca.mutual(directory, "b", "127.0.0.1"));
         byte[] body = ("{\"urls\":[\"https://127.0.0.1:9\",\"" + secureB + "\"]}").getBytes(StandardCharsets.UTF_8);
 
-        assertThat(ask("PUT", nodeA.resolve("/v1/peers/b"), "application/json", body)
+        assertThat(request("PUT", nodeA.resolve("/v1/peers/b"), "application/json", body)
                         .statusCode())
                 .isEqualTo(200);
 
@@ -128,10 +128,10 @@ class SidecarTlsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldRefuseARequestWhenItsSenderShowsACertificateOfAnotherCa() throws Exception {
+    void shouldRejectClientCertificateFromUntrustedCa() throws Exception {
         startA();
         // The client trusts the sidecar's CA, so that the rejection is the sidecar's.
-        PeerTls untrusted = new TestCa("other").mutual(folder, "untrusted", "127.0.0.1");
+        PeerTls untrusted = new TestCa("other").mutual(directory, "untrusted", "127.0.0.1");
         SSLContext context = TlsContexts.load(PeerTls.mutual(
                 untrusted.certFile(),
                 untrusted.keyFile(),
@@ -147,9 +147,9 @@ class SidecarTlsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldTellHowManyRequestsCameInTheNameOfAPeerWithoutItsCertificate() throws Exception {
+    void shouldCountImpersonationAttempts() throws Exception {
         startA();
-        SSLContext other = TlsContexts.load(ca.mutual(folder, "other", "192.0.2.9"));
+        SSLContext other = TlsContexts.load(ca.mutual(directory, "other", "192.0.2.9"));
         HttpRequest request = HttpRequest.newBuilder(secureA.resolve("/raft"))
                 .header("X-Server-From", "b")
                 .header("X-Etcd-Cluster-ID", "cafe")
@@ -170,17 +170,17 @@ class SidecarTlsIT extends SidecarFixture {
             HttpResponse<Void> response =
                     HttpClient.newBuilder().sslContext(context).build().send(request, BodyHandlers.discarding());
             return Optional.of(response.statusCode());
-        } catch (IOException refused) {
+        } catch (IOException rejected) {
             return Optional.empty();
         }
     }
 
     @Test
-    void shouldNotSpeakToAPeerWhenItsCertificateIsForAnotherHost() throws Exception {
+    void shouldNotConnectWhenCertificateHostDoesNotMatch() throws Exception {
         startA();
-        startB(ca.mutual(folder, "b", "b.example.org"));
+        startB(ca.mutual(directory, "b", "b.example.org"));
 
-        await().atMost(PATIENCE)
+        await().atMost(AWAIT_TIMEOUT)
                 .untilAsserted(() -> assertThat(dials.texts())
                         .anySatisfy(line -> assertThat(line)
                                 .contains("peer b ")
@@ -194,9 +194,9 @@ class SidecarTlsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldShowTheNewCertificateWithoutLosingAStreamWhenItIsRenewed() throws Exception {
+    void shouldReloadCertificateWithoutClosingStreams() throws Exception {
         startA();
-        startB(ca.mutual(folder, "b", "127.0.0.1"));
+        startB(ca.mutual(directory, "b", "127.0.0.1"));
         awaitStreams();
         DataInputStream in = read();
         post(frames(1, 1));
@@ -206,8 +206,8 @@ class SidecarTlsIT extends SidecarFixture {
         TestCa.Issued renewed = ca.issue("renewed", "127.0.0.1");
         Files.writeString(filesA.certFile(), renewed.certificatePem());
         Files.writeString(filesA.keyFile(), renewed.keyPem());
-        await().atMost(PATIENCE)
-                .until(() -> shownByA().getSubjectX500Principal().getName().equals(subject));
+        await().atMost(AWAIT_TIMEOUT)
+                .until(() -> certificateOfA().getSubjectX500Principal().getName().equals(subject));
 
         post(frames(2, 2));
         assertThat(next(in)).isEqualTo(Sidecars.message(2));
@@ -215,7 +215,7 @@ class SidecarTlsIT extends SidecarFixture {
         assertThat(lost.warnings()).isEmpty();
     }
 
-    private X509Certificate shownByA() throws Exception {
+    private X509Certificate certificateOfA() throws Exception {
         try (SSLSocket socket =
                 (SSLSocket) TlsContexts.load(filesA).getSocketFactory().createSocket("127.0.0.1", secureA.getPort())) {
             return (X509Certificate) socket.getSession().getPeerCertificates()[0];

@@ -61,7 +61,7 @@ class SnapshotsIT extends SidecarFixture {
                 new ByteArrayInputStream(Sidecars.frame(message)), new ByteArrayInputStream(with));
         return http.send(
                 HttpRequest.newBuilder(nodeA.resolve("/v1/snapshots"))
-                        .timeout(LIMIT)
+                        .timeout(TIMEOUT)
                         .POST(BodyPublishers.ofInputStream(() -> body))
                         .build(),
                 BodyHandlers.ofString());
@@ -69,7 +69,7 @@ class SnapshotsIT extends SidecarFixture {
 
     private HttpResponse<byte[]> fetch(String method, String name, String... headers) throws Exception {
         HttpRequest.Builder request = HttpRequest.newBuilder(nodeB.resolve("/v1/snapshots/" + name))
-                .timeout(LIMIT)
+                .timeout(TIMEOUT)
                 .method(method, BodyPublishers.noBody());
         if (headers.length > 0) {
             request.headers(headers);
@@ -78,7 +78,7 @@ class SnapshotsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldCarryTheSnapshotDataAndThenGiveTheMessageToTheNode() throws Exception {
+    void shouldStoreSnapshotDataBeforeDeliveringMessage() throws Exception {
         a();
         b(Optional.empty());
         BufferedReader events = lines(nodeA.resolve("/v1/events"));
@@ -98,13 +98,13 @@ class SnapshotsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldCarryTheSnapshotDataWhenTheBodyHasALength() throws Exception {
+    void shouldSendSnapshotWithContentLength() throws Exception {
         a();
         b(Optional.empty());
         DataInputStream in = read();
         URI url = nodeA.resolve("/v1/snapshots");
 
-        HttpResponse<String> response = ask("POST", url, "application/octet-stream", body(snapshot(20), snapshotData));
+        HttpResponse<String> response = request("POST", url, "application/octet-stream", body(snapshot(20), snapshotData));
 
         assertThat(response.statusCode()).isEqualTo(202);
         assertThat(nextWithData(in)).isEqualTo(snapshot(20));
@@ -112,14 +112,14 @@ class SnapshotsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldCarryTheSnapshotDataWhenTheSenderWaitsForContinue() throws Exception {
+    void shouldSendSnapshotWithExpectContinue() throws Exception {
         a();
         b(Optional.empty());
         DataInputStream in = read();
 
         HttpResponse<String> response = http.send(
                 HttpRequest.newBuilder(nodeA.resolve("/v1/snapshots"))
-                        .timeout(LIMIT)
+                        .timeout(TIMEOUT)
                         .expectContinue(true)
                         .POST(BodyPublishers.ofByteArray(body(snapshot(21), snapshotData)))
                         .build(),
@@ -131,7 +131,7 @@ class SnapshotsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldCarryTheSnapshotDataWhenTheSenderSpeaksHttp10() throws Exception {
+    void shouldSendSnapshotOverHttp10() throws Exception {
         a();
         b(Optional.empty());
         DataInputStream in = read();
@@ -145,7 +145,7 @@ class SnapshotsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldRefuseALengthThatEndsWithinTheMessage() throws Exception {
+    void shouldRejectBodyWhenMessageIsTruncated() throws Exception {
         a();
         byte[] body = body(snapshot(23), snapshotData);
 
@@ -156,11 +156,11 @@ class SnapshotsIT extends SidecarFixture {
         assertThat(response)
                 .startsWith("HTTP/1.1 400")
                 .contains("offset 11")
-                .contains("expected a big-endian u64 length");
+                .contains("big-endian u64 length");
     }
 
     @Test
-    void shouldGiveNothingToTheNodeWhenTheBodyEndsBeforeItsLength() throws Exception {
+    void shouldFailSnapshotWhenDataIsTruncated() throws Exception {
         a();
         b(Optional.empty());
         BufferedReader events = lines(nodeA.resolve("/v1/events"));
@@ -189,7 +189,7 @@ class SnapshotsIT extends SidecarFixture {
     /** Sends a raw request to sidecar a, shuts down the output, and returns the whole response. */
     private String raw(String headers, byte[] body) throws IOException {
         try (Socket socket = new Socket(nodeA.getHost(), nodeA.getPort())) {
-            socket.setSoTimeout(Math.toIntExact(LIMIT.toMillis()));
+            socket.setSoTimeout(Math.toIntExact(TIMEOUT.toMillis()));
             socket.getOutputStream().write(headers.getBytes(StandardCharsets.US_ASCII));
             socket.getOutputStream().write(body);
             socket.shutdownOutput();
@@ -198,7 +198,7 @@ class SnapshotsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldGiveARangeOfTheSnapshotDataAndForgetItWhenItIsDeleted() throws Exception {
+    void shouldServeRangeUntilSnapshotIsDeleted() throws Exception {
         a();
         b(Optional.empty());
         DataInputStream in = read();
@@ -218,7 +218,7 @@ class SnapshotsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldGiveTheLaterSnapshotDataAtOnceAndLetReadersFinishTheFormer() throws Exception {
+    void shouldReplaceSnapshotDataWithoutAffectingOpenDownloads() throws Exception {
         a();
         b(Optional.empty());
         DataInputStream in = read();
@@ -256,7 +256,7 @@ class SnapshotsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldRespondToARangeOfSeveralWithTheWhole() throws Exception {
+    void shouldServeWholeFileWhenMultipleRangesAreRequested() throws Exception {
         a();
         b(Optional.empty());
         DataInputStream in = read();
@@ -274,7 +274,7 @@ class SnapshotsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldKeepSnapshotDataUntilItIsDeletedAsOftenAsItCame() throws Exception {
+    void shouldKeepSnapshotDataUntilLastReferenceIsDeleted() throws Exception {
         a();
         b(Optional.empty());
         DataInputStream in = read();
@@ -291,29 +291,29 @@ class SnapshotsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldShowASnapshotInTheTapWhereItIsSentAndWhereItComes() throws Exception {
+    void shouldShowSnapshotInSenderAndReceiverTaps() throws Exception {
         a();
         b(Optional.empty());
         BufferedReader sent = lines(nodeA.resolve("/v1/tap"));
-        BufferedReader come = lines(nodeB.resolve("/v1/tap"));
+        BufferedReader received = lines(nodeB.resolve("/v1/tap"));
 
         send(snapshot(43), snapshotData);
 
         assertThat(sent.readLine()).contains("MsgSnap").contains("a → b");
-        assertThat(come.readLine()).contains("MsgSnap").contains("a → b");
+        assertThat(received.readLine()).contains("MsgSnap").contains("a → b");
     }
 
     @Test
-    void shouldWaitAtTheEndForASnapshotThatIsUnderWay() throws Exception {
+    void shouldWaitForInFlightSnapshotOnClose() throws Exception {
         Sidecar a = start(Sidecars.withGrace(
                 Sidecars.options(
-                        Sidecars.A, peerA, Sidecars.B, peerB, nodeA, folder, Optional.empty(), Optional.empty()),
-                LIMIT));
+                        Sidecars.A, peerA, Sidecars.B, peerB, nodeA, directory, Optional.empty(), Optional.empty()),
+                TIMEOUT));
         b(Optional.empty());
         awaitStreams();
-        try (Socket socket = begun(44)) {
+        try (Socket socket = startSnapshot(44)) {
             CompletableFuture<Void> closing = CompletableFuture.runAsync(a::close);
-            await().atMost(PATIENCE).until(() -> get(nodeA.resolve("/v1/messages"), "POST") == 503);
+            await().atMost(AWAIT_TIMEOUT).until(() -> get(nodeA.resolve("/v1/messages"), "POST") == 503);
 
             assertThat(closing).isNotDone();
             socket.getOutputStream().write(snapshotData);
@@ -321,23 +321,23 @@ class SnapshotsIT extends SidecarFixture {
 
             assertThat(new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
                     .startsWith("HTTP/1.1 202");
-            closing.get(LIMIT.toSeconds(), TimeUnit.SECONDS);
+            closing.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         }
         assertThat(fetch("GET", "1-44").body()).isEqualTo(snapshotData);
     }
 
     @Test
-    void shouldTellTheNodeOfASnapshotThatTakesLongerThanTheEnd() throws Exception {
+    void shouldFailSnapshotWhenGracePeriodExpires() throws Exception {
         Sidecar a = a();
         b(Optional.empty());
         awaitStreams();
         BufferedReader events = lines(nodeA.resolve("/v1/events"));
-        try (Socket socket = begun(45)) {
+        try (Socket socket = startSnapshot(45)) {
             a.close();
 
-            List<String> told = events.lines().toList();
-            assertThat(told).anySatisfy(line -> assertThat(line).contains("\"status\":\"failure\""));
-            assertThat(told)
+            List<String> reported = events.lines().toList();
+            assertThat(reported).anySatisfy(line -> assertThat(line).contains("\"status\":\"failure\""));
+            assertThat(reported)
                     .anySatisfy(line -> assertThat(line)
                             .contains("\"id\":\"b-1-45\"")
                             .contains("\"state\":\"failed\"")
@@ -347,14 +347,14 @@ class SnapshotsIT extends SidecarFixture {
     }
 
     private int get(URI url, String method) throws Exception {
-        return ask(method, url, "application/octet-stream", new byte[0]).statusCode();
+        return request(method, url, "application/octet-stream", new byte[0]).statusCode();
     }
 
     /** Posts a snapshot's message without its data, and waits until the transfer has started. */
-    private Socket begun(long index) throws Exception {
+    private Socket startSnapshot(long index) throws Exception {
         BufferedReader tap = lines(nodeA.resolve("/v1/tap?type=MsgSnap"));
         Socket socket = new Socket(nodeA.getHost(), nodeA.getPort());
-        socket.setSoTimeout(Math.toIntExact(LIMIT.toMillis()));
+        socket.setSoTimeout(Math.toIntExact(TIMEOUT.toMillis()));
         byte[] frame = Sidecars.frame(snapshot(index));
         String headers = "POST /v1/snapshots HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: "
                 + (frame.length + snapshotData.length) + "\r\n\r\n";
@@ -365,7 +365,7 @@ class SnapshotsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldSayWhyASnapshotWasNotSent() throws Exception {
+    void shouldReportSnapshotErrorWhenPeerIsDown() throws Exception {
         a();
         BufferedReader events = lines(nodeA.resolve("/v1/events"));
 
@@ -390,29 +390,29 @@ class SnapshotsIT extends SidecarFixture {
 
     private void setRate(long bytesPerSecond) throws Exception {
         byte[] body = ("{\"bytesPerSecond\":" + bytesPerSecond + "}").getBytes(StandardCharsets.UTF_8);
-        assertThat(ask("PUT", nodeA.resolve("/v1/snapshot-rate"), "application/json", body)
+        assertThat(request("PUT", nodeA.resolve("/v1/snapshot-rate"), "application/json", body)
                         .statusCode())
                 .isEqualTo(200);
     }
 
     private List<Path> filesOf(String member) throws IOException {
-        try (Stream<Path> files = Files.list(folder.resolve("snapshots-" + member))) {
+        try (Stream<Path> files = Files.list(directory.resolve("snapshots-" + member))) {
             return files.filter(file -> !file.endsWith("rafthttp.lock")).toList();
         }
     }
 
     @Test
-    void shouldRespondEarlyAndBeginAgainFromTheSpoolWhenThePeerLosesWhatItHad() throws Exception {
+    void shouldRestartFromSpoolWhenPeerLosesPartialUpload() throws Exception {
         a();
         Sidecar first = b(Optional.empty());
         BufferedReader sent = lines(nodeA.resolve("/v1/events"));
-        BufferedReader come = lines(nodeB.resolve("/v1/events"));
+        BufferedReader received = lines(nodeB.resolve("/v1/events"));
         // Exceeds the transport's buffers, and would take minutes at this rate.
         byte[] large = Arrays.copyOf(snapshotData, 16 << 20);
         setRate(32 << 10);
 
         assertThat(send(snapshot(50), large).statusCode()).isEqualTo(202);
-        assertThat(nextEvent(come, "transferring").get("id").getAsString()).isEqualTo("a-1-50");
+        assertThat(nextEvent(received, "transferring").get("id").getAsString()).isEqualTo("a-1-50");
         assertThat(nextEvent(sent, "remainingSeconds").get("phase").getAsString())
                 .isIn("transferring", "resuming");
         first.close();
@@ -434,17 +434,17 @@ class SnapshotsIT extends SidecarFixture {
     private void startWithQuotas(long ofA, long ofB) {
         start(Sidecars.withQuota(
                 Sidecars.options(
-                        Sidecars.A, peerA, Sidecars.B, peerB, nodeA, folder, Optional.empty(), Optional.empty()),
+                        Sidecars.A, peerA, Sidecars.B, peerB, nodeA, directory, Optional.empty(), Optional.empty()),
                 ofA));
         start(Sidecars.withQuota(
                 Sidecars.options(
-                        Sidecars.B, peerB, Sidecars.A, peerA, nodeB, folder, Optional.empty(), Optional.empty()),
+                        Sidecars.B, peerB, Sidecars.A, peerA, nodeB, directory, Optional.empty(), Optional.empty()),
                 ofB));
     }
 
     @Test
-    void shouldStreamWithoutASpoolEvictAndThenRefuseWhenTheQuotasAreSmall() throws Exception {
-        FileSnapshotStore earlier = new FileSnapshotStore(folder.resolve("snapshots-b"));
+    void shouldBypassSpoolThenEvictThenRejectWhenQuotasAreSmall() throws Exception {
+        FileSnapshotStore earlier = new FileSnapshotStore(directory.resolve("snapshots-b"));
         for (int index = 1; index <= 3; index++) {
             Files.setLastModifiedTime(
                     Files.write(earlier.path(new Key(0, 1, index)), new byte[1 << 20]),
@@ -456,33 +456,33 @@ class SnapshotsIT extends SidecarFixture {
         BufferedReader events = lines(nodeA.resolve("/v1/events"));
         URI url = nodeA.resolve("/v1/snapshots");
 
-        assertThat(ask("POST", url, "application/octet-stream", body(snapshot(4), snapshotData))
+        assertThat(request("POST", url, "application/octet-stream", body(snapshot(4), snapshotData))
                         .statusCode())
                 .isEqualTo(202);
         assertThat(nextWithData(in)).isEqualTo(snapshot(4));
         assertThat(fetch("GET", "1-4").body()).isEqualTo(snapshotData);
-        HttpResponse<String> refused = ask("POST", url, "application/octet-stream", body(snapshot(5), new byte[10]));
+        HttpResponse<String> rejected = request("POST", url, "application/octet-stream", body(snapshot(5), new byte[10]));
 
-        assertThat(refused.statusCode()).isEqualTo(502);
+        assertThat(rejected.statusCode()).isEqualTo(502);
         assertThat(nextEvent(events, "\"failed\"").get("error").getAsString())
                 .contains("has not deleted 3145728 bytes from member a");
         assertThat(filesOf("b")).containsExactly(fileOfB(earlier, 4));
     }
 
     private Path fileOfB(FileSnapshotStore store, long index) {
-        return folder.resolve("snapshots-b")
+        return directory.resolve("snapshots-b")
                 .resolve(store.path(new Key(0, 1, index)).getFileName());
     }
 
     @Test
-    void shouldReadOnlyRegularFilesOfTheFolderWhenTheNodeNamesOne() throws Exception {
+    void shouldSendOnlyRegularFilesInSourceDirectory() throws Exception {
         a();
         b(Optional.empty());
-        Path sources = Files.createDirectory(folder.resolve("sources"));
-        Path secret = Files.writeString(folder.resolve("secret"), "secret");
+        Path sources = Files.createDirectory(directory.resolve("sources"));
+        Path secret = Files.writeString(directory.resolve("secret"), "secret");
         Files.write(sources.resolve("good.db"), snapshotData);
         Files.createSymbolicLink(sources.resolve("link"), secret);
-        Files.createSymbolicLink(sources.resolve("up"), folder);
+        Files.createSymbolicLink(sources.resolve("up"), directory);
         Files.createDirectory(sources.resolve("folder"));
         Command.of("mkfifo", sources.resolve("pipe")).check();
         byte[] frame = Sidecars.frame(snapshot(60));
@@ -513,27 +513,27 @@ class SnapshotsIT extends SidecarFixture {
     }
 
     private int named(String name, byte[] body) throws Exception {
-        return ask("POST", nodeA.resolve("/v1/snapshots?file=" + name), "application/octet-stream", body)
+        return request("POST", nodeA.resolve("/v1/snapshots?file=" + name), "application/octet-stream", body)
                 .statusCode();
     }
 
     @Test
-    void shouldNameWhatIsWrongWithAPost() throws Exception {
+    void shouldReportCauseWhenPostIsInvalid() throws Exception {
         a();
         Message other = snapshot(1).toBuilder().setTo(0x77).build();
         URI url = nodeA.resolve("/v1/snapshots");
 
         assertThat(send(Sidecars.message(1), snapshotData).body())
                 .contains("MsgAppResp")
-                .contains("expected a MsgSnap");
+                .contains("not MsgSnap");
         assertThat(send(other, snapshotData).body()).contains("to 77");
-        JsonObject cut = json(ask("POST", url, "application/octet-stream", new byte[] {0, 0, 0}));
+        JsonObject cut = json(request("POST", url, "application/octet-stream", new byte[] {0, 0, 0}));
         assertThat(cut.get("error").getAsString()).contains("offset 3");
-        JsonObject huge = json(ask("POST", url, "application/octet-stream", new byte[] {1, 0, 0, 0, 0, 0, 0, 0}));
+        JsonObject huge = json(request("POST", url, "application/octet-stream", new byte[] {1, 0, 0, 0, 0, 0, 0, 0}));
         assertThat(huge.get("error").getAsString())
                 .contains("72057594037927936")
                 .contains("exceeds the limit of " + MemoryBudget.ofProcess().maxMessageBytes());
-        assertThat(ask("PUT", url, "application/octet-stream", new byte[0]).statusCode())
+        assertThat(request("PUT", url, "application/octet-stream", new byte[0]).statusCode())
                 .isEqualTo(405);
         assertThat(get(url.resolve("/v1/snapshots/../../secret")).statusCode()).isEqualTo(404);
         assertThat(get(url.resolve("/v1/snapshots/x-y")).statusCode()).isEqualTo(400);

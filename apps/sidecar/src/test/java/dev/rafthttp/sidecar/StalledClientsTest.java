@@ -79,7 +79,7 @@ class StalledClientsTest extends SidecarFixture {
         assertThat(get(nodeA.resolve("/healthz")).statusCode()).isEqualTo(200);
         assertThat(get(nodeA.resolve("/v1/status")).statusCode()).isEqualTo(200);
         assertThat(json(post(frames(1, 1))).get("accepted").getAsLong()).isEqualTo(1);
-        assertThat(ask(
+        assertThat(request(
                                 "PUT",
                                 nodeA.resolve("/v1/peers/c"),
                                 "application/json",
@@ -89,7 +89,7 @@ class StalledClientsTest extends SidecarFixture {
     }
 
     @Test
-    void shouldServeOthersWhenClientsDoNotSendTheirBodies() throws Exception {
+    void shouldRemainResponsiveWhenRequestBodiesStall() throws Exception {
         a();
         b(Optional.empty());
         awaitStreams();
@@ -121,13 +121,13 @@ class StalledClientsTest extends SidecarFixture {
     }
 
     @Test
-    void shouldSayAtOnceThatItIsNotSentWhenThePeerIsAwayAndTheSnapshotDataDoesNotCome() throws Exception {
+    void shouldFailStalledSnapshotImmediatelyWhenPeerIsDown() throws Exception {
         a();
 
         stall(1, headers("POST", "/v1/snapshots", OCTETS), snapshotFrame(), new byte[10]);
 
         Socket client = clients.get(0);
-        client.setSoTimeout((int) LIMIT.toMillis());
+        client.setSoTimeout((int) TIMEOUT.toMillis());
         assertThat(line(client)).startsWith("HTTP/1.1 502 ");
         // The server discards the rest of the body.
         client.getOutputStream().write(new byte[100_000 - 10 - snapshotFrame().length]);
@@ -136,7 +136,7 @@ class StalledClientsTest extends SidecarFixture {
     }
 
     @Test
-    void shouldServeOthersAndRefuseTheRestWhenClientsDoNotSendTheirSnapshotData() throws Exception {
+    void shouldRemainResponsiveAndRejectExcessWhenSnapshotsStall() throws Exception {
         a();
         b(Optional.empty());
         awaitStreams();
@@ -145,7 +145,7 @@ class StalledClientsTest extends SidecarFixture {
         stall(CLIENTS, headers, snapshotFrame(), new byte[10]);
 
         assertServed();
-        await().atMost(PATIENCE)
+        await().atMost(AWAIT_TIMEOUT)
                 .untilAsserted(() -> assertThat(clients.stream()
                                 .filter(StalledClientsTest::hasResponse)
                                 .count())
@@ -159,16 +159,16 @@ class StalledClientsTest extends SidecarFixture {
         for (Socket client : clients) {
             client.shutdownOutput();
         }
-        await().atMost(PATIENCE).until(() -> clients.stream().allMatch(StalledClientsTest::hasResponse));
+        await().atMost(AWAIT_TIMEOUT).until(() -> clients.stream().allMatch(StalledClientsTest::hasResponse));
         assertThat(json(get(nodeA.resolve("/v1/status"))).has("peers")).isTrue();
     }
 
     @Test
-    void shouldServeOthersWhenClientsDoNotReadTheirResponses() throws Exception {
+    void shouldRemainResponsiveWhenClientsDoNotRead() throws Exception {
         a();
         b(Optional.empty());
         awaitStreams();
-        Path snapshotData = folder.resolve("snapshots-a").resolve("0000000000000001-0000000000000009.snap.db");
+        Path snapshotData = directory.resolve("snapshots-a").resolve("0000000000000001-0000000000000009.snap.db");
         Files.createDirectories(snapshotData.getParent());
         try (RandomAccessFile sparse = new RandomAccessFile(snapshotData.toFile(), "rw")) {
             sparse.setLength(64L << 20);
@@ -178,7 +178,7 @@ class StalledClientsTest extends SidecarFixture {
         stall(CLIENTS, headers("GET", "/v1/messages", ""));
         stall(CLIENTS, headers("GET", "/v1/events", "Last-Event-ID: 1a-1\r\n"));
         stall(CLIENTS, headers("GET", "/v1/tap", ""));
-        await().atMost(PATIENCE)
+        await().atMost(AWAIT_TIMEOUT)
                 .untilAsserted(() -> assertThat(json(get(nodeA.resolve("/v1/status")))
                                 .getAsJsonObject("node")
                                 .get("attached")

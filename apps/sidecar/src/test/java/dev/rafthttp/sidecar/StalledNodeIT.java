@@ -44,16 +44,16 @@ class StalledNodeIT extends SidecarFixture {
     }
 
     private DataInputStream startWithStalledNode() throws Exception {
-        URI nobody = Sidecars.freeUrl();
+        URI unreachable = Sidecars.freeUrl();
         List<NodePeer> peers = LongStream.range(0, PEERS)
-                .mapToObj(number -> new NodePeer(peer((int) number), List.of(nobody), Dialect.PUSH))
+                .mapToObj(number -> new NodePeer(peer((int) number), List.of(unreachable), Dialect.PUSH))
                 .toList();
         start(new SidecarOptions(
                 Sidecars.cluster(Sidecars.B, peerB, peers),
                 TransportSettings.DEFAULT,
                 ApiSettings.plain(nodeB),
                 Optional.empty(),
-                Storage.in(folder.resolve("state")),
+                Storage.in(directory.resolve("state")),
                 Optional.empty(),
                 Duration.ofMillis(500),
                 Experiment.NONE));
@@ -63,7 +63,7 @@ class StalledNodeIT extends SidecarFixture {
                 .build()
                 .toByteArray();
         send(0, "/raft", "Content-Length: " + large.length, large);
-        await().atMost(PATIENCE).until(() -> node().get("taken").getAsInt() == 1);
+        await().atMost(AWAIT_TIMEOUT).until(() -> node().get("taken").getAsInt() == 1);
         return read();
     }
 
@@ -79,7 +79,7 @@ class StalledNodeIT extends SidecarFixture {
     private Socket send(int from, String path, String framing, byte[] body) throws IOException {
         Socket socket = new Socket(peerB.getHost(), peerB.getPort());
         running.add(0, socket);
-        socket.setSoTimeout((int) LIMIT.toMillis());
+        socket.setSoTimeout((int) TIMEOUT.toMillis());
         String headers = "POST " + path + " HTTP/1.1\r\nHost: b\r\nX-Server-From: " + peer(from) + "\r\n"
                 + "X-Raft-To: b\r\nX-Etcd-Cluster-ID: cafe\r\nX-Server-Version"
                 + ": 3.6.0\r\nX-Min-Cluster-Version: 3.0.0\r\nContent-Type: application/protobuf"
@@ -131,24 +131,24 @@ class StalledNodeIT extends SidecarFixture {
             filling.writeBytes(Sidecars.frame(message));
         }
         Socket filler = stream(0, Lane.MESSAGE, filling.toByteArray());
-        await().atMost(PATIENCE).until(() -> node().get("waitingMessages").getAsInt() == CAPACITY);
+        await().atMost(AWAIT_TIMEOUT).until(() -> node().get("waitingMessages").getAsInt() == CAPACITY);
         return filler;
     }
 
     @Test
-    void shouldGiveTheNodeAVoteBeforeTheFloodOfAnotherPeerEvenIfThatNamesTheCandidate() throws Exception {
+    void shouldDeliverVoteAheadOfFloodForwardedByAnotherPeer() throws Exception {
         DataInputStream reader = startWithStalledNode();
         fillWith(message(1, MessageType.MsgReadIndex));
         Message vote = message(1, MessageType.MsgVote);
         stream(1, Lane.MESSAGE, Sidecars.frame(vote));
-        await().atMost(PATIENCE).until(() -> node().get("backpressured").getAsInt() == 2);
+        await().atMost(AWAIT_TIMEOUT).until(() -> node().get("backpressured").getAsInt() == 2);
 
         next(reader);
         assertThat(List.of(next(reader), next(reader))).contains(vote);
     }
 
     @Test
-    void shouldHoldNoThreadAndNothingElseWhileStreamsAndPostsWaitForTheNode() throws Exception {
+    void shouldNotBlockThreadsWhileNodeIsStalled() throws Exception {
         DataInputStream reader = startWithStalledNode();
         Socket filler = fillWith(message(0, MessageType.MsgAppResp));
 
@@ -167,10 +167,10 @@ class StalledNodeIT extends SidecarFixture {
             posts.add(send(i % PEERS, "/raft", "Content-Length: " + posted.length, posted));
         }
         int held = 2 * PEERS + POSTS;
-        await().atMost(PATIENCE).until(() -> node().get("backpressured").getAsInt() == held);
+        await().atMost(AWAIT_TIMEOUT).until(() -> node().get("backpressured").getAsInt() == held);
 
         // The request threads exit once they are idle.
-        await().atMost(PATIENCE).until(() -> threads() < 20);
+        await().atMost(AWAIT_TIMEOUT).until(() -> threads() < 20);
         assertThat(node().get("backpressured").getAsInt()).isEqualTo(held);
         for (Socket each : streams) {
             // Reads the headers and repeated acknowledgments of 13 bytes per chunk.
@@ -178,7 +178,7 @@ class StalledNodeIT extends SidecarFixture {
         }
         assertThat(get(peerB.resolve("/raft/probing")).statusCode()).isEqualTo(200);
         assertThat(get(nodeB.resolve("/healthz")).statusCode()).isEqualTo(200);
-        assertThat(json(ask(
+        assertThat(json(request(
                                 "POST",
                                 nodeB.resolve("/v1/messages"),
                                 "application/octet-stream",

@@ -28,7 +28,7 @@ class TapSpansTest extends SidecarFixture {
     private final InMemorySpanExporter spans = InMemorySpanExporter.create();
 
     @Test
-    void shouldMakeASpanOfAnAppendAndItsResponse() throws Exception {
+    void shouldCreateSpanForAcknowledgedAppend() throws Exception {
         a();
         b(Optional.empty());
         attach(nodeA);
@@ -62,7 +62,7 @@ class TapSpansTest extends SidecarFixture {
                         .setTo(Sidecars.A.value())
                         .setIndex(1));
 
-        await().atMost(PATIENCE).until(() -> !spans.getFinishedSpanItems().isEmpty());
+        await().atMost(AWAIT_TIMEOUT).until(() -> !spans.getFinishedSpanItems().isEmpty());
         SpanData span = spans.getFinishedSpanItems().get(0);
         assertThat(span.getName()).isEqualTo("raft append");
         assertThat(span.getEndEpochNanos()).isGreaterThanOrEqualTo(span.getStartEpochNanos());
@@ -72,7 +72,7 @@ class TapSpansTest extends SidecarFixture {
 
     private void send(URI node, Message.Builder message) throws IOException, InterruptedException {
         byte[] frame = Sidecars.frame(message.build());
-        assertThat(ask("POST", node.resolve("/v1/messages"), "application/octet-stream", frame)
+        assertThat(request("POST", node.resolve("/v1/messages"), "application/octet-stream", frame)
                         .statusCode())
                 .isEqualTo(200);
     }

@@ -18,24 +18,24 @@ import org.junit.jupiter.api.Test;
 /** Tests {@code GET /v1/tap} over loopback HTTP. */
 class TapTest extends SidecarFixture {
     @Test
-    void shouldShowAMessageWhereItIsSentAndWhereItComes() throws Exception {
+    void shouldShowMessageAtSenderAndReceiver() throws Exception {
         a();
         b(Optional.empty());
         awaitStreams();
         BufferedReader sent = lines(nodeA.resolve("/v1/tap"));
-        BufferedReader come = lines(nodeB.resolve("/v1/tap?type=MsgAppResp&from=a&to=b"), "Accept", "application/json");
+        BufferedReader received = lines(nodeB.resolve("/v1/tap?type=MsgAppResp&from=a&to=b"), "Accept", "application/json");
 
         post(frames(7, 7));
 
         assertThat(sent.readLine())
                 .containsPattern("^20.*Z +a → b +MsgAppResp +term 1 +index 7 +entries 0 +bytes \\d+ ");
-        JsonObject shown = JsonParser.parseString(come.readLine()).getAsJsonObject();
+        JsonObject shown = JsonParser.parseString(received.readLine()).getAsJsonObject();
         assertThat(shown.getAsJsonObject("message").get("index").getAsString()).isEqualTo("7");
         assertThat(shown.get("time").getAsString()).startsWith("20");
     }
 
     @Test
-    void shouldShowOnlyWhatIsAskedFor() throws Exception {
+    void shouldFilterByMessageType() throws Exception {
         a();
         b(Optional.empty());
         awaitStreams();
@@ -53,7 +53,7 @@ class TapTest extends SidecarFixture {
     }
 
     @Test
-    void shouldTellASlowReaderHowManyItMissedAndSlowNothing() throws Exception {
+    void shouldReportMissedCountToSlowReader() throws Exception {
         a();
         b(Optional.empty());
         awaitStreams();
@@ -80,7 +80,7 @@ class TapTest extends SidecarFixture {
     }
 
     @Test
-    void shouldNameWhatIsWrongWithAFilter() throws Exception {
+    void shouldReportCauseWhenFilterIsInvalid() throws Exception {
         a();
 
         assertThat(get(tap("?from=xyz")).body()).contains("xyz");

@@ -26,9 +26,9 @@ class UnknownTypesIT extends SidecarFixture {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void shouldReachTheNodeOnlyOnRequest(boolean isRequested) throws Exception {
+    void shouldDeliverUnknownTypeOnlyWhenEnabled(boolean isRequested) throws Exception {
         SidecarOptions b = Sidecars.options(
-                Sidecars.B, peerB, Sidecars.A, peerA, nodeB, folder, Optional.empty(), Optional.empty());
+                Sidecars.B, peerB, Sidecars.A, peerA, nodeB, directory, Optional.empty(), Optional.empty());
         start(isRequested ? Sidecars.withUnknownTypes(b) : b);
         a();
         awaitStreams();

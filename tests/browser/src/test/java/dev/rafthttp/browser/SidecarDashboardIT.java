@@ -171,12 +171,12 @@ class SidecarDashboardIT extends SidecarFixture {
         }
 
         await().pollInSameThread().atMost(Chromium.TIMEOUT).untilAsserted(() -> {
-            ask(
+            request(
                     "POST",
                     nodeA.resolve("/v1/messages"),
                     "application/json",
                     ofA.toString().getBytes(StandardCharsets.UTF_8));
-            ask(
+            request(
                     "POST",
                     nodeB.resolve("/v1/messages"),
                     "application/json",

@@ -56,7 +56,7 @@ class KubernetesCorpusIT extends SidecarFixture {
         start(options(FOLLOWER, peerB, LEADER, peerA, nodeB, encoding, proxy));
         running.add(proxy);
         DataInputStream follower = read();
-        await().atMost(PATIENCE)
+        await().atMost(AWAIT_TIMEOUT)
                 .until(() -> firstPeerOf(nodeA)
                         .getAsJsonObject("lanes")
                         .getAsJsonObject("msgapp")
@@ -82,12 +82,12 @@ class KubernetesCorpusIT extends SidecarFixture {
                 new MemberId(other),
                 otherUrl,
                 node,
-                folder,
+                directory,
                 Optional.empty(),
                 Optional.empty());
         return defaults.withTransport(TransportSettings.DEFAULT
                 .withEncoding(encoding)
-                .with(builder -> builder.forwardProxy(proxy.url()).unreachableTimeout(PATIENCE)));
+                .with(builder -> builder.forwardProxy(proxy.url()).unreachableTimeout(AWAIT_TIMEOUT)));
     }
 
     private static List<Message> corpus() throws IOException {

@@ -93,7 +93,7 @@ public final class Documents {
     private abstract static class WriteOnly<T> extends TypeAdapter<T> {
         @Override
         public final T read(JsonReader in) {
-            throw new UnsupportedOperationException("documents are only written");
+            throw new UnsupportedOperationException("deserializing documents is not supported");
         }
     }
 
@@ -118,22 +118,22 @@ public final class Documents {
             if (type.getRawType() != Optional.class) {
                 return null;
             }
-            Type held = ((ParameterizedType) type.getType()).getActualTypeArguments()[0];
-            return (TypeAdapter<T>) new OptionalAdapter<>(gson.getAdapter(TypeToken.get(held)));
+            Type valueType = ((ParameterizedType) type.getType()).getActualTypeArguments()[0];
+            return (TypeAdapter<T>) new OptionalAdapter<>(gson.getAdapter(TypeToken.get(valueType)));
         }
     }
 
     private static final class OptionalAdapter<T> extends WriteOnly<Optional<T>> {
-        private final TypeAdapter<T> held;
+        private final TypeAdapter<T> valueType;
 
-        OptionalAdapter(TypeAdapter<T> held) {
-            this.held = held;
+        OptionalAdapter(TypeAdapter<T> valueType) {
+            this.valueType = valueType;
         }
 
         @Override
         public void write(JsonWriter out, Optional<T> value) throws IOException {
             if (value.isPresent()) {
-                held.write(out, value.get());
+                valueType.write(out, value.get());
             } else {
                 out.nullValue();
             }

@@ -46,7 +46,7 @@ public final class JsonFields {
         List<String> known = List.of(names);
         json.keySet().stream()
                 .filter(name -> !known.contains(name))
-                .forEach(name -> errors.add(prefix + name + " is unknown: expected only " + String.join(", ", known)));
+                .forEach(name -> errors.add("unknown field " + prefix + name + " (supported: " + String.join(", ", known) + ")"));
         return this;
     }
 
@@ -91,7 +91,7 @@ public final class JsonFields {
     /** Returns a reader for a nested object. Its errors are collected here, prefixed with the path. */
     public Optional<JsonFields> nested(String path, JsonElement value) {
         if (!value.isJsonObject()) {
-            errors.add(prefix + path + " " + shown(value) + ": expected an object");
+            errors.add("invalid " + prefix + path + " " + redacted(value) + ": expected an object");
             return Optional.empty();
         }
         return Optional.of(new JsonFields(value.getAsJsonObject(), prefix + path + ".", errors));
@@ -104,19 +104,18 @@ public final class JsonFields {
         } catch (IllegalArgumentException e) {
             boolean hasReason = e.getMessage() != null && !(e instanceof NumberFormatException);
             String reason = hasReason ? "; " + e.getMessage() : "";
-            errors.add(prefix + name + " " + shown(value) + ": expected " + expected + reason);
+            errors.add("invalid " + prefix + name + " " + redacted(value) + ": expected " + expected + reason);
             return Optional.empty();
         }
     }
 
     /** Records an error for a field, including its value. */
     public void reject(String name, String expected) {
-        String value = json.has(name) ? shown(json.get(name)) : "is missing";
-        errors.add(prefix + name + " " + value + ": expected " + expected);
+        String problem = json.has(name) ? "invalid " + prefix + name + " " + redacted(json.get(name)) : "missing field " + prefix + name; errors.add(problem + ": expected " + expected);
     }
 
     /** Redacts URL passwords, because errors are also logged. */
-    private static String shown(JsonElement value) {
+    private static String redacted(JsonElement value) {
         return PeerUrls.redact(value.toString());
     }
 

@@ -72,8 +72,8 @@ public final class MessageJson {
      */
     public static RoutedMessage parseSent(ByteBuffer utf8, MemberId sender) {
         JsonObject json = object(utf8);
-        long group = takeNumber(json, "group");
-        long member = takeNumber(json, "member");
+        long group = removeNumber(json, "group");
+        long member = removeNumber(json, "member");
         Message message = parse(json);
         return group == Envelope.NO_GROUP
                 ? RoutedMessage.of(message)
@@ -81,7 +81,7 @@ public final class MessageJson {
     }
 
     /** Removes a field and returns its value, or 0 if it is absent. */
-    private static long takeNumber(JsonObject json, String name) {
+    private static long removeNumber(JsonObject json, String name) {
         JsonElement value = json.remove(name);
         if (value == null || value.isJsonNull()) {
             return 0;
@@ -93,7 +93,7 @@ public final class MessageJson {
             Matcher hex = HEX_ID.matcher(text);
             String hint = name.equals("member") && hex.matches() ? "; " + decimalHint(hex.group(1)) : "";
             throw new IllegalArgumentException(
-                    "not a message of a group: \"" + name + "\" is " + abbreviated(text)
+                    "invalid " + name + " " + abbreviated(text)
                             + ": expected a decimal number below 2^64" + hint,
                     e);
         }
@@ -112,13 +112,13 @@ public final class MessageJson {
     private static JsonObject object(ByteBuffer utf8) {
         JsonElement element = StrictJson.parse(utf8);
         if (!element.isJsonObject()) {
-            throw new IllegalArgumentException("not a JSON object");
+            throw new IllegalArgumentException("message is not a JSON object");
         }
         return element.getAsJsonObject();
     }
 
     private static Message parse(JsonObject json) {
-        UnnamedFields unnamed = UnnamedFields.take(json, Message.getDescriptor());
+        UnnamedFields unnamed = UnnamedFields.extract(json, Message.getDescriptor());
         Message.Builder message = Message.newBuilder();
         try {
             PARSER.merge(json.toString(), message);
@@ -130,7 +130,7 @@ public final class MessageJson {
             }
         } catch (InvalidProtocolBufferException e) {
             throw new IllegalArgumentException(
-                    "not a raftpb.Message: " + e.getMessage()
+                    "invalid raftpb.Message: " + e.getMessage()
                             + hexId(json).map(id -> "; " + decimalHint(id)).orElse(""),
                     e);
         }

@@ -42,7 +42,7 @@ public record RoutedMessage(long group, long from, long to, Message message) {
     public static long parseGroup(String decimal) {
         if (!decimal.matches("0|[1-9][0-9]{0,19}") || new BigInteger(decimal).bitLength() > Long.SIZE) {
             throw new IllegalArgumentException(
-                    "group " + decimal + ": expected a decimal number below 2^64, without padding");
+                    "invalid group " + decimal + ": expected a decimal number below 2^64 without leading zeros");
         }
         return Long.parseUnsignedLong(decimal);
     }

@@ -33,20 +33,20 @@ public final class StrictJson {
         try {
             text = StandardCharsets.UTF_8.newDecoder().decode(utf8).toString();
         } catch (CharacterCodingException e) {
-            throw new IllegalArgumentException("not UTF-8", e);
+            throw new IllegalArgumentException("malformed JSON: invalid UTF-8", e);
         }
         JsonReader reader = strict(text);
         JsonElement value;
         try {
             value = JsonParser.parseReader(reader);
             if (reader.peek() == JsonToken.END_DOCUMENT) {
-                checkNames(strict(text));
+                checkDuplicateKeys(strict(text));
                 return value;
             }
         } catch (IOException | JsonParseException | IllegalStateException e) {
-            throw new IllegalArgumentException("not JSON: there is an error at or after " + reader.getPath(), e);
+            throw new IllegalArgumentException("malformed JSON near " + reader.getPath(), e);
         }
-        throw new IllegalArgumentException("not JSON: there is text after the first value");
+        throw new IllegalArgumentException("malformed JSON: unexpected text after the first value");
     }
 
     private static JsonReader strict(String text) {
@@ -56,7 +56,7 @@ public final class StrictJson {
     }
 
     /** Rejects duplicate keys. Gson would silently keep only the last value. */
-    private static void checkNames(JsonReader reader) throws IOException {
+    private static void checkDuplicateKeys(JsonReader reader) throws IOException {
         Deque<Set<String>> objects = new ArrayDeque<>();
         for (JsonToken next = reader.peek(); next != JsonToken.END_DOCUMENT; next = reader.peek()) {
             switch (next) {
@@ -73,7 +73,7 @@ public final class StrictJson {
                 case NAME -> {
                     String name = reader.nextName();
                     if (!objects.element().add(name)) {
-                        throw new IllegalArgumentException("ambiguous: it has " + reader.getPath() + " twice");
+                        throw new IllegalArgumentException("duplicate JSON key " + reader.getPath());
                     }
                 }
                 default -> reader.skipValue();

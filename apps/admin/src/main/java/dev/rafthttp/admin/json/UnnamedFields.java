@@ -50,13 +50,13 @@ final class UnnamedFields {
      *
      * @throws IllegalArgumentException if {@code "unknownFields"} is not base64-encoded protobuf data
      */
-    static UnnamedFields take(JsonObject json, Descriptor type) {
-        UnnamedFields taken = new UnnamedFields();
-        taken.takeFrom(json, type);
-        return taken;
+    static UnnamedFields extract(JsonObject json, Descriptor type) {
+        UnnamedFields extracted = new UnnamedFields();
+        extracted.extractFrom(json, type);
+        return extracted;
     }
 
-    private void takeFrom(JsonObject json, Descriptor type) {
+    private void extractFrom(JsonObject json, Descriptor type) {
         UnknownFieldSet.Builder unnamed = UnknownFieldSet.newBuilder();
         if (json.has(NAME)) {
             unnamed.mergeFrom(parse(json.remove(NAME)));
@@ -78,7 +78,7 @@ final class UnnamedFields {
             } else if (field.getJavaType() == JavaType.MESSAGE) {
                 for (JsonElement each : value.isJsonArray() ? value.getAsJsonArray() : List.of(value)) {
                     if (each.isJsonObject()) {
-                        takeFrom(each.getAsJsonObject(), field.getMessageType());
+                        extractFrom(each.getAsJsonObject(), field.getMessageType());
                     }
                 }
             }
@@ -106,7 +106,7 @@ final class UnnamedFields {
             return UnknownFieldSet.parseFrom(Base64.getDecoder().decode(value.getAsString()));
         } catch (InvalidProtocolBufferException | RuntimeException e) {
             throw new IllegalArgumentException(
-                    "not a raftpb.Message: " + NAME + " is " + value + ", not base64 of fields as they are on the wire",
+                    "invalid " + NAME + " " + value + ": expected base64-encoded protobuf fields",
                     e);
         }
     }

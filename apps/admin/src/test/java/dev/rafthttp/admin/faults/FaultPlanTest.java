@@ -68,7 +68,7 @@ class FaultPlanTest {
                         """))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContainingAll(
-                        "sed is unknown: expected only rules, seed",
+                        "unknown field sed (supported: rules, seed)",
                         "seed",
                         "rules[0].action \"lose\": expected one of drop, delay, duplicate, reorder, cut, throttle",
                         "rules[0].from \"bert\"",
@@ -76,8 +76,8 @@ class FaultPlanTest {
                         "rules[0].probability 2",
                         "rules[0].limit",
                         "rules[1].lane \"fast\"",
-                        "rules[2].when is unknown",
-                        "rules[3].action is missing",
+                        "unknown field rules[2].when",
+                        "missing field rules[3].action",
                         "rules[4] 3");
     }
 

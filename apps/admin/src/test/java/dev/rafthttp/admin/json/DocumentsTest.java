@@ -33,7 +33,7 @@ class DocumentsTest {
     }
 
     @Test
-    void shouldLeaveOutWhatIsEmptyWhenARecordHasOptionals() {
+    void shouldOmitEmptyOptionals() {
         Whole whole = new Whole(
                 MemberId.parse("a"),
                 ClusterId.parse("cafe"),
@@ -47,7 +47,7 @@ class DocumentsTest {
     }
 
     @Test
-    void shouldNameEverythingAsTheApiDoesWhenItIsAPeer() {
+    void shouldSerializePeerWithApiFieldNames() {
         LaneStatus lane = new LaneStatus(
                 false,
                 false,
@@ -120,7 +120,7 @@ class DocumentsTest {
     }
 
     @Test
-    void shouldBeIndentedAndEndTheLineWhenItIsForPeople() {
+    void shouldIndentTextAndAppendNewline() {
         assertThat(Documents.text(Map.of("error", "a < b"))).isEqualTo("{\n  \"error\": \"a < b\"\n}\n");
     }
 }

@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class JsonFieldsTest {
     @ParameterizedTest
     @ValueSource(strings = {"['http://user:secret@a:1']", "'http://user:secret@a:1'", "['http://user:secret@a:1', 1]"})
-    void shouldNotEchoThePasswordWhenAUrlIsInvalid(String urls) {
+    void shouldRedactPasswordWhenUrlIsInvalid(String urls) {
         JsonFields fields =
                 new JsonFields(JsonParser.parseString("{urls: " + urls + "}").getAsJsonObject());
 

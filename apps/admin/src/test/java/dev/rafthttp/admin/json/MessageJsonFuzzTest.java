@@ -22,7 +22,7 @@ public class MessageJsonFuzzTest {
 
     @ParameterizedTest
     @ArgumentsSource(FuzzCorpus.class)
-    void shouldReadWhatItWritesOrRefuseWhateverArrives(byte[] input) {
+    void shouldRoundTripOrRejectArbitraryInput(byte[] input) {
         fuzzerTestOneInput(input);
     }
 
@@ -32,8 +32,8 @@ public class MessageJsonFuzzTest {
             message = input.length > 0 && input[0] == '{'
                     ? MessageJson.parse(ByteBuffer.wrap(input))
                     : Message.parseFrom(input);
-        } catch (IllegalArgumentException | InvalidProtocolBufferException refused) {
-            assertThat(refused.getMessage()).isNotBlank();
+        } catch (IllegalArgumentException | InvalidProtocolBufferException rejected) {
+            assertThat(rejected.getMessage()).isNotBlank();
             return;
         }
         String json = MessageJson.print(message);

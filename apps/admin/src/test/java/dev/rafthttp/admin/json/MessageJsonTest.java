@@ -26,11 +26,11 @@ class MessageJsonTest {
     private static final int ENTRY_CONTEXT = 6;
     private static final int ENTRY_SYNC_LOG = 5;
 
-    private interface Writing {
+    private interface FieldWriter {
         void to(CodedOutputStream out) throws IOException;
     }
 
-    private static ByteString wire(Writing fields) throws IOException {
+    private static ByteString wire(FieldWriter fields) throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         CodedOutputStream out = CodedOutputStream.newInstance(bytes);
         fields.to(out);
@@ -69,16 +69,16 @@ class MessageJsonTest {
     }
 
     @Test
-    void shouldSayWhatToWriteWhenTheMemberOfAnEnvelopeIsHexadecimal() {
+    void shouldSuggestDecimalIdWhenMemberIsHexadecimal() {
         ByteBuffer json = StandardCharsets.UTF_8.encode("{\"group\":\"7\",\"member\":\"b\"}");
 
         assertThatThrownBy(() -> MessageJson.parseSent(json, new MemberId(1)))
-                .hasMessageContaining("\"member\" is \"b\": expected a decimal number")
+                .hasMessageContaining("invalid member \"b\": expected a decimal number")
                 .hasMessageEndingWith("for member b, write 11");
     }
 
     @Test
-    void shouldCarryTheFieldsOfRaftRsWhenTheyHaveNoName() throws IOException {
+    void shouldPreserveUnknownRaftRsFields() throws IOException {
         Message message = raftRs();
 
         JsonObject json = printed(message);
@@ -91,7 +91,7 @@ class MessageJsonTest {
     }
 
     @Test
-    void shouldWriteATypeThatHasNoNameAsItsNumber() throws IOException {
+    void shouldWriteUnknownTypeAsNumber() throws IOException {
         Message message = Message.parseFrom(wire(out -> {
             out.writeEnum(Message.TYPE_FIELD_NUMBER, 99);
             out.writeBytes(Message.ENTRIES_FIELD_NUMBER, wire(entry -> entry.writeEnum(Entry.TYPE_FIELD_NUMBER, 7)));
@@ -103,7 +103,7 @@ class MessageJsonTest {
     }
 
     @Test
-    void shouldCarryWhatHasNoNameInASnapshotAndInResponses() throws IOException {
+    void shouldPreserveUnknownFieldsInNestedMessages() throws IOException {
         ByteString field = wire(out -> out.writeString(77, "x"));
         Message message = Message.newBuilder()
                 .setType(MessageType.MsgSnap)
@@ -121,7 +121,7 @@ class MessageJsonTest {
     }
 
     @Test
-    void shouldCarryATypeThatCameTwice() throws IOException {
+    void shouldPreserveRepeatedUnknownType() throws IOException {
         Message message = Message.parseFrom(wire(out -> {
             out.writeEnum(Message.TYPE_FIELD_NUMBER, 98);
             out.writeEnum(Message.TYPE_FIELD_NUMBER, 99);
@@ -131,7 +131,7 @@ class MessageJsonTest {
     }
 
     @Test
-    void shouldReadAFieldThatHasANameByItsNameWhereverItStands() throws IOException {
+    void shouldParseKnownFieldInsideUnknownFields() throws IOException {
         String to = Base64.getEncoder()
                 .encodeToString(
                         wire(out -> out.writeUInt64(Message.TO_FIELD_NUMBER, 5)).toByteArray());
@@ -143,14 +143,14 @@ class MessageJsonTest {
     }
 
     @Test
-    void shouldSayWhatIsWrongInWordsOfItsOwn() {
+    void shouldReportCauseWithoutParserDetails() {
         assertThatThrownBy(() -> parse("{\"type\":\"MsgApp\",}"))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("not JSON")
+                .hasMessageContaining("malformed JSON")
                 .hasMessageNotContaining("gson");
         assertThatThrownBy(() -> parse("{\"typ\":\"MsgApp\"}")).hasMessageContaining("typ");
         assertThatThrownBy(() -> parse("{\"type\":\"MsgNone\"}")).hasMessageContaining("MsgNone");
-        assertThatThrownBy(() -> parse("{\"unknownFields\":7}")).hasMessageContaining("unknownFields is 7");
+        assertThatThrownBy(() -> parse("{\"unknownFields\":7}")).hasMessageContaining("invalid unknownFields 7");
         assertThatThrownBy(() -> parse("{\"unknownFields\":\"Bw==\"}")).hasMessageContaining("unknownFields");
     }
 }

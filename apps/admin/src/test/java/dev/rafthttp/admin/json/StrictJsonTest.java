@@ -16,7 +16,7 @@ class StrictJsonTest {
     }
 
     @Test
-    void shouldTakeANameInEachOfSeveralObjects() {
+    void shouldAcceptSameKeyInDifferentObjects() {
         String text = "{\"a\":{\"a\":[{\"a\":1},{\"a\":2}]},\"b\":{\"a\":null}}";
 
         assertThat(parse(text)).hasToString(text);
@@ -24,11 +24,11 @@ class StrictJsonTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-        {"urls":["x"],"urls":[]}        | ambiguous: it has $.urls twice
-        {"a":[{},{"b":1,"c":2,"b":1}]}  | ambiguous: it has $.a[1].b twice
-        {"a":1,"\\u0061":1}            | ambiguous: it has $.a twice
+        {"urls":["x"],"urls":[]}        | duplicate JSON key $.urls
+        {"a":[{},{"b":1,"c":2,"b":1}]}  | duplicate JSON key $.a[1].b
+        {"a":1,"\\u0061":1}            | duplicate JSON key $.a
         """)
-    void shouldSayWhereWhenANameIsThereTwice(String text, String expected) {
+    void shouldReportPathOfDuplicateKey(String text, String expected) {
         assertThatThrownBy(() -> parse(text))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage(expected);

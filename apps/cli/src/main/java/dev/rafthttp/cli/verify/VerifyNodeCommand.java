@@ -161,7 +161,7 @@ public final class VerifyNodeCommand implements Callable<Integer> {
         String within = " within " + NODE_START_TIMEOUT.toMinutes() + " minutes";
         printProgress(
                 "",
-                "member " + options.cluster().names().shown(options.member()) + " to connect to "
+                "member " + options.cluster().names().displayName(options.member()) + " to connect to "
                         + options.api().listen() + " (start the node now)");
         if (!fixture.requests().await(NODE_START_TIMEOUT, fixture.requests()::hasRequests)) {
             throw new CannotRunException("no node connected" + within + "; check that the node uses the sidecar URL "

@@ -62,7 +62,7 @@ public final class CallbackPoster implements NodeLink {
 
     private final URI url;
     /** The URL without its query, which may contain a secret. */
-    private final String shownUrl;
+    private final String redactedUrl;
 
     private final NodeAttachment attachment;
     private final long timeoutMillis;
@@ -97,7 +97,7 @@ public final class CallbackPoster implements NodeLink {
             NodeAttachment attachment,
             long timeoutMillis) {
         this.url = url;
-        this.shownUrl = url.getScheme() + "://" + url.getRawAuthority() + url.getRawPath();
+        this.redactedUrl = url.getScheme() + "://" + url.getRawAuthority() + url.getRawPath();
         this.attachment = attachment;
         this.timeoutMillis = timeoutMillis;
         this.token = token;
@@ -115,14 +115,14 @@ public final class CallbackPoster implements NodeLink {
         try {
             http.start();
         } catch (Exception e) {
-            throw new IllegalStateException("the client of the callback cannot be started", e);
+            throw new IllegalStateException("failed to start the callback client", e);
         }
         probe();
         scheduleIdleProbe();
     }
 
     private void scheduleIdleProbe() {
-        later(IDLE_PROBE_INTERVAL_MILLIS, () -> {
+        schedule(IDLE_PROBE_INTERVAL_MILLIS, () -> {
             scheduleIdleProbe();
             if (posting.compareAndSet(false, true)) {
                 probe();
@@ -130,15 +130,15 @@ public final class CallbackPoster implements NodeLink {
         });
     }
 
-    private void later(long millis, Runnable task) {
+    private void schedule(long millis, Runnable task) {
         if (!closed) {
             http.getScheduler().schedule(task, millis, TimeUnit.MILLISECONDS);
         }
     }
 
     @Override
-    public String expected() {
-        return "2xx for the posts to " + shownUrl;
+    public String attachCondition() {
+        return "a 2xx response from " + redactedUrl;
     }
 
     @Override
@@ -152,7 +152,7 @@ public final class CallbackPoster implements NodeLink {
                 response,
                 callback,
                 HttpStatus.CONFLICT_409,
-                "messages are posted to " + shownUrl + ", because of --callback-url, and cannot be read here");
+                "cannot read messages: --callback-url is set, so they are posted to " + redactedUrl);
     }
 
     @Override
@@ -204,7 +204,7 @@ public final class CallbackPoster implements NodeLink {
                 return;
             }
             if (warned) {
-                LOG.info("the node accepts posts at {} again", shownUrl);
+                LOG.info("reconnected to the node at {}", redactedUrl);
                 warned = false;
             }
             if (inbox == null) {
@@ -266,7 +266,7 @@ public final class CallbackPoster implements NodeLink {
         } else if (status(result) == 0) {
             detach(describe(result));
         } else {
-            warnings.warn("the node rejected a post at {}: {}", shownUrl, describe(result));
+            warnings.warn("the node rejected a post at {}: {}", redactedUrl, describe(result));
             probe();
         }
     }
@@ -277,9 +277,9 @@ public final class CallbackPoster implements NodeLink {
         }
         inbox = null;
         if (!warned && !closed) {
-            warned = warnings.warn("cannot post to the node at {}: {}; retrying", shownUrl, reason);
+            warned = warnings.warn("cannot post to the node at {}: {}; retrying", redactedUrl, reason);
         }
-        later(PROBE_INTERVAL_MILLIS, this::probe);
+        schedule(PROBE_INTERVAL_MILLIS, this::probe);
     }
 
     private static org.eclipse.jetty.client.Request.Content body(NodeFrameEncoder frames) {
@@ -329,7 +329,7 @@ public final class CallbackPoster implements NodeLink {
         try {
             http.stop();
         } catch (Exception e) {
-            LOG.warn("the client of the callback did not stop cleanly", e);
+            LOG.warn("failed to stop the callback client", e);
         }
     }
 

@@ -23,7 +23,7 @@ public record MemberNames(Map<MemberId, String> names) {
     }
 
     /** Formats a member for display: its name, if any, and its ID. */
-    public String shown(MemberId id) {
+    public String displayName(MemberId id) {
         return find(id).map(name -> name + " (" + id + ")").orElseGet(id::toString);
     }
 }

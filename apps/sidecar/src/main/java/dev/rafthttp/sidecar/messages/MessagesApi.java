@@ -48,7 +48,7 @@ public final class MessagesApi extends Handler.Abstract {
         outgoing.track(request);
         PostedMessages posted = new PostedMessages(outgoing, largeSnapshots, request, response, callback);
         if (outgoing.isClosing()) {
-            posted.refuse(HttpStatus.SERVICE_UNAVAILABLE_503, "the sidecar is closing: expected no more messages");
+            posted.reject(HttpStatus.SERVICE_UNAVAILABLE_503, "cannot accept messages: the sidecar is shutting down");
             return;
         }
         try {
@@ -56,7 +56,7 @@ public final class MessagesApi extends Handler.Abstract {
             boolean isFrames = type.equals(FrameBatch.CONTENT_TYPE);
             new RequestBody(request, isFrames ? new PostedFrames(posted) : new PostedJson(posted)).run();
         } catch (RejectedRequestException e) {
-            posted.refuse(Json.statusOf(e), String.valueOf(e.getMessage()));
+            posted.reject(Json.statusOf(e), String.valueOf(e.getMessage()));
         }
     }
 }

@@ -73,7 +73,7 @@ public final class NodeEvents {
     /** Reports an unreachable peer. Called once per outage, and at most once per second while messages are dropped. */
     public void unreachable(MemberId peer) {
         // The transport logs the cause.
-        LOG.debug("peer {} is unreachable", names.shown(peer));
+        LOG.debug("peer {} is unreachable", names.displayName(peer));
         outages.add("unreachable", peer.toString(), new Peer(peer));
     }
 
@@ -82,7 +82,7 @@ public final class NodeEvents {
         MemberId peer = snapshot.peer();
         long group = snapshot.group();
         long replica = snapshot.message().getTo();
-        LOG.info("snapshot{} to peer {}: {}", MessageText.ofGroup(group), names.shown(peer), status);
+        LOG.debug("snapshot{} to peer {} completed with status {}", MessageText.ofGroup(group), names.displayName(peer), status);
         Optional<String> inGroup = Documents.group(group);
         snapshots.add(
                 "snapshot-status",
@@ -110,7 +110,7 @@ public final class NodeEvents {
 
     /** Reports that a peer became active or inactive. The transport logs outages and recoveries. */
     public void active(MemberId peer, boolean active) {
-        LOG.info("peer {} is {}", names.shown(peer), active ? "active" : "inactive");
+        LOG.debug("peer {} is {}", names.displayName(peer), active ? "active" : "inactive");
         activity.add(active ? "peer-active" : "peer-inactive", new Peer(peer));
     }
 
@@ -124,9 +124,9 @@ public final class NodeEvents {
     /** Reports that the local member was removed from the cluster, according to a peer. The node must stop. */
     public void removed(RemovedMemberException cause) {
         LOG.error(
-                "this member, {}, has been removed from the cluster, and its node must stop. Peer {} says: {}",
-                names.shown(member),
-                names.shown(cause.reportedBy()),
+                "member {} was removed from the cluster and its node must stop (reported by peer {}: {})",
+                names.displayName(member),
+                names.displayName(cause.reportedBy()),
                 cause.getMessage());
         others.announce("member-removed", new Removal(member, cause.reportedBy(), String.valueOf(cause.getMessage())));
     }

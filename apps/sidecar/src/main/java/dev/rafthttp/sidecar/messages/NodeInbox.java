@@ -80,7 +80,7 @@ public final class NodeInbox {
             onLoss.accept(envelope);
         } else {
             counters.discarded.increment();
-            dropLog.warn("dropped a proposal from peer {}: the node is slow and memory is short", envelope.peer());
+            dropLog.warn("dropped a proposal from peer {}: the node is slow and the memory budget is exhausted", envelope.peer());
         }
     }
 

@@ -9,7 +9,7 @@ public interface NodeLink extends AutoCloseable {
     void start();
 
     /** Describes the condition for a node to be attached, for the readiness error. */
-    String expected();
+    String attachCondition();
 
     /** Returns whether all messages dequeued from the inbox have been delivered. */
     boolean isIdle();

@@ -78,24 +78,24 @@ final class ObjectSplitter {
         int from = bytes.position();
         while (bytes.hasRemaining()) {
             byte next = bytes.get();
-            boolean isWithin = depth > 0;
-            if (isWithin) {
+            boolean isInObject = depth > 0;
+            if (isInObject) {
                 if (depth == 1 && outline.length() < OUTLINE_CHARS) {
                     outline.append((char) (next & 0xFF));
                 }
-                within(next);
+                scan(next);
             } else {
                 begin(next);
                 from = bytes.position() - 1;
             }
-            if (isWithin && depth == 0) {
-                keep(bytes, from);
+            if (isInObject && depth == 0) {
+                append(bytes, from);
                 endObject();
             }
             offset++;
         }
         if (depth > 0) {
-            keep(bytes, from);
+            append(bytes, from);
         }
     }
 
@@ -119,15 +119,15 @@ final class ObjectSplitter {
             objectStart = offset;
         } else if (next != ' ' && next != '\n' && next != '\r' && next != '\t') {
             throw new IllegalArgumentException(
-                    "invalid JSON at offset " + offset + ": unexpected " + shown(next) + ", expected an object");
+                    "invalid JSON at offset " + offset + ": unexpected " + describe(next) + ", expected an object");
         }
     }
 
-    private static String shown(byte next) {
+    private static String describe(byte next) {
         return next > ' ' && next <= '~' ? "character '" + (char) next + "'" : "byte 0x%02x".formatted(next);
     }
 
-    private void within(byte next) {
+    private void scan(byte next) {
         if (isInString) {
             if (isEscaped) {
                 isEscaped = false;
@@ -149,7 +149,7 @@ final class ObjectSplitter {
     }
 
     /** Appends the bytes between {@code from} and the buffer's position to the current object. */
-    private void keep(ByteBuffer bytes, int from) {
+    private void append(ByteBuffer bytes, int from) {
         if (rejection != null) {
             return;
         }

@@ -93,24 +93,24 @@ public final class Outgoing {
     }
 
     /** Returns the error text for a message that {@link #check} rejected. */
-    String explain(DropReason reason, RoutedMessage routed) {
+    public String explain(DropReason reason, RoutedMessage routed) {
         Message message = routed.message();
         return switch (reason) {
             case FROM_MISMATCH ->
-                "from is " + bothWays(message.getFrom()) + ": expected this member, " + bothWays(member.value());
-            case FROM_REMOVED -> "from is " + bothWays(message.getFrom()) + ", a member that has been removed";
+                "sender " + formatId(message.getFrom()) + " is not the local member " + formatId(member.value());
+            case FROM_REMOVED -> "sender " + formatId(message.getFrom()) + " has been removed from the cluster";
             case EMPTY -> "message is empty";
-            case UNKNOWN_PEER -> "unknown peer " + Long.toHexString(routed.to()) + meantPeer(routed.to());
-            default -> "type is " + MessageText.type(message) + ": expected one that Raft sends to other members";
+            case UNKNOWN_PEER -> "unknown peer " + Long.toHexString(routed.to()) + decimalIdHint(routed.to());
+            default -> "cannot send " + MessageText.type(message) + " to a peer: it is a local message type";
         };
     }
 
-    private static String bothWays(long id) {
+    private static String formatId(long id) {
         return Long.toUnsignedString(id) + " (hexadecimal " + Long.toHexString(id) + ")";
     }
 
     /** Returns a hint if a peer's hexadecimal ID appears to have been sent as a decimal number. */
-    private String meantPeer(long to) {
+    private String decimalIdHint(long to) {
         String digits = Long.toUnsignedString(to);
         if (digits.length() > Long.BYTES * 2 || !peers.isPeer(Long.parseUnsignedLong(digits, 16))) {
             return "";

@@ -41,16 +41,16 @@ final class PostedFrames implements RequestBody.Sink, NodeFrameDecoder.Sink {
             decoder.decode(arrived, this);
             return true;
         } catch (FrameTooLargeException e) {
-            refuse(HttpStatus.PAYLOAD_TOO_LARGE_413, String.valueOf(e.getMessage()));
+            reject(HttpStatus.PAYLOAD_TOO_LARGE_413, String.valueOf(e.getMessage()));
             return false;
         } finally {
             posted.flush();
         }
     }
 
-    private void refuse(int status, String error) {
+    private void reject(int status, String error) {
         release();
-        posted.refuse(status, error + "; each frame is a big-endian u64 length and that many bytes of a message");
+        posted.reject(status, error + "; a frame is a big-endian u64 length followed by the message");
     }
 
     private void release() {
@@ -148,10 +148,9 @@ final class PostedFrames implements RequestBody.Sink, NodeFrameDecoder.Sink {
             release();
             posted.respond();
         } else {
-            refuse(
+            reject(
                     HttpStatus.BAD_REQUEST_400,
-                    "the body ends at offset " + decoder.offset() + ", within the frame at offset "
-                            + decoder.frameOffset());
+                    "truncated frame at offset " + decoder.frameOffset() + ": body ends at offset " + decoder.offset());
         }
     }
 

@@ -29,7 +29,7 @@ final class PostedJson implements RequestBody.Sink, ObjectSplitter.Handler {
     private final PostedMessages posted;
     private final NodeFrameDecoder.Memory memory;
     private final ObjectSplitter objects;
-    private boolean isAny;
+    private boolean hasObjects;
 
     PostedJson(PostedMessages posted) {
         this.posted = posted;
@@ -49,7 +49,7 @@ final class PostedJson implements RequestBody.Sink, ObjectSplitter.Handler {
             return true;
         } catch (IllegalArgumentException e) {
             objects.close();
-            posted.refuse(Json.statusOf(e), String.valueOf(e.getMessage()));
+            posted.reject(Json.statusOf(e), String.valueOf(e.getMessage()));
         } finally {
             posted.flush();
         }
@@ -58,14 +58,14 @@ final class PostedJson implements RequestBody.Sink, ObjectSplitter.Handler {
 
     @Override
     public void object(ByteBuffer utf8, long start, CharSequence outline) {
-        isAny = true;
+        hasObjects = true;
         RoutedMessage routed;
         try {
             routed = MessageJson.parseSent(utf8, posted.member());
             checkType(routed.message());
         } catch (IllegalArgumentException e) {
             posted.unreadable(
-                    DropReason.MALFORMED, route(outline), "the object at offset " + start + " is " + e.getMessage());
+                    DropReason.MALFORMED, route(outline), "cannot parse the object at offset " + start + ": " + e.getMessage());
             return;
         }
         // The send queue charges the message from here on.
@@ -82,7 +82,7 @@ final class PostedJson implements RequestBody.Sink, ObjectSplitter.Handler {
 
     @Override
     public void rejected(CharSequence outline, RaftTransportException cause) {
-        isAny = true;
+        hasObjects = true;
         DropReason reason = cause instanceof MemoryLimitException ? DropReason.MEMORY_LIMIT : DropReason.TOO_LARGE;
         posted.unreadable(reason, route(outline), String.valueOf(cause.getMessage()));
     }
@@ -107,7 +107,7 @@ final class PostedJson implements RequestBody.Sink, ObjectSplitter.Handler {
      */
     private static void checkType(Message message) {
         if (!message.hasType() && !message.getUnknownFields().hasField(Message.TYPE_FIELD_NUMBER)) {
-            throw new IllegalArgumentException("not a raftpb.Message: it has no \"type\", such as \"MsgHeartbeat\"");
+            throw new IllegalArgumentException("missing field \"type\"");
         }
     }
 
@@ -115,15 +115,13 @@ final class PostedJson implements RequestBody.Sink, ObjectSplitter.Handler {
     public void end() {
         objects.close();
         if (!objects.isBetweenObjects()) {
-            posted.refuse(
+            posted.reject(
                     HttpStatus.BAD_REQUEST_400,
-                    "the body ends at offset " + objects.offset() + ", within the object at offset "
-                            + objects.objectStart() + ": expected JSON objects, each a raftpb.Message");
-        } else if (!isAny) {
-            posted.refuse(
+                    "truncated JSON object at offset " + objects.objectStart() + ": body ends at offset " + objects.offset());
+        } else if (!hasObjects) {
+            posted.reject(
                     HttpStatus.BAD_REQUEST_400,
-                    "the body ends at offset " + objects.offset()
-                            + " without an object: expected one or more, each a raftpb.Message in JSON");
+                    "request body contains no JSON object");
         } else {
             posted.respond();
         }

@@ -51,7 +51,7 @@ final class PostedMessages {
     private @Nullable Failure firstUnreadable;
 
     /** @param reasons absent if nothing was dropped */
-    private record Account(
+    private record Summary(
             Optional<String> error, long accepted, long dropped, Optional<Map<String, String>> reasons) {}
 
     private record Failure(int status, String error) {}
@@ -95,7 +95,7 @@ final class PostedMessages {
         reasons.computeIfAbsent(
                 "not_queued",
                 any -> "cannot queue the message" + MessageText.ofGroup(message.group()) + " for peer "
-                        + Long.toHexString(message.to()) + "; GET /v1/status counts the reason");
+                        + Long.toHexString(message.to()) + "; see the drop counters in GET /v1/status");
     }
 
     /** Starts spooling a MsgSnap of the given encoded size to disk. */
@@ -130,7 +130,7 @@ final class PostedMessages {
         if (message.getType() != MessageType.MsgSnap
                 || message.getTo() != outline.message().getTo()) {
             snapshot.close();
-            unreadable(DropReason.MALFORMED, outline, "invalid MsgSnap: it must start with its type and addressee");
+            unreadable(DropReason.MALFORMED, outline, "invalid MsgSnap: it must start with its type and recipient");
         } else if (!validate(routed)) {
             snapshot.close();
         } else if (snapshot.send(routed)) {
@@ -197,9 +197,9 @@ final class PostedMessages {
     /** Responds before the end of the body, because the request is {@linkplain #isInterrupted interrupted}. */
     void respondEarly() {
         if (outgoing.isClosing()) {
-            Rejections.respond(request, response, callback, HttpStatus.OK_200, account(Optional.empty()));
+            Rejections.respond(request, response, callback, HttpStatus.OK_200, summary(Optional.empty()));
         } else {
-            refuse(
+            reject(
                     HttpStatus.SERVICE_UNAVAILABLE_503,
                     "the sidecar was suspended, so the remaining messages are stale");
         }
@@ -208,15 +208,15 @@ final class PostedMessages {
     /** Responds at the end of the body. The status is an error if nothing was accepted and a message was unreadable. */
     void respond() {
         if (accepted == 0 && firstUnreadable != null) {
-            refuse(firstUnreadable.status, firstUnreadable.error);
+            reject(firstUnreadable.status, firstUnreadable.error);
         } else {
-            Json.respond(response, callback, HttpStatus.OK_200, account(Optional.empty()));
+            Json.respond(response, callback, HttpStatus.OK_200, summary(Optional.empty()));
         }
     }
 
     /** Responds with an error, and with the counts, because the messages before the error have been sent. */
-    void refuse(int status, String error) {
-        Rejections.reject(request, response, callback, status, account(Optional.of(error)));
+    void reject(int status, String error) {
+        Rejections.reject(request, response, callback, status, summary(Optional.of(error)));
     }
 
     /**
@@ -225,11 +225,11 @@ final class PostedMessages {
      * @param offset the number of body bytes read so far
      */
     void failed(Throwable cause, long offset) {
-        Rejections.unreadable(request, response, callback, cause, offset, error -> account(Optional.of(error)));
+        Rejections.unreadable(request, response, callback, cause, offset, error -> summary(Optional.of(error)));
     }
 
-    private JsonObject account(Optional<String> error) {
+    private JsonObject summary(Optional<String> error) {
         return Documents.object(
-                new Account(error, accepted, dropped, Optional.of(reasons).filter(any -> dropped > 0)));
+                new Summary(error, accepted, dropped, Optional.of(reasons).filter(any -> dropped > 0)));
     }
 }

@@ -74,7 +74,7 @@ public final class Readers implements NodeLink {
         // Close the connection after the response, which also signals to a reader that it was replaced.
         response.getHeaders().put(HttpHeader.CONNECTION, "close");
         request.addIdleTimeoutListener(ignored -> false);
-        Consumer<NodeReader> ended = reader -> {
+        Consumer<NodeReader> onClose = reader -> {
             open.remove(reader);
             if (snapshotsOnly) {
                 inbox.removeSnapshotConsumer(reader);
@@ -91,7 +91,7 @@ public final class Readers implements NodeLink {
                 callback,
                 request.getConnectionMetaData().getConnection().getEndPoint(),
                 request.getComponents().getExecutor(),
-                ended);
+                onClose);
         open.add(reader);
         if (snapshotsOnly) {
             inbox.setSnapshotConsumer(reader);
@@ -101,13 +101,13 @@ public final class Readers implements NodeLink {
         try {
             reader.open();
         } catch (RuntimeException | Error e) {
-            ended.accept(reader);
+            onClose.accept(reader);
             throw e;
         }
     }
 
     @Override
-    public String expected() {
+    public String attachCondition() {
         return "a reader of GET /v1/messages";
     }
 

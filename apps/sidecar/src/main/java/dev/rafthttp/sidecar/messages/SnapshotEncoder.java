@@ -90,7 +90,7 @@ final class SnapshotEncoder implements Pieces {
             buffer.clear().limit((int) Math.min(buffer.capacity(), dataBytes - position));
             while (buffer.hasRemaining()) {
                 if (data.read(buffer, position + buffer.position()) < 0) {
-                    throw new EOFException("snapshot data ended before its size of " + dataBytes + " bytes");
+                    throw new EOFException("snapshot data file is shorter than the expected " + dataBytes + " bytes");
                 }
             }
             position += buffer.flip().remaining();

@@ -18,7 +18,7 @@ public final class SuspensionDetector {
     private static final Logger LOG = LoggerFactory.getLogger(SuspensionDetector.class);
 
     /** Leaves a margin below the 5 s after which peers close a silent stream. */
-    private static final long LIMIT_NANOS = TimeUnit.SECONDS.toNanos(4);
+    private static final long THRESHOLD_NANOS = TimeUnit.SECONDS.toNanos(4);
 
     private static final long TICK_MILLIS = 250;
 
@@ -47,7 +47,7 @@ public final class SuspensionDetector {
 
     /** Returns the number of suspensions so far. */
     public int epoch() {
-        if (started && clock.getAsLong() - lastTickNanos >= LIMIT_NANOS) {
+        if (started && clock.getAsLong() - lastTickNanos >= THRESHOLD_NANOS) {
             update();
         }
         return epoch.get();
@@ -56,7 +56,7 @@ public final class SuspensionDetector {
     private synchronized void update() {
         long now = clock.getAsLong();
         long gap = now - lastTickNanos;
-        if (started && gap >= LIMIT_NANOS) {
+        if (started && gap >= THRESHOLD_NANOS) {
             LOG.warn(
                     "process was suspended for {} ms; closing the node's connections",
                     TimeUnit.NANOSECONDS.toMillis(gap));

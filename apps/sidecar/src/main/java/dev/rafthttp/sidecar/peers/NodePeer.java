@@ -36,26 +36,26 @@ public record NodePeer(MemberId id, List<URI> urls, Dialect dialect) {
                 return dialect;
             }
         }
-        throw new IllegalArgumentException("there is no dialect \"" + label + "\"");
+        throw new IllegalArgumentException("unknown dialect \"" + label + "\"");
     }
 
     /**
      * Parses {@code {"urls": […], "dialect": "push"}}.
      *
-     * @param usual the dialect to use if none is specified
+     * @param defaultDialect the dialect to use if none is specified
      * @throws IllegalArgumentException if any field is invalid; the message lists all errors
      */
-    static NodePeer parse(MemberId id, JsonObject json, Dialect usual) {
+    static NodePeer parse(MemberId id, JsonObject json, Dialect defaultDialect) {
         JsonFields fields = new JsonFields(json);
-        NodePeer peer = read(id, fields, usual);
+        NodePeer peer = read(id, fields, defaultDialect);
         fields.validate();
         return peer;
     }
 
     /** Like {@link #parse}, but collects errors in {@code fields} instead of throwing. */
-    static NodePeer read(MemberId id, JsonFields fields, Dialect usual) {
+    static NodePeer read(MemberId id, JsonFields fields, Dialect defaultDialect) {
         fields.only("id", "urls", "dialect");
-        fields.optional("id", "\"" + id + "\", as in the path", checked(text -> text, id.toString()::equals));
+        fields.optional("id", "\"" + id + "\" to match the path", checked(text -> text, id.toString()::equals));
         List<URI> urls = fields.list("urls", HttpUrl.PEER_SYNTAX, HttpUrl::parsePeer);
         if (urls.isEmpty() && fields.isValid()) {
             fields.reject("urls", "at least one " + HttpUrl.PEER_SYNTAX);
@@ -63,6 +63,6 @@ public record NodePeer(MemberId id, List<URI> urls, Dialect dialect) {
         return new NodePeer(
                 id,
                 urls,
-                fields.optional("dialect", DIALECTS, NodePeer::dialect).orElse(usual));
+                fields.optional("dialect", DIALECTS, NodePeer::dialect).orElse(defaultDialect));
     }
 }

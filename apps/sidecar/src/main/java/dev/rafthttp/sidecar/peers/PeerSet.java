@@ -17,10 +17,10 @@ record PeerSet(List<NodePeer> peers, Set<MemberId> removed) {
     /**
      * Parses {@code {"peers": {"HEX": {"urls": […], "dialect": "push"}}, "removed": ["HEX", …]}}.
      *
-     * @param usual the dialect for peers that specify none
+     * @param defaultDialect the dialect for peers that specify none
      * @throws IllegalArgumentException if any field is invalid; the message lists all errors
      */
-    static PeerSet parse(JsonObject json, Dialect usual) {
+    static PeerSet parse(JsonObject json, Dialect defaultDialect) {
         JsonFields fields = new JsonFields(json).only("peers", "removed");
         JsonObject byId = fields.field("peers", "an object of peers by ID", JsonElement::isJsonObject)
                 .map(JsonElement::getAsJsonObject)
@@ -28,7 +28,7 @@ record PeerSet(List<NodePeer> peers, Set<MemberId> removed) {
         List<NodePeer> peers = new ArrayList<>();
         byId.asMap()
                 .forEach((key, value) -> fields.parse("peers", new JsonPrimitive(key), "IDs", PathId::parse)
-                        .flatMap(id -> fields.nested("peers." + key, value).map(peer -> NodePeer.read(id, peer, usual)))
+                        .flatMap(id -> fields.nested("peers." + key, value).map(peer -> NodePeer.read(id, peer, defaultDialect)))
                         .ifPresent(peers::add));
         Set<MemberId> removed = new LinkedHashSet<>(fields.list("removed", "IDs", PathId::parse));
         fields.validate();

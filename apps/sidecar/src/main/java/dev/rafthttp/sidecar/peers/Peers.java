@@ -40,7 +40,7 @@ public final class Peers {
      * Loads the persisted changes and adds the peers to the transport.
      *
      * @param member the local member ID
-     * @param usual the dialect for peers that specify none
+     * @param defaultDialect the dialect for peers that specify none
      * @param checksums the transport's checksum setting; if it is on, peers with the etcd dialect are rejected
      * @param removed a thread-safe set to which removed members are added
      * @param configured the peers from the options
@@ -51,7 +51,7 @@ public final class Peers {
             RaftTransport transport,
             MemberId member,
             ClusterId cluster,
-            Dialect usual,
+            Dialect defaultDialect,
             Checksums checksums,
             Set<MemberId> removed,
             List<NodePeer> configured,
@@ -63,7 +63,7 @@ public final class Peers {
         this.file = new ChangesFile<>(
                 stateDir.resolve("peers.json"),
                 cluster,
-                (id, json) -> checkDialect(NodePeer.parse(id, json, usual)),
+                (id, json) -> checkDialect(NodePeer.parse(id, json, defaultDialect)),
                 Function.identity());
         this.changes = file.read();
         file.warnAboutRemoved(changes, configured.stream().map(NodePeer::id).toList());
@@ -110,17 +110,14 @@ public final class Peers {
      * @throws StateFileException if the change cannot be persisted, in which case it is not applied
      */
     synchronized void put(NodePeer peer) {
-        checkIsOther(peer.id());
+        checkNotLocal(peer.id());
         checkDialect(peer);
         if (isRemoved(peer.id())) {
             throw RejectedRequestException.conflict(
-                    "peer " + peer.id() + " has been removed from the cluster: expected another ID,"
-                            + " since one that has been removed never comes back; or, if it was never removed, PUT "
-                            + PeersApi.PATH
-                            + " without it in \"removed\"");
+                    "cannot add peer " + peer.id() + ": it has been removed from the cluster; use a new ID, or undo an" + " accidental removal with PUT " + PeersApi.PATH);
         }
         if (!peers.containsKey(peer.id().value())) {
-            checkNumber(peers.size() + 1);
+            checkPeerCount(peers.size() + 1);
         }
         commit(changes.with(peer.id(), peer));
         peers.put(peer.id().value(), peer);
@@ -151,14 +148,14 @@ public final class Peers {
     synchronized void set(List<NodePeer> all, Set<MemberId> allRemoved) {
         List<NodePeer> others =
                 all.stream().filter(peer -> !peer.id().equals(member)).toList();
-        checkNumber(others.size());
+        checkPeerCount(others.size());
         Map<MemberId, NodePeer> byId = new LinkedHashMap<>();
         for (NodePeer peer : others) {
             checkDialect(peer);
             byId.put(peer.id(), peer);
             if (allRemoved.contains(peer.id())) {
                 throw RejectedRequestException.conflict(
-                        "member " + peer.id() + ": expected to be among peers or among removed, not among both");
+                        "member " + peer.id() + " is listed in both peers and removed");
             }
         }
 
@@ -181,13 +178,13 @@ public final class Peers {
         }
     }
 
-    private void checkNumber(int all) {
-        if (all > ApiSettings.MAX_PEERS) {
-            throw RejectedRequestException.conflict(all + " peers: expected at most " + ApiSettings.MAX_PEERS);
+    private void checkPeerCount(int count) {
+if (count > ApiSettings.MAX_PEERS) {
+            throw RejectedRequestException.conflict("too many peers: " + count + " (limit " + ApiSettings.MAX_PEERS + ")");
         }
     }
 
-    private void checkIsOther(MemberId id) {
+    private void checkNotLocal(MemberId id) {
         if (id.equals(member)) {
             throw RejectedRequestException.conflict("cannot add peer " + id + ": it is the local member");
         }
@@ -197,7 +194,7 @@ public final class Peers {
     private NodePeer checkDialect(NodePeer peer) {
         if (checksums == Checksums.ON && peer.dialect() == Dialect.ETCD) {
             throw RejectedRequestException.conflict(
-                    "peer " + peer.id() + ": --peer-checksums is on, but etcd's dialect has no checksums");
+                    "cannot add peer " + peer.id() + ": --peer-checksums is on, but the etcd dialect does not support checksums");
         }
         return peer;
     }

@@ -19,15 +19,15 @@ public final class PeersApi extends MemberResource {
     public static final String PATH = "/v1/peers";
 
     private final Peers peers;
-    private final Dialect usual;
+    private final Dialect defaultDialect;
 
-    private record All(List<NodePeer> peers, List<MemberId> removed) {}
+    private record PeerList(List<NodePeer> peers, List<MemberId> removed) {}
 
-    /** @param usual the dialect for peers that specify none */
-    public PeersApi(Peers peers, Dialect usual) {
+    /** @param defaultDialect the dialect for peers that specify none */
+    public PeersApi(Peers peers, Dialect defaultDialect) {
         super(PATH, "peer");
         this.peers = peers;
-        this.usual = usual;
+        this.defaultDialect = defaultDialect;
     }
 
     @Override
@@ -36,7 +36,7 @@ public final class PeersApi extends MemberResource {
             return;
         }
         if (HttpMethod.PUT.is(request.getMethod())) {
-            JsonBody.read(request, response, callback, "a JSON object with peers, by ID, and removed", body -> {
+            JsonBody.read(request, response, callback, "a JSON object with peers and removed", body -> {
                 setAll(body);
                 Json.respond(response, callback, HttpStatus.OK_200, all());
             });
@@ -46,12 +46,12 @@ public final class PeersApi extends MemberResource {
     }
 
     private void setAll(JsonObject body) {
-        PeerSet set = PeerSet.parse(body, usual);
+        PeerSet set = PeerSet.parse(body, defaultDialect);
         peers.set(set.peers(), set.removed());
     }
 
-    private All all() {
-        return new All(peers.all(), peers.allRemoved());
+    private PeerList all() {
+        return new PeerList(peers.all(), peers.allRemoved());
     }
 
     @Override
@@ -66,7 +66,7 @@ public final class PeersApi extends MemberResource {
 
     @Override
     protected Object put(MemberId id, JsonObject body) {
-        NodePeer peer = NodePeer.parse(id, body, usual);
+        NodePeer peer = NodePeer.parse(id, body, defaultDialect);
         peers.put(peer);
         return peer;
     }

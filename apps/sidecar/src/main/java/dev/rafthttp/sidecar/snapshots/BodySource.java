@@ -60,7 +60,7 @@ final class BodySource implements SnapshotSource {
         }
         if (next != null && Content.Chunk.isFailure(next)) {
             throw new IOException(
-                    "the request with its data failed: " + Failures.brief(next.getFailure()), next.getFailure());
+                    "failed to read snapshot data from the node: " + Failures.brief(next.getFailure()), next.getFailure());
         }
         return count == 0 && next != null ? -1 : count;
     }
@@ -73,13 +73,13 @@ final class BodySource implements SnapshotSource {
             demanded = waits ? readable : null;
         }
         if (waits) {
-            body.demand(Invocable.from(Invocable.InvocationType.NON_BLOCKING, this::arrived));
+            body.demand(Invocable.from(Invocable.InvocationType.NON_BLOCKING, this::onContent));
         } else {
             readable.run();
         }
     }
 
-    private void arrived() {
+    private void onContent() {
         Runnable task;
         synchronized (this) {
             task = Objects.requireNonNull(demanded);

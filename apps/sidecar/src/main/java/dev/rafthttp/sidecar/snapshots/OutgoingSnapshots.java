@@ -94,24 +94,21 @@ public final class OutgoingSnapshots implements LargeSnapshot.Factory {
         if (message.getType() != MessageType.MsgSnap || !message.hasSnapshot()) {
             post.reject(
                     HttpStatus.BAD_REQUEST_400,
-                    "the message at offset 0 is a " + MessageText.type(message)
-                            + ": expected a MsgSnap with a snapshot");
+                    message.getType() == MessageType.MsgSnap ? "cannot send snapshot: the MsgSnap has no snapshot field" : "cannot send snapshot: message is " + MessageText.type(message) + ", not MsgSnap");
             return false;
         }
         DropReason reason = outgoing.check(routed);
         if (reason != null) {
             post.reject(
                     reason == DropReason.UNKNOWN_PEER ? HttpStatus.NOT_FOUND_404 : HttpStatus.BAD_REQUEST_400,
-                    "the message at offset 0 is from " + Long.toHexString(routed.from()) + " to "
-                            + Long.toHexString(routed.to()) + ": " + reason.label()
-                            + ", expected this member as the sender, and one of GET /v1/peers as the recipient");
+                    "cannot send snapshot from " + Long.toHexString(routed.from()) + " to " + Long.toHexString(routed.to()) + " (" + reason.label() + "): " + outgoing.explain(reason, routed));
         }
         return reason == null;
     }
 
     private void send(RoutedMessage routed, SnapshotPost post) {
         if (outgoing.isClosing()) {
-            post.busy("the sidecar is closing, and takes no more snapshots");
+            post.rejectUnavailable("cannot send snapshot: the sidecar is shutting down");
             return;
         }
         Envelope snapshot = routed.toEnvelope();
@@ -120,7 +117,7 @@ public final class OutgoingSnapshots implements LargeSnapshot.Factory {
                 admit(snapshot, file.orElse(post.data()).size(), post::fail);
         if (progress == null) {
             file.ifPresent(IO::close);
-            post.busy(maxPending + " snapshots are already pending, which is the limit");
+            post.rejectUnavailable("too many pending snapshots (limit " + maxPending + ")");
             return;
         }
         SnapshotSource data = file.orElseGet(() -> new Spool(post.data(), spools, executor, size -> {
@@ -132,10 +129,10 @@ public final class OutgoingSnapshots implements LargeSnapshot.Factory {
         }
         try {
             outgoing.sending(routed);
-            transport.sendSnapshot(snapshot, data).whenComplete((done, failure) -> ended(progress, failure));
+            transport.sendSnapshot(snapshot, data).whenComplete((done, failure) -> onComplete(progress, failure));
         } catch (RuntimeException | Error e) {
             IO.close(data);
-            ended(progress, e);
+            onComplete(progress, e);
         }
     }
 
@@ -181,7 +178,7 @@ public final class OutgoingSnapshots implements LargeSnapshot.Factory {
                     loader.execute(() -> sendAsMessage(routed, progress));
                 } else {
                     close();
-                    ended(progress, failure);
+                    onComplete(progress, failure);
                 }
             });
             outgoing.sending(routed);
@@ -230,7 +227,7 @@ public final class OutgoingSnapshots implements LargeSnapshot.Factory {
         return progress;
     }
 
-    private void ended(SnapshotEvents.Sending progress, @Nullable Throwable failure) {
+    private void onComplete(SnapshotEvents.Sending progress, @Nullable Throwable failure) {
         if (failure == null) {
             progress.finished();
         } else {
@@ -257,14 +254,14 @@ public final class OutgoingSnapshots implements LargeSnapshot.Factory {
     }
 
     /** Fails all pending snapshots. Call before closing the transport, whose own reports would arrive too late. */
-    public void giveUp() {
-        String reason = "the sidecar is stopping, and the snapshot was not sent within --shutdown-grace";
+    public void abortAll() {
+        String reason = "the shutdown grace period (--shutdown-grace) expired";
         Map<SnapshotEvents.Sending, Pending> all;
         synchronized (this) {
             all = Map.copyOf(pending);
         }
         all.forEach((progress, each) -> {
-            progress.givenUp(reason);
+            progress.abort(reason);
             each.abort.accept(progress.id(), reason);
         });
     }

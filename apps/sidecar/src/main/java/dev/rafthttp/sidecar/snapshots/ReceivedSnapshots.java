@@ -1,5 +1,6 @@
 package dev.rafthttp.sidecar.snapshots;
 
+import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.util.Failures;
@@ -39,6 +40,7 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
     private static final Duration MIN_AGE = Duration.ofMinutes(5);
 
     private final FileSnapshotStore store;
+private final RateLimitedLogger deletionLog = new RateLimitedLogger(ReceivedSnapshots.class);
 
     /** A file without an entry has one reference, from an unknown member. */
     private final Map<FileSnapshotStore.Key, References> references = new HashMap<>();
@@ -135,7 +137,7 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
                         + " bytes from member " + sender + ", and the last " + free
                         + " bytes are kept for other members");
             }
-            discard(evictable.get(0), "its space is needed");
+            discard(evictable.get(0), "evicted to free space");
         }
     }
 
@@ -145,7 +147,7 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
         if (store.freeBytes() + evictable.stream().mapToLong(Stored::bytes).sum() >= neededBytes) {
             for (Stored file : evictable) {
                 if (store.freeBytes() < neededBytes) {
-                    discard(file, "its space is needed");
+                    discard(file, "evicted to free space");
                 }
             }
         }
@@ -167,11 +169,11 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
         try {
             for (Stored file : list()) {
                 if (isOlder(file, age)) {
-                    discard(file, "it is older than the maximum age");
+                    discard(file, "expired");
                 }
             }
         } catch (IOException e) {
-            LOG.warn("old snapshot data cannot be deleted: {}", Failures.brief(e));
+            LOG.warn("failed to delete expired snapshot data: {}", Failures.brief(e));
         }
     }
 
@@ -179,14 +181,13 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
         return file.lastModified().plus(age).isBefore(Instant.now()) && !arriving.contains(file.key());
     }
 
-    private void discard(Stored file, String why) throws IOException {
+    private void discard(Stored file, String reason) throws IOException {
         references.remove(file.key());
         if (store.delete(file.key())) {
-            LOG.warn(
-                    "deleted the snapshot data {}, which the node has left since {}: {}",
+            deletionLog.warn("deleted snapshot data {} (stored at {}): {}",
                     SnapshotIds.of(file.key()),
                     file.lastModified(),
-                    why);
+                    reason);
         }
     }
 

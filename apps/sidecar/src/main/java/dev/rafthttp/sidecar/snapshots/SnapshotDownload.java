@@ -97,8 +97,7 @@ final class SnapshotDownload {
                         response,
                         callback,
                         HttpStatus.RANGE_NOT_SATISFIABLE_416,
-                        "Range " + requested.get() + ": expected bytes=FIRST-LAST of snapshot data of " + version.size
-                                + " bytes, the first at 0");
+                        "range " + requested.get() + " is not satisfiable: the snapshot data has " + version.size + " bytes");
                 return;
             }
             ByteRange range = satisfiable.get(0);

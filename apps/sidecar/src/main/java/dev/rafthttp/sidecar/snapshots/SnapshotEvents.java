@@ -38,8 +38,8 @@ public final class SnapshotEvents implements TransportListener {
             private volatile @Nullable Supplier<PeerStatus> status;
 
             @Override
-            public void started(Supplier<PeerStatus> given) {
-                status = given;
+            public void started(Supplier<PeerStatus> supplier) {
+                status = supplier;
             }
 
             @Override
@@ -49,7 +49,7 @@ public final class SnapshotEvents implements TransportListener {
                     sending.stream()
                             .filter(each -> each.id.equals(id))
                             .findFirst()
-                            .ifPresent(each -> each.moved(progress));
+                            .ifPresent(each -> each.update(progress));
                 } else {
                     events.snapshotReceiving(
                             peer, progress.group(), running(id, peer, progress, progress.totalBytes()));
@@ -116,10 +116,10 @@ public final class SnapshotEvents implements TransportListener {
                 0,
                 Map.of(),
                 Optional.empty());
-        Sending begun = new Sending(snapshot, queued);
-        begun.moved(queued);
-        sending.add(begun);
-        return begun;
+        Sending started = new Sending(snapshot, queued);
+        started.update(queued);
+        sending.add(started);
+        return started;
     }
 
     /** Publishes the events of one outgoing snapshot. Synchronized, so that no progress event follows the final one. */
@@ -132,7 +132,7 @@ public final class SnapshotEvents implements TransportListener {
         private OptionalLong total;
 
         private SnapshotProgress last;
-        private boolean isOver;
+        private boolean isDone;
 
         private Sending(Envelope snapshot, SnapshotProgress queued) {
             this.snapshot = snapshot;
@@ -146,8 +146,8 @@ public final class SnapshotEvents implements TransportListener {
             return id;
         }
 
-        private synchronized void moved(SnapshotProgress progress) {
-            if (!isOver) {
+        private synchronized void update(SnapshotProgress progress) {
+            if (!isDone) {
                 last = progress;
                 JsonObject data = running(id, peer, progress, total);
                 data.addProperty("state", "sending");
@@ -168,7 +168,7 @@ public final class SnapshotEvents implements TransportListener {
 
         /** Stops publishing progress, because the snapshot is sent as an ordinary message instead. */
         synchronized void withdrawn() {
-            isOver = true;
+            isDone = true;
             sending.remove(this);
             events.snapshotWithdrawn(id);
         }
@@ -180,16 +180,16 @@ public final class SnapshotEvents implements TransportListener {
         }
 
         /** Fails the snapshot, and reports the failure to Raft on behalf of the transport. */
-        synchronized void givenUp(String reason) {
-            if (!isOver) {
+        synchronized void abort(String reason) {
+            if (!isDone) {
                 events.snapshot(snapshot, SnapshotStatus.FAILURE, Optional.of(reason));
                 failed(reason);
             }
         }
 
         private void end(String state, JsonObject data) {
-            if (!isOver) {
-                isOver = true;
+            if (!isDone) {
+                isDone = true;
                 sending.remove(this);
                 data.addProperty("state", state);
                 events.snapshotEnded(id, data);

@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SnapshotPost implements RequestBody.Sink, NodeFrameDecoder.Sink {
     private static final String FORMAT =
-            "; the body is a big-endian u64 length, that many bytes of a message, and the data";
+            "; the body must be a big-endian u64 length, the MsgSnap, and the snapshot data";
 
     private final Request request;
     private final Response response;
@@ -89,12 +89,12 @@ final class SnapshotPost implements RequestBody.Sink, NodeFrameDecoder.Sink {
         try {
             UrlEncoded.decodeUtf8To(query, fields);
         } catch (IllegalArgumentException e) {
-            throw new IllegalArgumentException("the query is not percent-encoded UTF-8: expected ?file=NAME", e);
+            throw new IllegalArgumentException("invalid query: not percent-encoded UTF-8", e);
         }
         List<String> names = fields.getValuesOrEmpty("file");
         // Reject unknown parameters, because a typo would send a snapshot without data.
         if (names.size() > 1 || fields.getSize() != names.size()) {
-            throw new IllegalArgumentException("query " + query + ": expected ?file=NAME, or none");
+            throw new IllegalArgumentException("invalid query " + query + ": only a single file parameter is supported");
         }
         return names.stream().findFirst();
     }
@@ -112,13 +112,13 @@ final class SnapshotPost implements RequestBody.Sink, NodeFrameDecoder.Sink {
     @Override
     public boolean bytes(ByteBuffer arrived) {
         try {
-            return take(arrived);
+            return consume(arrived);
         } catch (FrameTooLargeException e) {
             reject(HttpStatus.PAYLOAD_TOO_LARGE_413, e.getMessage() + FORMAT);
         } catch (CorruptFrameException e) {
             reject(HttpStatus.BAD_REQUEST_400, e.getMessage() + FORMAT);
         } catch (MemoryLimitException e) {
-            busy(e.getMessage() + ": send a smaller message, or try again later");
+            rejectUnavailable(e.getMessage() + "; send a smaller message or retry later");
         } catch (IllegalArgumentException e) {
             reject(Json.statusOf(e), String.valueOf(e.getMessage()));
         }
@@ -128,13 +128,12 @@ final class SnapshotPost implements RequestBody.Sink, NodeFrameDecoder.Sink {
     /**
      * Returns whether to continue reading. Reading stops after the frame or, if a file is specified, after the body.
      */
-    private boolean take(ByteBuffer arrived) {
+    private boolean consume(ByteBuffer arrived) {
         if (message == null) {
             decoder.decode(arrived, this);
         }
         if (file.isPresent() && arrived.hasRemaining()) {
-            throw new IllegalArgumentException("the body goes on at offset " + decoder.offset()
-                    + ": expected only a frame, because a file is named");
+            throw new IllegalArgumentException("unexpected data at offset " + decoder.offset() + ": with ?file, the body must contain only the message frame");
         }
         if (message == null || file.isPresent()) {
             return true;
@@ -147,9 +146,7 @@ final class SnapshotPost implements RequestBody.Sink, NodeFrameDecoder.Sink {
     public void end() {
         try {
             if (message == null) {
-                throw new IllegalArgumentException("the body ends at offset " + decoder.offset()
-                        + ", within its first frame: expected a big-endian u64 length, a Message of type MsgSnap,"
-                        + " and the snapshot data");
+                throw new IllegalArgumentException("truncated first frame: body ends at offset " + decoder.offset() + FORMAT);
             }
             send(message, BufferUtil.EMPTY_BUFFER);
         } catch (IllegalArgumentException e) {
@@ -198,7 +195,7 @@ final class SnapshotPost implements RequestBody.Sink, NodeFrameDecoder.Sink {
     /** Responds with 502 after a failed transfer, unless a response was already sent. */
     void fail(String id, String reason) {
         JsonObject error = SnapshotIds.json(id);
-        error.addProperty("error", "the snapshot was not sent: " + reason);
+        error.addProperty("error", "failed to send snapshot: " + reason);
         respondEarly(HttpStatus.BAD_GATEWAY_502, error);
     }
 
@@ -208,7 +205,7 @@ final class SnapshotPost implements RequestBody.Sink, NodeFrameDecoder.Sink {
     }
 
     /** Rejects the request with 503 and {@code Retry-After}. */
-    void busy(String error) {
+    void rejectUnavailable(String error) {
         response.getHeaders().put(HttpHeader.RETRY_AFTER, 1L);
         reject(HttpStatus.SERVICE_UNAVAILABLE_503, error);
     }

@@ -93,8 +93,7 @@ public final class SnapshotsApi extends Handler.Abstract {
                     response,
                     callback,
                     HttpStatus.BAD_REQUEST_400,
-                    path + ": expected " + PATH + "/TERM-INDEX, or in a group GROUP-TERM-INDEX, all decimal, below"
-                            + " 2^64 and without padding, as in the metadata of the MsgSnap");
+                    "invalid snapshot path " + path + ": expected " + PATH + "/[GROUP-]TERM-INDEX with unpadded 64-bit decimal numbers");
         } else if (!HttpMethod.DELETE.is(request.getMethod())) {
             try {
                 SnapshotDownload.open(received.path(key.get())).respond(request, response, callback);
@@ -114,7 +113,6 @@ public final class SnapshotsApi extends Handler.Abstract {
                 response,
                 callback,
                 HttpStatus.NOT_FOUND_404,
-                "there is no snapshot data " + path + ": expected the group, if any, and the term and index of a"
-                        + " MsgSnap that came and has not been deleted");
+                "snapshot data not found: " + path);
     }
 }

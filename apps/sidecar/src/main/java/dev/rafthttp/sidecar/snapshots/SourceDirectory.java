@@ -35,21 +35,19 @@ public final class SourceDirectory {
     /** @throws IllegalArgumentException if the name is invalid or does not refer to a readable regular file */
     SnapshotSource open(String name) {
         Path from = directory.orElseThrow(
-                () -> RejectedRequestException.forbidden("no files are read: expected a start with " + OPTION));
-        if (!NAME.matcher(name).matches() || name.equalsIgnoreCase(LOCK)) {
-            throw new IllegalArgumentException("file \"" + name + "\": expected the name of a file in " + OPTION
-                    + ", of letters, digits, _, . and -, that begins with neither . nor -");
+                () -> RejectedRequestException.forbidden("cannot send a snapshot file: " + OPTION + " is not set"));
+        if (name.equalsIgnoreCase(LOCK)) { throw new IllegalArgumentException("invalid file name \"" + name + "\": it is reserved for the lock file"); } if (!NAME.matcher(name).matches()) { throw new IllegalArgumentException("invalid file name \"" + name + "\": expected letters, digits, '_', '.' and '-', not starting with '.' or '-'");
         }
         Path file = from.resolve(name);
         if (!Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
             throw new IllegalArgumentException(
-                    "file \"" + name + "\": expected a regular file in " + from + ", and no link, pipe or device");
+                    "cannot send file " + file + ": it is missing or not a regular file");
         }
         try {
             return SnapshotSource.of(FileChannel.open(file, StandardOpenOption.READ, LinkOption.NOFOLLOW_LINKS));
         } catch (IOException e) {
             throw new IllegalArgumentException(
-                    "file \"" + name + "\": expected one that can be read, but " + Failures.brief(e), e);
+                    "cannot read file " + file + ": " + Failures.brief(e), e);
         }
     }
 }

@@ -28,7 +28,7 @@ final class Spool implements SnapshotSource {
     private static final int BUFFER_BYTES = 64 << 10;
 
     /** Reservation increment if the size is unknown. */
-    private static final long STRIDE_BYTES = 4 << 20;
+    private static final long RESERVATION_BYTES = 4 << 20;
 
     private enum State {
         NEW,
@@ -109,7 +109,7 @@ final class Spool implements SnapshotSource {
         }
         try {
             if (size() < 0 ? written + BUFFER_BYTES > reserved : file == null) {
-                long more = size() < 0 ? STRIDE_BYTES : size();
+                long more = size() < 0 ? RESERVATION_BYTES : size();
                 space.reserve(more);
                 reserved += more;
             }
@@ -118,8 +118,7 @@ final class Spool implements SnapshotSource {
             }
             return file;
         } catch (IOException e) {
-            LOG.info(
-                    "snapshot data is not spooled from byte {} on, and cannot be sent again: {}",
+            LOG.debug("cannot spool snapshot data from offset {}; streaming without retries: {}",
                     written,
                     Failures.brief(e));
             return null;

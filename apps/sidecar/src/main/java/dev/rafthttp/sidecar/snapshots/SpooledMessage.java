@@ -178,7 +178,7 @@ final class SpooledMessage implements AutoCloseable {
 
             target.limit(Math.min(count, target.position() + IO_BYTES));
             if (file().read(target, position + target.position()) < 0) {
-                throw new EOFException("spool file ended before its size of " + bytes + " bytes");
+                throw new EOFException("spool file is shorter than the expected " + bytes + " bytes");
             }
         }
         return target.array();

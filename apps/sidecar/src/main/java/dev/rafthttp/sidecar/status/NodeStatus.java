@@ -98,7 +98,7 @@ public final class NodeStatus implements AdminApi.Subject {
     public Optional<String> notReady() {
         return attachment.isAttached()
                 ? Optional.empty()
-                : Optional.of("no node is attached: expected " + link.expected());
+                : Optional.of("no node is attached; waiting for " + link.attachCondition());
     }
 
     @Override
@@ -149,19 +149,19 @@ public final class NodeStatus implements AdminApi.Subject {
                         () -> attachment.isAttached() ? 1 : 0),
                 Collectors.gauge(
                         "rafthttp_node_waiting_messages",
-                        "Received messages that wait for the node",
+                        "Received messages queued for the node",
                         () -> attachment.status().messages()),
                 Collectors.gauge(
                         "rafthttp_node_backpressured_messages",
-                        "Messages under backpressure, whose streams and posts are not read meanwhile",
+                        "Received messages waiting for queue space, each pausing its stream or post",
                         () -> attachment.status().backpressured()),
                 Collectors.counter(
                         "rafthttp_node_taken_messages_total",
-                        "Messages that were handed over to the node",
+                        "Messages delivered to the node",
                         () -> attachment.status().taken()),
                 Collectors.counter(
                         "rafthttp_node_in_doubt_messages_total",
-                        "Messages that were being written when the connection of the reader was lost",
+                        "Messages being written when the node's connection was lost",
                         () -> attachment.status().inDoubt()),
                 Collectors.counter(
                         "rafthttp_node_rejected_messages_total",
@@ -173,7 +173,7 @@ public final class NodeStatus implements AdminApi.Subject {
                         () -> attachment.status().discarded()),
                 Collectors.counter(
                         "rafthttp_node_dropped_messages_total",
-                        "Messages of the node that were not sent, because they break a rule or are to no peer",
+                        "Outgoing messages dropped because they are invalid or their peer is unknown",
                         counter -> outgoing.unsent()
                                 .counts()
                                 .forEach((reason, messages) -> counter.add(messages, reason.label())),

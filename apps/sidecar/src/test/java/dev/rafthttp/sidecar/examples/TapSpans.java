@@ -24,14 +24,14 @@ public final class TapSpans {
             if (line.has("missed")) {
                 open.clear();
             } else {
-                saw(
+                onMessage(
                         line.getAsJsonObject("message"),
                         Instant.parse(line.get("time").getAsString()));
             }
         });
     }
 
-    private void saw(JsonObject message, Instant time) {
+    private void onMessage(JsonObject message, Instant time) {
         String type = message.get("type").getAsString();
         String from = message.get("from").getAsString();
         String to = message.get("to").getAsString();

@@ -101,7 +101,7 @@ class CallbackLimitTest {
     }
 
     @Test
-    void shouldBoundPostsWhenThereIsABacklog() throws Exception {
+    void shouldLimitPostSizeWhenDrainingBacklog() throws Exception {
         deliver((bytes, indexes) -> 204, IntStream.generate(() -> 10_000).limit(30));
 
         assertThat(taken).hasSize(30).isSorted();
@@ -110,7 +110,7 @@ class CallbackLimitTest {
 
     @ParameterizedTest
     @ValueSource(ints = {400, 413, 503})
-    void shouldLoseOnlyTheLargeMessageThatNodeRejects(int status) throws Exception {
+    void shouldDropOnlyRejectedLargeMessage(int status) throws Exception {
         deliver((bytes, indexes) -> bytes > 100_000 ? status : 204, IntStream.of(10, 10, 10, 100_000, 10));
 
         assertThat(taken).containsExactly(0L, 1L, 2L, 4L);
@@ -126,7 +126,7 @@ class CallbackLimitTest {
     }
 
     @Test
-    void shouldDetachIdleNodeWhenItStopsAndKeepNothingForTheNext() throws Exception {
+    void shouldDetachAndDropMessagesWhenIdleNodeStops() throws Exception {
         deliver((bytes, indexes) -> 204, IntStream.empty());
 
         node.stop();

@@ -27,8 +27,8 @@ import org.junit.jupiter.api.Test;
 
 /** Tests posting to a node whose responses never complete. */
 class CallbackPosterTest {
-    private static final Duration LIMIT = Duration.ofSeconds(20);
-    private static final long WHOLE_POST_MILLIS = 300;
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
+    private static final long POST_TIMEOUT_MILLIS = 300;
 
     private final NodeAttachment attachment = Parts.attachment();
     private final ExecutorService threads = Executors.newCachedThreadPool();
@@ -42,13 +42,13 @@ class CallbackPosterTest {
     }
 
     /** Responds to every post with the headers, then writes single bytes often enough to avoid the idle timeout. */
-    private URI dripping(String headers) throws IOException {
+    private URI tricklingServer(String headers) throws IOException {
         ServerSocket node = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
         threads.execute(() -> {
             while (!closed) {
                 try {
                     Socket connection = node.accept();
-                    threads.execute(() -> drip(connection, headers));
+                    threads.execute(() -> trickle(connection, headers));
                 } catch (IOException e) {
                     throw new AssertionError(e);
                 }
@@ -57,7 +57,7 @@ class CallbackPosterTest {
         return URI.create("http://127.0.0.1:" + node.getLocalPort() + "/take");
     }
 
-    private void drip(Socket connection, String headers) {
+    private void trickle(Socket connection, String headers) {
         try (connection) {
             InputStream in = connection.getInputStream();
             if (in.read() < 0) {
@@ -69,10 +69,10 @@ class CallbackPosterTest {
                 connection.getOutputStream().write('x');
                 return closed;
             });
-        } catch (IOException hungUp) {
+        } catch (IOException aborted) {
             // Expected: the poster aborts the exchange.
-        } catch (RuntimeException hungUp) {
-            assertThat(hungUp).hasRootCauseInstanceOf(IOException.class);
+        } catch (RuntimeException aborted) {
+            assertThat(aborted).hasRootCauseInstanceOf(IOException.class);
         }
     }
 
@@ -84,43 +84,43 @@ class CallbackPosterTest {
     }
 
     @Test
-    void shouldProbeAgainWhenTheResponseToAPostDripsForEver() throws Exception {
-        URI url = dripping("HTTP/1.1 500 Never\r\nContent-Length: 1000000\r\n\r\n");
+    void shouldProbeAgainWhenResponseNeverCompletes() throws Exception {
+        URI url = tricklingServer("HTTP/1.1 500 Never\r\nContent-Length: 1000000\r\n\r\n");
         try (CallbackPoster poster =
-                new CallbackPoster(url, Optional.empty(), Optional.empty(), attachment, WHOLE_POST_MILLIS)) {
+                new CallbackPoster(url, Optional.empty(), Optional.empty(), attachment, POST_TIMEOUT_MILLIS)) {
             poster.start();
 
-            await().atMost(LIMIT).until(() -> posts.get() >= 2);
+            await().atMost(TIMEOUT).until(() -> posts.get() >= 2);
             assertThat(attachment.isAttached()).isFalse();
         }
     }
 
     @Test
-    void shouldLogTheCauseButNotTheQueryWhenTheNodeIsDown() {
+    void shouldLogCauseWithoutQueryWhenNodeIsDown() {
         URI node = FreeUrls.next().resolve("/take");
         try (LogLines log = LogLines.of(CallbackPoster.class);
                 CallbackPoster poster = new CallbackPoster(
                         URI.create(node + "?token=secret"), Optional.empty(), Optional.empty(), attachment)) {
             poster.start();
 
-            await().atMost(LIMIT).until(() -> !log.warnings().isEmpty());
+            await().atMost(TIMEOUT).until(() -> !log.warnings().isEmpty());
             assertThat(log.warnings().get(0))
                     .startsWith("cannot post to the node at " + node + ": ConnectException: Connection refused;");
-            assertThat(poster.expected()).doesNotContain("secret");
+            assertThat(poster.attachCondition()).doesNotContain("secret");
         }
     }
 
     @Test
     void shouldCountMessageAsDeliveredWhenSuccessResponseNeverEnds() throws Exception {
-        URI url = dripping("HTTP/1.1 200 OK\r\nContent-Length: 1000000\r\n\r\n");
+        URI url = tricklingServer("HTTP/1.1 200 OK\r\nContent-Length: 1000000\r\n\r\n");
         try (CallbackPoster poster =
-                new CallbackPoster(url, Optional.empty(), Optional.empty(), attachment, 3 * WHOLE_POST_MILLIS)) {
+                new CallbackPoster(url, Optional.empty(), Optional.empty(), attachment, 3 * POST_TIMEOUT_MILLIS)) {
             poster.start();
 
-            await().atMost(LIMIT).until(attachment::isAttached);
+            await().atMost(TIMEOUT).until(attachment::isAttached);
             attachment.put(new Envelope(new MemberId(1), 0, message(1)));
 
-            await().atMost(LIMIT).until(() -> posts.get() >= 3);
+            await().atMost(TIMEOUT).until(() -> posts.get() >= 3);
             assertThat(attachment.status()).isEqualTo(new NodeAttachment.Status(0, 0, 1, 0, 0, 0));
             assertThat(attachment.isAttached()).isTrue();
         }

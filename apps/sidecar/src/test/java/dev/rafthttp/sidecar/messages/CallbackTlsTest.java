@@ -31,11 +31,11 @@ class CallbackTlsTest {
     private final Queue<String> received = new ConcurrentLinkedQueue<>();
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @Test
-    void shouldPostWithTheTokenWhenTheNodeHasACertificateOfTheTrustedCa() throws Exception {
-        PeerTls files = new TestCa("ca").mutual(folder, "node", "127.0.0.1");
+    void shouldPostWithTokenOverTls() throws Exception {
+        PeerTls files = new TestCa("ca").mutual(directory, "node", "127.0.0.1");
         HttpsServer node = HttpsServer.create(new InetSocketAddress(InetAddress.getByName("127.0.0.1"), 0), 0);
         node.setHttpsConfigurator(new HttpsConfigurator(TlsContexts.load(files)));
         node.createContext("/take", exchange -> {
@@ -46,7 +46,7 @@ class CallbackTlsTest {
         });
         node.start();
         NodeAttachment attachment = Parts.attachment();
-        TokenFile token = TokenFile.read(Files.writeString(folder.resolve("token"), "secret"));
+        TokenFile token = TokenFile.read(Files.writeString(directory.resolve("token"), "secret"));
         TrustedCa trusted = TrustedCa.read(files.trustedCaFile().orElseThrow());
         URI url = URI.create("https://127.0.0.1:" + node.getAddress().getPort() + "/take");
         try (CallbackPoster poster = new CallbackPoster(url, Optional.of(token), Optional.of(trusted), attachment)) {

@@ -32,7 +32,7 @@ class DropReportsTest {
     }
 
     @Test
-    void shouldTellTheFirstDropAtOnceAndTheOthersTogetherWhenManyFollow() {
+    void shouldReportFirstDropImmediatelyAndCoalesceLaterDrops() {
         for (int i = 0; i < 1000; i++) {
             drop(7 + i % 3);
         }
@@ -47,7 +47,7 @@ class DropReportsTest {
     }
 
     @Test
-    void shouldNameEveryGroupInBoundedEventsWhenThereAreMany() {
+    void shouldSplitEventWhenGroupCountExceedsLimit() {
         for (int group = 1; group <= DropReports.MAX_GROUPS + 3; group++) {
             drop(group);
         }

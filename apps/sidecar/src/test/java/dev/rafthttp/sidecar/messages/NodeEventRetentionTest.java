@@ -26,7 +26,7 @@ class NodeEventRetentionTest {
     private final String begin = log.id(EventLog.Position.START);
 
     @Test
-    void shouldKeepWhatMattersThroughAnOutageOfHours() {
+    void shouldRetainOtherEventsDuringLongOutage() {
         events.snapshot(
                 new Envelope(C, Envelope.NO_GROUP, Message.getDefaultInstance()),
                 SnapshotStatus.FAILURE,
@@ -42,7 +42,7 @@ class NodeEventRetentionTest {
     }
 
     @Test
-    void shouldKeepSnapshotsWhenAPeerComesAndGoesForEver() {
+    void shouldRetainSnapshotEventsWhenPeerFlaps() {
         events.snapshot(
                 new Envelope(C, Envelope.NO_GROUP, Message.getDefaultInstance()),
                 SnapshotStatus.FAILURE,
@@ -59,9 +59,9 @@ class NodeEventRetentionTest {
     }
 
     @Test
-    void shouldKeepEveryEndWhenAllSnapshotsOfGroupsFailAtOnce() {
-        int underWay = 1024 + 512;
-        for (int group = 1; group <= underWay; group++) {
+    void shouldRetainAllStatusEventsWhenAllGroupSnapshotsFail() {
+        int inFlight = 1024 + 512;
+        for (int group = 1; group <= inFlight; group++) {
             events.snapshot(
                     new Envelope(B, group, Message.getDefaultInstance()), SnapshotStatus.FAILURE, Optional.empty());
             events.snapshotEnded("b-" + group + "-1-7", progress("failed"));
@@ -70,11 +70,11 @@ class NodeEventRetentionTest {
         assertThat(names(pages(begin)))
                 .doesNotContain("missed")
                 .filteredOn("snapshot-status"::equals)
-                .hasSize(underWay);
+                .hasSize(inFlight);
     }
 
     @Test
-    void shouldCountAsMissedOnlyWhatIsBehindTheLastThatWasSeen() {
+    void shouldCountOnlyUnseenEventsAsMissed() {
         for (int time = 0; time < EventLog.CAPACITY + 10; time++) {
             events.unreachable(B);
             events.active(B, time % 2 == 0);
@@ -86,7 +86,7 @@ class NodeEventRetentionTest {
     }
 
     @Test
-    void shouldTellAReaderOnlyWhatItHasNotSeen() {
+    void shouldReturnOnlyUnseenEvents() {
         events.active(B, true);
         EventPages reader = log.pages(null);
         String first = text(reader);
@@ -101,7 +101,7 @@ class NodeEventRetentionTest {
     }
 
     @Test
-    void shouldReplaceTheProgressOfASnapshotByItsEnd() {
+    void shouldReplaceSnapshotProgressWithFinalEvent() {
         events.snapshotSending("b-1-7", progress("sending"));
         events.snapshotSending("c-1-7", progress("sending"));
         events.snapshotSending("b-1-7", progress("sending"));
@@ -114,7 +114,7 @@ class NodeEventRetentionTest {
     }
 
     @Test
-    void shouldWaitForNothingBehindAnIdThatWasNeverGivenOut() {
+    void shouldDeliverNewEventsWhenLastEventIdIsInFuture() {
         events.active(B, true);
         EventPages reader = log.pages(log.id(new EventLog.Position(1_000, 1_000)));
         assertThat(names(text(reader))).containsExactly("run");
@@ -125,11 +125,11 @@ class NodeEventRetentionTest {
     }
 
     @Test
-    void shouldNameAnIdThatIsNone() {
-        for (String wrong : List.of("", "seven", "1a-77", begin + "-", "99999999999999999999-1-1")) {
-            assertThatThrownBy(() -> log.pages(wrong))
+    void shouldRejectMalformedLastEventId() {
+        for (String invalid : List.of("", "seven", "1a-77", begin + "-", "99999999999999999999-1-1")) {
+            assertThatThrownBy(() -> log.pages(invalid))
                     .isInstanceOf(IllegalArgumentException.class)
-                    .hasMessageContaining("Last-Event-ID " + wrong + ": expected");
+                    .hasMessageContaining("Last-Event-ID " + invalid + ": expected");
         }
     }
 

@@ -16,13 +16,13 @@ class NodeEventsTest {
     private final NodeEvents events = new NodeEvents(log, MemberId.parse("a"), new MemberNames(Map.of()));
 
     @Test
-    void shouldTellWhetherAPeerIsSlowWithWhatWasMeasured() {
+    void shouldIncludeMeasurementsInSlowPeerEvents() {
         events.slow(PEER, new LinkStatus(true, 1.25, 52_000_000, 2_000_000, 1));
         events.slow(PEER, new LinkStatus(false, 0.02, 3_000_000, 2_000_000, 0));
 
-        List<EventLog.Event> told = log.after(EventLog.Position.START).events();
-        assertThat(told).extracting(EventLog.Event::kind).containsExactly("peer-slow", "peer-recovered");
-        assertThat(told.get(0).data())
+        List<EventLog.Event> reported = log.after(EventLog.Position.START).events();
+        assertThat(reported).extracting(EventLog.Event::kind).containsExactly("peer-slow", "peer-recovered");
+        assertThat(reported.get(0).data())
                 .startsWith("{\"peer\":\"b\",\"score\":1.25,\"delayNanos\":52000000,\"baselineNanos\":2000000,"
                         + "\"lostStreams\":1,\"time\":\"");
     }

@@ -97,7 +97,7 @@ class NodeInboxTest {
     }
 
     @Test
-    void shouldGiveOnePeerAllTheCapacity() {
+    void shouldAllowSinglePeerToUseFullCapacity() {
         flood.fill(10);
 
         assertThat(inbox.size()).isEqualTo(MESSAGES);
@@ -107,7 +107,7 @@ class NodeInboxTest {
     }
 
     @Test
-    void shouldLetAMessagePassTheFloodOfAnotherPeer() {
+    void shouldDeliverMessageAheadOfFloodFromAnotherPeer() {
         flood.fill(1000);
         other.send(10);
 
@@ -116,7 +116,7 @@ class NodeInboxTest {
     }
 
     @Test
-    void shouldCountAForwardedMessageForThePeerThatSentIt() {
+    void shouldChargeForwardedMessageToForwardingPeer() {
         for (int i = 0; i < MESSAGES; i++) {
             inbox.put(new Envelope(flood.peer, 0, message(other.peer, i, 1000)));
         }
@@ -129,7 +129,7 @@ class NodeInboxTest {
     /** Small messages reach the count limit first, and large ones the byte limit. */
     @ParameterizedTest
     @ValueSource(ints = {1000, 100_000})
-    void shouldGiveTheNodeAsManyBytesOfEachPeer(int size) {
+    void shouldDequeueEqualBytesPerPeer(int size) {
         List<Message> taken = new ArrayList<>();
         for (int i = 0; i < 200; i++) {
             flood.fill(size);
@@ -142,7 +142,7 @@ class NodeInboxTest {
     }
 
     @Test
-    void shouldTakeAMessageAboveTheBoundWhileAnotherPeerKeepsTheInboxFull() {
+    void shouldAcceptLargeMessageWhileAnotherPeerFillsInbox() {
         flood.fill(1000);
         other.send(2 * BYTES);
 
@@ -152,7 +152,7 @@ class NodeInboxTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
-    void shouldKeepTheBoundsAndTheOrderOfEachPeer(long seed) {
+    void shouldPreserveLimitsAndPerPeerOrder(long seed) {
         Random random = new Random(seed);
         List<Stream> streams = IntStream.rangeClosed(1, 7).mapToObj(Stream::new).toList();
         List<Message> taken = new ArrayList<>();
@@ -196,7 +196,7 @@ class NodeInboxTest {
 
     @ParameterizedTest
     @EnumSource(names = {"MsgApp", "MsgProp"})
-    void shouldLetHeartbeatsOvertakeTheDataOfTheSamePeer(MessageType data) {
+    void shouldPrioritizeHeartbeatsOverDataFromSamePeer(MessageType data) {
         long sent = 0;
         while (inbox.backpressured() == 0) {
             inbox.put(new Envelope(
@@ -252,7 +252,7 @@ class NodeInboxTest {
     }
 
     @Test
-    void shouldBoundTheMemoryWhenEachMessageHasAnotherGroup() {
+    void shouldBoundMemoryWhenEveryMessageHasDifferentGroup() {
         long admitted = LongStream.rangeClosed(1, BYTES)
                 .takeWhile(group -> putInGroup(group, MessageType.MsgHeartbeat, 0))
                 .count();

@@ -40,7 +40,7 @@ class ObjectSplitterTest implements ObjectSplitter.Handler {
     }
 
     @Test
-    void shouldCutTheSameObjectsWhereverTheBytesAreCut() {
+    void shouldSplitObjectsRegardlessOfChunkBoundaries() {
         String body = "{\"a\":\"}\\\"{é\"}\n{\"b\":{\"c\":[{}]}} {}\r\n\t{\"d\\\\\":1}";
         byte[] all = body.getBytes(StandardCharsets.UTF_8);
         for (int cut = 0; cut <= all.length; cut++) {
@@ -58,7 +58,7 @@ class ObjectSplitterTest implements ObjectSplitter.Handler {
     }
 
     @Test
-    void shouldNameTheOffsetOfWhatIsNoObject() {
+    void shouldReportOffsetOfUnexpectedCharacter() {
         ObjectSplitter splitter = splitter();
 
         assertThatThrownBy(() -> splitter.split(bytes("{} {}, {}")))
@@ -69,7 +69,7 @@ class ObjectSplitterTest implements ObjectSplitter.Handler {
     }
 
     @Test
-    void shouldSkipOversizedObjectAndReportItsTopLevelFields() {
+    void shouldSkipOversizedObjectAndReportTopLevelFields() {
         splitter().split(bytes("{}{\"a\":[\"" + "x".repeat(MAX_BYTES) + "\"],\"to\":7}{}"));
 
         assertThat(objects).containsExactly("0 {}", "59 {}");
@@ -81,7 +81,7 @@ class ObjectSplitterTest implements ObjectSplitter.Handler {
     }
 
     @Test
-    void shouldSayThatAnObjectIsCut() {
+    void shouldDetectTruncatedObject() {
         ObjectSplitter splitter = splitter();
 
         splitter.split(bytes(" {\"a\":\"}\""));
@@ -91,7 +91,7 @@ class ObjectSplitterTest implements ObjectSplitter.Handler {
     }
 
     @Test
-    void shouldRefuseASmallObjectWhenItsValuesWouldFillTheHeap() {
+    void shouldRejectSmallObjectWithTooManyValues() {
         ByteBuffer entries = StandardCharsets.UTF_8.encode("{\"entries\":[" + "{},".repeat(10_000) + "{}]}");
 
         large().split(entries);
@@ -100,7 +100,7 @@ class ObjectSplitterTest implements ObjectSplitter.Handler {
     }
 
     @Test
-    void shouldHaveNoCapacityWhileAnotherBodyHoldsAnUnfinishedObject() {
+    void shouldRejectObjectWhileAnotherBodyHoldsQuota() {
         ByteBuffer unfinished = StandardCharsets.UTF_8.encode("{\"context\":\"" + "A".repeat(400_000));
         ObjectSplitter first = large();
         first.split(unfinished.duplicate());

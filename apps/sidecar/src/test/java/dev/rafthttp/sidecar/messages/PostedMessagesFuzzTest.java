@@ -49,7 +49,7 @@ public class PostedMessagesFuzzTest {
     /** The response to a body, and the messages sent before it. */
     private record Outcome(int status, JsonObject responseBody, List<Object> sent) {
         /** Compares outcomes, ignoring the error text, which depends on how much of the body has arrived. */
-        boolean isLike(Outcome other) {
+        boolean matches(Outcome other) {
             return sent.equals(other.sent)
                     && responseBody.get("accepted").equals(other.responseBody.get("accepted"))
                     && responseBody.get("dropped").equals(other.responseBody.get("dropped"))
@@ -85,14 +85,14 @@ public class PostedMessagesFuzzTest {
 
     @ParameterizedTest
     @ArgumentsSource(FuzzCorpus.class)
-    void shouldSendAndRespondAlikeWhereverTheBodyIsCut(byte[] input) {
+    void shouldProduceSameOutcomeRegardlessOfChunkBoundaries(byte[] input) {
         fuzzerTestOneInput(input);
     }
 
     private static void check(byte[] input, Function<PostedMessages, RequestBody.Sink> format) {
         Outcome whole = post(List.of(input), format);
         Outcome cut = post(RandomChunks.of(input), format);
-        if (!whole.isLike(cut)) {
+        if (!whole.matches(cut)) {
             throw new AssertionError("whole: " + whole + "\ncut: " + cut);
         }
         assertThat(whole.responseBody.get("accepted").getAsLong()).isEqualTo(whole.sent.size());
@@ -105,16 +105,16 @@ public class PostedMessagesFuzzTest {
         List<Integer> statuses = new ArrayList<>();
         List<String> responses = new ArrayList<>();
         HttpFields.Mutable headers = HttpFields.build();
-        Response response = Stubs.of(Response.class, (method, given) -> {
+        Response response = Stubs.of(Response.class, (method, args) -> {
             switch (method) {
-                case "setStatus" -> statuses.add((Integer) given[0]);
+                case "setStatus" -> statuses.add((Integer) args[0]);
                 case "getHeaders" -> {
                     return headers;
                 }
                 case "write" -> {
                     responses.add(
-                            StandardCharsets.UTF_8.decode((ByteBuffer) given[1]).toString());
-                    ((Callback) given[2]).succeeded();
+                            StandardCharsets.UTF_8.decode((ByteBuffer) args[1]).toString());
+                    ((Callback) args[2]).succeeded();
                 }
                 default -> throw new AssertionError(method);
             }
@@ -124,11 +124,11 @@ public class PostedMessagesFuzzTest {
         PostedMessages posted = new PostedMessages(
                 OUTGOING, bytes -> new UnstorableSnapshot(), request(), response, Callback.from(() -> ends[0]++));
         RequestBody.Sink sink = format.apply(posted);
-        boolean goesOn = true;
+        boolean reading = true;
         for (byte[] piece : pieces) {
-            goesOn = goesOn && (piece.length == 0 || sink.bytes(ByteBuffer.wrap(piece)));
+            reading = reading && (piece.length == 0 || sink.bytes(ByteBuffer.wrap(piece)));
         }
-        if (goesOn) {
+        if (reading) {
             sink.end();
         }
         assertThat(ends[0]).isEqualTo(1);
@@ -140,7 +140,7 @@ public class PostedMessagesFuzzTest {
     }
 
     private static Request request() {
-        return Stubs.of(Request.class, (method, given) -> switch (method) {
+        return Stubs.of(Request.class, (method, args) -> switch (method) {
             case "getHeaders" -> HttpFields.EMPTY;
 
             case "getConnectionMetaData" -> NoConnection.META_DATA;
@@ -150,7 +150,7 @@ public class PostedMessagesFuzzTest {
 
     private static Outgoing outgoing() {
         Peers peers = new Peers(
-                Stubs.of(RaftTransport.class, (method, given) -> null),
+                Stubs.of(RaftTransport.class, (method, args) -> null),
                 NODE,
                 ClusterId.parse("cafe"),
                 Dialect.PUSH,
@@ -159,7 +159,7 @@ public class PostedMessagesFuzzTest {
                 List.of(new NodePeer(PEER, List.of(URI.create("http://127.0.0.1:1")), Dialect.PUSH)),
                 Path.of("no-such-folder"));
         RaftTransport transport =
-                Stubs.of(RaftTransport.class, (method, given) -> !method.equals("enqueue") || OFFERED.add(given[0]));
+                Stubs.of(RaftTransport.class, (method, args) -> !method.equals("enqueue") || OFFERED.add(args[0]));
         NodeEvents events = new NodeEvents(new EventLog(), NODE, new MemberNames(Map.of()));
         return Parts.outgoing(NODE, peers, transport, events);
     }

@@ -49,7 +49,7 @@ class ReadersTest {
 
     private final NodeAttachment attachment = Parts.attachment();
     private final Readers readers = new Readers(attachment);
-    private final ExecutorService going = Executors.newSingleThreadExecutor();
+    private final ExecutorService executor = Executors.newSingleThreadExecutor();
     private final Queue<Integer> writes = new ConcurrentLinkedQueue<>();
     private final AtomicInteger handoffs = new AtomicInteger();
 
@@ -60,21 +60,21 @@ class ReadersTest {
 
     @AfterEach
     void stop() {
-        going.shutdownNow();
+        executor.shutdownNow();
     }
 
     /** Stubs the parts of a Jetty interface that a reader uses, including the interfaces that it returns. */
     private <T> T part(Class<T> type, ByteArrayEndPoint connection) {
         HttpFields.Mutable headers = HttpFields.build();
-        Object part = Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (proxy, method, given) -> {
+        Object part = Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (proxy, method, args) -> {
             if (method.getName().equals("write")) {
-                writes.add(((ByteBuffer) given[1]).remaining());
-                ((Callback) given[2]).succeeded();
+                writes.add(((ByteBuffer) args[1]).remaining());
+                ((Callback) args[2]).succeeded();
                 return null;
             }
             if (method.getName().equals("execute")) {
                 handoffs.incrementAndGet();
-                ((Runnable) given[0]).run();
+                ((Runnable) args[0]).run();
                 return null;
             }
             if (method.getReturnType() == boolean.class) {
@@ -99,7 +99,7 @@ class ReadersTest {
         readers.read(part(Request.class, connection), part(Response.class, connection), exchange);
     }
 
-    private void assertTheLastReaderGetsMessages() throws InterruptedException {
+    private void assertLastReaderReceivesMessages() throws InterruptedException {
         assertThat(attachment.isAttached()).isTrue();
         attachment.put(new Envelope(new MemberId(1), 0, message(1)));
         assertThat(attachment.status().messages()).as("left waiting").isZero();
@@ -112,7 +112,7 @@ class ReadersTest {
                 .build();
     }
 
-    private static void meet(AtomicInteger waiting) {
+    private static void rendezvous(AtomicInteger waiting) {
         waiting.decrementAndGet();
         while (waiting.get() > 0) {
             Thread.yield();
@@ -137,7 +137,7 @@ class ReadersTest {
     }
 
     @Test
-    void shouldWriteWhatAnEventLoopHasReadOnceAndWithoutAHandoff() throws Exception {
+    void shouldBatchEventLoopMessagesIntoOneWriteWithoutHandoff() throws Exception {
         Envelope envelope = new Envelope(new MemberId(1), 0, message(1));
         read(new ByteArrayEndPoint());
         writes.clear();
@@ -151,7 +151,7 @@ class ReadersTest {
     }
 
     @Test
-    void shouldQueueWhatDoesNotFitIntoTheWriteOfAnEventLoop() throws Exception {
+    void shouldQueueMessagesExceedingEventLoopWriteLimit() throws Exception {
         Envelope envelope = new Envelope(
                 new MemberId(1),
                 0,
@@ -171,18 +171,18 @@ class ReadersTest {
 
     /** The third reader connects from the completion callback of the first, which the second has just replaced. */
     @Test
-    void shouldSignalTheLastReaderWhenItComesWhileTheSecondTakesOver() throws Exception {
+    void shouldSignalReaderConnectingDuringReplacement() throws Exception {
         ByteArrayEndPoint last = new ByteArrayEndPoint();
         read(new ByteArrayEndPoint(), Callback.from(() -> read(last)));
 
         read(new ByteArrayEndPoint());
 
-        assertTheLastReaderGetsMessages();
+        assertLastReaderReceivesMessages();
     }
 
     /** The new reader connects after the old connection reports EOF, but before the EOF is handled. */
     @Test
-    void shouldKeepTheReaderThatComesWhileTheOlderOnesEndIsNoticed() throws Exception {
+    void shouldKeepNewReaderWhenOldReaderHitsEof() throws Exception {
         ByteArrayEndPoint newer = new ByteArrayEndPoint();
         AtomicBoolean noticed = new AtomicBoolean();
         ByteArrayEndPoint older = new ByteArrayEndPoint() {
@@ -200,22 +200,22 @@ class ReadersTest {
         older.addInputEOF();
 
         assertThat(noticed).isTrue();
-        assertTheLastReaderGetsMessages();
+        assertLastReaderReceivesMessages();
     }
 
     /** The new reader connects from the completion callback of a disconnected reader that is already detached. */
     @Test
-    void shouldSignalTheReaderThatComesWhileTheOlderOneEndsByItself() throws Exception {
+    void shouldSignalReaderConnectingWhileOldReaderCompletes() throws Exception {
         ByteArrayEndPoint older = new ByteArrayEndPoint();
         read(older, Callback.from(() -> read(new ByteArrayEndPoint())));
 
         older.addInputEOF();
 
-        assertTheLastReaderGetsMessages();
+        assertLastReaderReceivesMessages();
     }
 
     @Test
-    void shouldSignalTheReaderThatCameWhileTheOlderOnesConnectionClosed() throws Exception {
+    void shouldSignalNewReaderWhenConnectRacesWithDisconnect() throws Exception {
         LoggerContext logs = (LoggerContext) LoggerFactory.getILoggerFactory();
         logs.getLogger(Readers.class.getPackageName()).setLevel(Level.WARN);
         ByteArrayEndPoint older = new ByteArrayEndPoint();
@@ -225,16 +225,16 @@ class ReadersTest {
             ByteArrayEndPoint newer = new ByteArrayEndPoint();
             int spins = race % SPINS;
             AtomicInteger waiting = new AtomicInteger(2);
-            Future<?> gone = going.submit(() -> {
-                meet(waiting);
+            Future<?> disconnect = executor.submit(() -> {
+                rendezvous(waiting);
                 for (int spin = 0; spin < spins; spin++) {
                     Thread.onSpinWait();
                 }
                 leaving.addInputEOF();
             });
-            meet(waiting);
+            rendezvous(waiting);
             read(newer);
-            gone.get(20, TimeUnit.SECONDS);
+            disconnect.get(20, TimeUnit.SECONDS);
             assertThat(attachment.isAttached()).as("race %d", race).isTrue();
 
             attachment.put(new Envelope(new MemberId(1), 0, message(race)));

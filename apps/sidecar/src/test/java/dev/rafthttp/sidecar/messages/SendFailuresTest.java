@@ -44,7 +44,7 @@ class SendFailuresTest {
     }
 
     @Test
-    void shouldNameInFlightLimitOnlyWhileQueueKeepsOverflowing() {
+    void shouldSuggestInFlightLimitOnlyWhileQueueKeepsOverflowing() {
         overflowAfter(0);
         assertThat(problems()).isEmpty();
 

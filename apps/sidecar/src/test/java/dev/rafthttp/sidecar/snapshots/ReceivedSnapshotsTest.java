@@ -35,23 +35,23 @@ class ReceivedSnapshotsTest {
             .build();
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private final Backpressure raft = new Backpressure(message -> {});
 
     private ReceivedSnapshots snapshotStore() {
-        return new ReceivedSnapshots(new FileSnapshotStore(folder));
+        return new ReceivedSnapshots(new FileSnapshotStore(directory));
     }
 
     /** Receives a snapshot in the same way as the transport. */
     private void receive(ReceivedSnapshots snapshotStore, Message snapshot, int bytes) throws IOException {
         MemberId sender = new MemberId(snapshot.getFrom());
         snapshotStore.admit(sender, 0);
-        Path staged = Files.write(folder.resolve("upload-1.tmp"), new byte[bytes]);
+        Path staged = Files.write(directory.resolve("upload-1.tmp"), new byte[bytes]);
         snapshotStore.receive(new Envelope(sender, 0, snapshot), staged, each -> raft.take(each.message()));
     }
 
-    private static void assertGoneWithOneDelete(ReceivedSnapshots snapshotStore) throws IOException {
+    private static void assertOneDeleteRemovesFile(ReceivedSnapshots snapshotStore) throws IOException {
         assertThat(snapshotStore.path(key(INDEX))).exists();
         assertThat(snapshotStore.delete(key(INDEX))).isTrue();
         assertThat(snapshotStore.path(key(INDEX))).doesNotExist();
@@ -59,18 +59,18 @@ class ReceivedSnapshotsTest {
     }
 
     @Test
-    void shouldKeepTheFileUntilBothHaveDeletedItWhenTwoOfOneNameCame() throws Exception {
+    void shouldRequireTwoDeletesWhenSnapshotIsReceivedTwice() throws Exception {
         ReceivedSnapshots snapshotStore = snapshotStore();
         receive(snapshotStore, SNAPSHOT, 100);
         receive(snapshotStore, SNAPSHOT, 100);
 
         assertThat(snapshotStore.delete(key(INDEX))).isTrue();
 
-        assertGoneWithOneDelete(snapshotStore);
+        assertOneDeleteRemovesFile(snapshotStore);
     }
 
     @Test
-    void shouldKeepTheSnapshotDataOfOneMemberWhenAnotherSendsOneOfTheSameName() throws Exception {
+    void shouldRejectOverwriteByAnotherMember() throws Exception {
         ReceivedSnapshots snapshotStore = snapshotStore();
         receive(snapshotStore, SNAPSHOT.toBuilder().setFrom(0xa).build(), 100);
         Message other = SNAPSHOT.toBuilder().setFrom(0xb).build();
@@ -80,13 +80,13 @@ class ReceivedSnapshotsTest {
                 .hasMessage("cannot replace the snapshot with term 7 and index 1200: member a already sent it");
 
         assertThat(snapshotStore.path(key(INDEX))).hasSize(100);
-        assertGoneWithOneDelete(snapshotStore);
+        assertOneDeleteRemovesFile(snapshotStore);
         receive(snapshotStore, other, 7);
         assertThat(snapshotStore.path(key(INDEX))).hasSize(7);
     }
 
     @Test
-    void shouldReplaceTheDataWhenTheLeaderOfALaterTermSendsTheSameSnapshot() throws Exception {
+    void shouldReplaceDataWhenLaterLeaderSendsSameSnapshot() throws Exception {
         ReceivedSnapshots snapshotStore = snapshotStore();
         receive(snapshotStore, SNAPSHOT.toBuilder().setFrom(0xa).setTerm(7).build(), 100);
 
@@ -94,11 +94,11 @@ class ReceivedSnapshotsTest {
 
         assertThat(snapshotStore.path(key(INDEX))).hasSize(7);
         assertThat(snapshotStore.delete(key(INDEX))).isTrue();
-        assertGoneWithOneDelete(snapshotStore);
+        assertOneDeleteRemovesFile(snapshotStore);
     }
 
     @Test
-    void shouldGiveTheClaimBackWhenRaftFailsLater() throws Exception {
+    void shouldReleaseReferenceWhenDeliveryFails() throws Exception {
         raft.holdWhen(message -> true);
         ReceivedSnapshots snapshotStore = snapshotStore();
         receive(snapshotStore, SNAPSHOT, 100);
@@ -110,8 +110,8 @@ class ReceivedSnapshotsTest {
     }
 
     @Test
-    void shouldKeepCapacityForOthersWhenOneMemberSendsSnapshotDataWithoutEnd() throws Exception {
-        ReceivedSnapshots snapshotStore = new ReceivedSnapshots(new FileSnapshotStore(folder, 350));
+    void shouldReserveSpaceForOtherMembersWhenOneKeepsSending() throws Exception {
+        ReceivedSnapshots snapshotStore = new ReceivedSnapshots(new FileSnapshotStore(directory, 350));
         receive(snapshotStore, snapshot(0xa, 1), 100);
         receive(snapshotStore, snapshot(0xa, 2), 100);
 
@@ -123,7 +123,7 @@ class ReceivedSnapshotsTest {
     }
 
     /** Creates a file as if it were left over from an earlier run. */
-    private static void leave(ReceivedSnapshots snapshotStore, long index, Duration age) throws IOException {
+    private static void createFile(ReceivedSnapshots snapshotStore, long index, Duration age) throws IOException {
         Path file = Files.write(snapshotStore.path(key(index)), new byte[100]);
         Files.setLastModifiedTime(file, FileTime.from(Instant.now().minus(age)));
     }
@@ -133,13 +133,13 @@ class ReceivedSnapshotsTest {
     }
 
     @Test
-    void shouldDeleteWhatIsTooOldUnlessItIsArrivingAgain() throws Exception {
+    void shouldExpireOldFilesUnlessDeliveryIsPending() throws Exception {
         raft.holdWhen(message -> true);
         ReceivedSnapshots snapshotStore = snapshotStore();
         receive(snapshotStore, snapshot(0xa, 3), 100);
-        leave(snapshotStore, 1, Duration.ofHours(25));
-        leave(snapshotStore, 2, Duration.ofHours(23));
-        leave(snapshotStore, 3, Duration.ofHours(25));
+        createFile(snapshotStore, 1, Duration.ofHours(25));
+        createFile(snapshotStore, 2, Duration.ofHours(23));
+        createFile(snapshotStore, 3, Duration.ofHours(25));
 
         snapshotStore.expire(Duration.ofDays(1));
 
@@ -147,12 +147,12 @@ class ReceivedSnapshotsTest {
     }
 
     @Test
-    void shouldEvictTheOldestButNeitherTheFreshNorTheLatestWhenSpaceIsNeeded() throws Exception {
-        ReceivedSnapshots snapshotStore = new ReceivedSnapshots(new FileSnapshotStore(folder, 400));
-        leave(snapshotStore, 1, Duration.ofHours(1));
-        leave(snapshotStore, 2, Duration.ofHours(2));
-        leave(snapshotStore, 3, Duration.ZERO);
-        leave(snapshotStore, 4, Duration.ofHours(3));
+    void shouldEvictOldestFilesExceptRecentAndLatest() throws Exception {
+        ReceivedSnapshots snapshotStore = new ReceivedSnapshots(new FileSnapshotStore(directory, 400));
+        createFile(snapshotStore, 1, Duration.ofHours(1));
+        createFile(snapshotStore, 2, Duration.ofHours(2));
+        createFile(snapshotStore, 3, Duration.ZERO);
+        createFile(snapshotStore, 4, Duration.ofHours(3));
 
         snapshotStore.reclaimSpace(201);
         assertThat(indexes(snapshotStore))
@@ -175,8 +175,8 @@ class ReceivedSnapshotsTest {
     }
 
     @Test
-    void shouldKeepTheLatestOfEachGroupUntilItExpiresWhenSpaceIsNeeded() throws IOException {
-        ReceivedSnapshots snapshotStore = new ReceivedSnapshots(new FileSnapshotStore(folder, 60));
+    void shouldKeepLatestSnapshotPerGroupUntilExpiry() throws IOException {
+        ReceivedSnapshots snapshotStore = new ReceivedSnapshots(new FileSnapshotStore(directory, 60));
         for (long group : new long[] {0, 7, 8}) {
             for (long index = 1; index <= 2; index++) {
                 Path file = Files.write(snapshotStore.path(new Key(group, TERM, index)), new byte[10]);

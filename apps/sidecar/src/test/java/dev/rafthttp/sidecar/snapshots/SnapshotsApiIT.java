@@ -63,10 +63,10 @@ class SnapshotsApiIT {
     private final HttpClient http = HttpClient.newHttpClient();
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private volatile Supplier<Object> sending = () -> {
-        throw new AssertionError("nothing is to be sent");
+        throw new AssertionError("unexpected call to sendSnapshot");
     };
 
     private OutgoingSnapshots snapshots;
@@ -74,7 +74,7 @@ class SnapshotsApiIT {
 
     @BeforeEach
     void start() throws Exception {
-        RaftTransport transport = doing(RaftTransport.class);
+        RaftTransport transport = stub(RaftTransport.class);
         MemberNames names = new MemberNames(Map.of());
         NodeEvents events = new NodeEvents(new EventLog(), A, names);
         Peers peers = new Peers(
@@ -87,9 +87,9 @@ class SnapshotsApiIT {
                 List.of(
                         new NodePeer(B, List.of(FreeUrls.next()), Dialect.PUSH),
                         new NodePeer(C, List.of(FreeUrls.next()), Dialect.PUSH)),
-                folder);
-        Outgoing outgoing = Parts.outgoing(A, peers, doing(RaftTransport.class), events);
-        FileSnapshotStore files = new FileSnapshotStore(folder.resolve("snapshot-data"));
+                directory);
+        Outgoing outgoing = Parts.outgoing(A, peers, stub(RaftTransport.class), events);
+        FileSnapshotStore files = new FileSnapshotStore(directory.resolve("snapshot-data"));
         snapshots = new OutgoingSnapshots(
                 transport,
                 outgoing,
@@ -110,19 +110,19 @@ class SnapshotsApiIT {
     }
 
     /** Returns a stub that implements only {@code sendSnapshot}. */
-    private <T> T doing(Class<T> type) {
+    private <T> T stub(Class<T> type) {
         return type.cast(Proxy.newProxyInstance(
                 type.getClassLoader(),
                 new Class<?>[] {type},
-                (proxy, method, given) -> method.getName().equals("sendSnapshot") ? sending.get() : null));
+                (proxy, method, args) -> method.getName().equals("sendSnapshot") ? sending.get() : null));
     }
 
     private Path dataFile(long term, long index) {
-        return new FileSnapshotStore(folder.resolve("snapshot-data")).path(new FileSnapshotStore.Key(0, term, index));
+        return new FileSnapshotStore(directory.resolve("snapshot-data")).path(new FileSnapshotStore.Key(0, term, index));
     }
 
     @Test
-    void shouldListTheDataThatIsStored() throws Exception {
+    void shouldListStoredSnapshots() throws Exception {
         Files.write(dataFile(-1, 5), new byte[3]);
         Files.write(dataFile(7, 1200), new byte[100]);
 
@@ -138,7 +138,7 @@ class SnapshotsApiIT {
 
     /** Reading the sparse region before the range would exceed the test timeout. */
     @Test
-    void shouldNotReadWhatIsBeforeARange() throws Exception {
+    void shouldSeekToRangeStart() throws Exception {
         long offset = 1L << 40;
         try (SeekableByteChannel file = Files.newByteChannel(
                 dataFile(7, 9), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE, StandardOpenOption.SPARSE)) {
@@ -182,7 +182,7 @@ class SnapshotsApiIT {
     }
 
     @Test
-    void shouldAdmitTheFirstSnapshotOfAPeerWhenThoseOfAnotherAreAtTheLimit() throws Exception {
+    void shouldAdmitFirstSnapshotPerPeerWhenLimitIsReached() throws Exception {
         sending = CompletableFuture::new;
         for (int i = 0; i < MAX_PENDING; i++) {
             assertThat(post(B, "")).isNotDone();
@@ -193,53 +193,53 @@ class SnapshotsApiIT {
         CompletableFuture<Integer> first = post(C, "");
 
         await().until(() -> snapshots.inFlight() == MAX_PENDING + 1);
-        snapshots.giveUp();
+        snapshots.abortAll();
         assertThat(first.get()).isEqualTo(502);
     }
 
-    private void assertNoPlaceIsLost() throws Exception {
+    private void assertNoSlotLeaks() throws Exception {
         for (int i = 0; i <= MAX_PENDING; i++) {
-            assertThat(post()).as("of post %d", i).isNotEqualTo(503);
+            assertThat(post()).as("status of post %d", i).isNotEqualTo(503);
         }
         // The response may arrive before the slot is released.
         await().untilAsserted(() -> assertThat(snapshots.inFlight()).isZero());
     }
 
     @Test
-    void shouldHaveItsPlaceBackWhenTheTransportThrows() throws Exception {
+    void shouldReleaseSlotWhenTransportThrowsException() throws Exception {
         sending = () -> {
-            throw new IllegalStateException("of the transport");
+            throw new IllegalStateException("transport failure");
         };
 
-        assertNoPlaceIsLost();
+        assertNoSlotLeaks();
     }
 
     @Test
-    void shouldHaveItsPlaceBackWhenTheTransportThrowsAnError() throws Exception {
+    void shouldReleaseSlotWhenTransportThrowsError() throws Exception {
         sending = () -> {
-            throw new AssertionError("of the transport");
+            throw new AssertionError("transport failure");
         };
 
-        assertNoPlaceIsLost();
+        assertNoSlotLeaks();
     }
 
     @Test
-    void shouldReadNoFileAndHaveItsPlaceBackWhenNoFolderIsConfigured() throws Exception {
+    void shouldRejectFileAndReleaseSlotWithoutSourceDirectory() throws Exception {
         for (int i = 0; i <= MAX_PENDING; i++) {
             assertThat(post("?file=a.db")).isEqualTo(403);
         }
     }
 
     @Test
-    void shouldHaveItsPlaceBackWhenTheSendingFails() throws Exception {
-        sending = () -> CompletableFuture.failedFuture(new IllegalStateException("of the peer"));
+    void shouldReleaseSlotWhenSendFails() throws Exception {
+        sending = () -> CompletableFuture.failedFuture(new IllegalStateException("peer failure"));
 
-        assertNoPlaceIsLost();
+        assertNoSlotLeaks();
     }
 
     @Test
-    void shouldLetGoOfTheSnapshotDataWhenTheRangeIsOutsideOfIt() throws Exception {
-        Path file = folder.resolve("snapshot-data").resolve("%016x-%016x.snap.db".formatted(7, 9));
+    void shouldCloseFileWhenRangeIsNotSatisfiable() throws Exception {
+        Path file = directory.resolve("snapshot-data").resolve("%016x-%016x.snap.db".formatted(7, 9));
         Files.write(file, new byte[10]);
         int requests = 200;
         long before = openFiles();

@@ -32,13 +32,13 @@ class SpoolTest {
     private final List<Long> consumed = new ArrayList<>();
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private SpoolSpace spools;
 
     @BeforeEach
     void open() {
-        spools = new SpoolSpace(new FileSnapshotStore(folder, QUOTA));
+        spools = new SpoolSpace(new FileSnapshotStore(directory, QUOTA));
     }
 
     private Spool spool(InputStream post, long size) {
@@ -62,7 +62,7 @@ class SpoolTest {
 
     @ParameterizedTest
     @CsvSource({"0, true, true", "5, true, true", "3, false, true", "6, true, false", "6, false, false"})
-    void shouldGiveAllAndGiveItAgainWhenItFits(int mebibytes, boolean isSizeKnown, boolean fits) throws IOException {
+    void shouldReturnAllDataAndRewindOnlyWhenFullySpooled(int mebibytes, boolean isSizeKnown, boolean fits) throws IOException {
         byte[] bytes = new byte[mebibytes * MIB];
         new Random(1).nextBytes(bytes);
 
@@ -73,28 +73,28 @@ class SpoolTest {
                 assertThat(readAll(data)).isEqualTo(bytes);
             }
             assertThat(consumed).containsExactly((long) bytes.length);
-            assertThat(folder).isEmptyDirectory();
+            assertThat(directory).isEmptyDirectory();
         }
 
         spools.reserve(QUOTA);
-        assertThatThrownBy(() -> spools.reserve(1)).hasMessageEndingWith("allow 0");
+        assertThatThrownBy(() -> spools.reserve(1)).hasMessageContaining("1 bytes needed, 0 available");
     }
 
     @Test
-    void shouldFailWhenThePostBreaks() {
+    void shouldFailWhenSourceFails() {
         InputStream broken = new InputStream() {
             @Override
             public int read() throws IOException {
-                throw new IOException("the node has gone");
+                throw new IOException("connection reset");
             }
         };
         try (Spool data = spool(new SequenceInputStream(new ByteArrayInputStream(new byte[100]), broken), -1)) {
-            assertThatThrownBy(() -> readAll(data)).hasMessage("the node has gone");
+            assertThatThrownBy(() -> readAll(data)).hasMessage("connection reset");
         }
     }
 
     @Test
-    void shouldKeepNoSpaceWhenItIsClosedBeforeItCopies() throws IOException {
+    void shouldReserveNoSpaceWhenClosedBeforeCopying() throws IOException {
         Spool data = spool(new ByteArrayInputStream(new byte[100]), 100);
         data.demand(() -> {});
 

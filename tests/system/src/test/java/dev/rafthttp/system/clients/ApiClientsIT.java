@@ -82,7 +82,7 @@ class ApiClientsIT extends SidecarFixture {
         drain(read());
 
         run(
-                folder,
+                directory,
                 Map.of("SCHEMATHESIS_HOOKS", "hooks", "PYTHONPATH", CLIENTS.toString(), "PYTHONDONTWRITEBYTECODE", "1"),
                 List.of(
                         tool("python/bin/schemathesis"),
@@ -113,7 +113,7 @@ class ApiClientsIT extends SidecarFixture {
     @Test
     void shouldWorkWithGeneratedPythonClient() throws Exception {
         DataInputStream reader = read();
-        Path generated = Files.createDirectories(folder.resolve("python"));
+        Path generated = Files.createDirectories(directory.resolve("python"));
         run(
                 generated,
                 Map.of("PATH", tool("python/bin") + ":" + System.getenv("PATH")),
@@ -136,7 +136,7 @@ class ApiClientsIT extends SidecarFixture {
     @Test
     void shouldWorkWithGeneratedTypeScriptClient() throws Exception {
         DataInputStream reader = read();
-        Path generated = Files.createDirectories(folder.resolve("typescript"));
+        Path generated = Files.createDirectories(directory.resolve("typescript"));
         Files.createSymbolicLink(generated.resolve("node_modules"), tools.resolve("node_modules"));
         Files.writeString(generated.resolve("package.json"), "{\"type\": \"module\"}");
         Files.copy(CLIENTS.resolve("types.js"), generated.resolve("types.js"));

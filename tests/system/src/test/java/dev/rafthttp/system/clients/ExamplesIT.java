@@ -116,7 +116,7 @@ class ExamplesIT extends SidecarFixture {
     }
 
     private Path output(String name) {
-        return folder.resolve(name + ".out");
+        return directory.resolve(name + ".out");
     }
 
     private static String read(Path file) {
@@ -138,7 +138,7 @@ class ExamplesIT extends SidecarFixture {
                                 "--peer=a=" + peerA,
                                 "--peer=b=" + peerB,
                                 "--listen-node=" + nodeA,
-                                "--snapshot-dir=" + folder.resolve("snapshots-of-a")))
+                                "--snapshot-dir=" + directory.resolve("snapshots-of-a")))
                 .start(output("sidecar"));
         running.add(0, sidecar);
         return sidecar;
@@ -199,7 +199,7 @@ class ExamplesIT extends SidecarFixture {
         ChildProcess sender = start("sender", example.command(nodeA, Optional.empty()));
         awaitResponses("sender", 1);
 
-        assertThat(ask("DELETE", nodeB.resolve("/v1/peers/a"), "application/json", new byte[0])
+        assertThat(request("DELETE", nodeB.resolve("/v1/peers/a"), "application/json", new byte[0])
                         .statusCode())
                 .isEqualTo(204);
 

@@ -159,10 +159,10 @@ class DistributionIT {
                 .env("JAVA_OPTS", "-XX:TieredStopAtLevel=1 -Djava.io.tmpdir=" + directory.resolve("absent"));
 
         try (ChildProcess running = sidecar.start(directory.resolve("zstd.log"))) {
-            await().until(() -> running.output().contains("for its node at")
+            await().until(() -> running.output().contains("node API listening on")
                     || !running.process().isAlive());
 
-            assertThat(running.output()).contains("for its node at");
+            assertThat(running.output()).contains("node API listening on");
         }
     }
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class HostNamesIT extends SidecarFixture {
     private ChildProcess start(String id, URI node, String dialect, String... peers) throws IOException {
         Path hosts = Files.writeString(
-                folder.resolve("hosts"), "127.0.0.1 localhost\n127.0.0.1 galera_etcd\n127.0.0.1 node.1\n");
+                directory.resolve("hosts"), "127.0.0.1 localhost\n127.0.0.1 galera_etcd\n127.0.0.1 node.1\n");
         ChildProcess sidecar = Jvm.rafthttp(
                         List.of("-Xmx128m", "-Djdk.net.hosts.file=" + hosts),
                         List.of(
@@ -32,9 +32,9 @@ class HostNamesIT extends SidecarFixture {
                                 "--peer-dialect=" + dialect,
                                 "--server-version=3.4.23",
                                 "--listen-node=" + node,
-                                "--snapshot-dir=" + folder.resolve("snapshots-" + id),
-                                "--state-dir=" + folder.resolve("state-" + id)))
-                .start(folder.resolve(id + ".log"));
+                                "--snapshot-dir=" + directory.resolve("snapshots-" + id),
+                                "--state-dir=" + directory.resolve("state-" + id)))
+                .start(directory.resolve(id + ".log"));
         running.add(sidecar);
         return sidecar;
     }

@@ -23,10 +23,10 @@ class LogIT extends SidecarFixture {
                                 "--peer=a=" + peerA,
                                 "--listen-node=" + nodeA,
                                 // Include a "." segment, as in a resolved relative path.
-                                "--snapshot-dir=" + folder + "/./snapshots",
-                                "--state-dir=" + folder + "/./state",
+                                "--snapshot-dir=" + directory + "/./snapshots",
+                                "--state-dir=" + directory + "/./state",
                                 "--log-level=" + level))
-                .start(folder.resolve("a.log"));
+                .start(directory.resolve("a.log"));
         running.add(sidecar);
         sidecar.awaitHealthy(nodeA);
 

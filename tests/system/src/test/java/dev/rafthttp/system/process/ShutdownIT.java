@@ -28,10 +28,10 @@ class ShutdownIT extends SidecarFixture {
                         "--peer=a=" + peerA,
                         "--peer=b=" + peerB,
                         "--listen-node=" + nodeB,
-                        "--snapshot-dir=" + folder.resolve("snapshots"),
-                        "--state-dir=" + folder.resolve("state"),
+                        "--snapshot-dir=" + directory.resolve("snapshots"),
+                        "--state-dir=" + directory.resolve("state"),
                         "--shutdown-grace=" + grace))
-                .start(folder.resolve("log"));
+                .start(directory.resolve("log"));
         running.add(sidecar);
         sidecar.awaitHealthy(nodeB);
         node = attach(nodeB);
@@ -60,10 +60,10 @@ class ShutdownIT extends SidecarFixture {
         try (EventReader late = EventReader.open(http, nodeB, "")) {
             late.await("draining", "\"graceSeconds\":3600.0");
         }
-        ask("POST", nodeB.resolve("/v1/messages"), "application/octet-stream", Sidecars.frame(reply));
+        request("POST", nodeB.resolve("/v1/messages"), "application/octet-stream", Sidecars.frame(reply));
         node.close();
 
-        assertThat(sidecar.awaitExit(PATIENCE)).isZero();
+        assertThat(sidecar.awaitExit(AWAIT_TIMEOUT)).isZero();
         assertThat(firstPeerOf(nodeA).get("received").getAsLong()).isOne();
     }
 
@@ -71,7 +71,7 @@ class ShutdownIT extends SidecarFixture {
     void shouldExitAfterGracePeriodWhenNodeRemainsAttached() throws Exception {
         startAndSignal("1s");
 
-        assertThat(sidecar.awaitExit(PATIENCE)).isZero();
+        assertThat(sidecar.awaitExit(AWAIT_TIMEOUT)).isZero();
     }
 
     @Test

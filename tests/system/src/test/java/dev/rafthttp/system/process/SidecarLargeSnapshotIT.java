@@ -110,8 +110,8 @@ class SidecarLargeSnapshotIT extends SidecarFixture {
         assertThat(raftB.processed()).containsExactly(message.build());
         assertThat(raftA.snapshots()).containsExactly(new SnapshotReport(Sidecars.B, SnapshotStatus.FINISH));
         for (String member : List.of("a", "b")) {
-            try (Stream<Path> files = Files.list(folder.resolve(member))) {
-                assertThat(files).containsExactly(folder.resolve(member).resolve("rafthttp.lock"));
+            try (Stream<Path> files = Files.list(directory.resolve(member))) {
+                assertThat(files).containsExactly(directory.resolve(member).resolve("rafthttp.lock"));
             }
         }
         assertThat(sender.output() + receiver.output()).doesNotContain("OutOfMemory");
@@ -131,9 +131,9 @@ class SidecarLargeSnapshotIT extends SidecarFixture {
                                 "--listen-node=" + node,
                                 // A restart may be slow on a busy machine.
                                 "--peer-snapshot-timeout=5m",
-                                "--snapshot-dir=" + folder.resolve(member),
-                                "--state-dir=" + folder.resolve("state-" + member)))
-                .start(folder.resolve(member + run + ".log"));
+                                "--snapshot-dir=" + directory.resolve(member),
+                                "--state-dir=" + directory.resolve("state-" + member)))
+                .start(directory.resolve(member + run + ".log"));
         running.add(0, sidecar);
         return sidecar.awaitHealthy(node);
     }

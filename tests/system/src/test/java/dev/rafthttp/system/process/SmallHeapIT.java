@@ -61,9 +61,9 @@ class SmallHeapIT extends SidecarFixture {
                                 "--peer=a=" + peerA,
                                 "--peer=b=" + peerB,
                                 "--listen-node=" + nodeA,
-                                "--snapshot-dir=" + folder.resolve("snapshots"),
-                                "--state-dir=" + folder.resolve("state")))
-                .start(folder.resolve("a.log"));
+                                "--snapshot-dir=" + directory.resolve("snapshots"),
+                                "--state-dir=" + directory.resolve("state")))
+                .start(directory.resolve("a.log"));
         running.add(sidecar);
         sidecar.awaitHealthy(nodeA);
         node = attach(nodeA);
@@ -86,7 +86,7 @@ class SmallHeapIT extends SidecarFixture {
             throws IOException {
         Socket socket = connect(url);
         sockets.add(socket);
-        socket.setSoTimeout((int) LIMIT.toMillis());
+        socket.setSoTimeout((int) TIMEOUT.toMillis());
         OutputStream out = socket.getOutputStream();
         out.write(("POST " + path + " HTTP/1.1\r\nHost: localhost\r\n" + headers
                         + "Content-Type: application/octet-stream\r\n" + "Content-Length: " + contentLength
@@ -145,7 +145,7 @@ class SmallHeapIT extends SidecarFixture {
                 .setTerm(7)
                 .build();
         byte[] body = message.toByteArray();
-        await().atMost(PATIENCE).untilAsserted(() -> {
+        await().atMost(AWAIT_TIMEOUT).untilAsserted(() -> {
             Socket post = send(peerA, "/raft", PEER_HEADERS, body.length, body, body.length);
             assertThat(outcome(post)).isEqualTo("204");
         });

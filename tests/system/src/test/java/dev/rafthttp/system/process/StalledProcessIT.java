@@ -25,8 +25,8 @@ class StalledProcessIT extends SidecarFixture {
                 "--peer=a=" + peerA,
                 "--peer=b=" + peerB,
                 "--listen-node=" + nodeA,
-                "--snapshot-dir=" + folder.resolve("snapshots"),
-                "--state-dir=" + folder.resolve("state"),
+                "--snapshot-dir=" + directory.resolve("snapshots"),
+                "--state-dir=" + directory.resolve("state"),
                 "--shutdown-grace=30s",
                 // At this level Jetty logs from every thread, which fills the pipe quickly.
                 "--log-level=trace"));
@@ -48,14 +48,14 @@ class StalledProcessIT extends SidecarFixture {
 
         // Process.destroy would close the pipes and unblock the log writer.
         sidecar.process().toHandle().destroy();
-        assertThat(sidecar.awaitExit(PATIENCE)).isZero();
+        assertThat(sidecar.awaitExit(AWAIT_TIMEOUT)).isZero();
     }
 
     @Test
     void shouldExitAtDeadlineWhenShutdownHangs() {
-        ChildProcess stuck = Jvm.main(List.of(), NeverStops.class, List.of()).start(folder.resolve("log"));
+        ChildProcess stuck = Jvm.main(List.of(), NeverStops.class, List.of()).start(directory.resolve("log"));
         running.add(stuck);
-        await().atMost(PATIENCE).until(() -> stuck.output().contains("running"));
+        await().atMost(AWAIT_TIMEOUT).until(() -> stuck.output().contains("running"));
 
         assertThat(stuck.terminate()).isOne();
     }

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests rate limiting of log messages about node errors. */
-class LimitedLinesIT extends SidecarFixture {
+class LogRateLimitIT extends SidecarFixture {
     private final LogLines node = LogLines.named("dev.rafthttp");
 
     @AfterEach
@@ -21,16 +21,16 @@ class LimitedLinesIT extends SidecarFixture {
     }
 
     @Test
-    void shouldTellOfEachKindOfRefusalWhenTheyComeOneAfterAnother() throws Exception {
+    void shouldLogEachKindOfRejectionOnce() throws Exception {
         a();
         byte[] body = "[]".getBytes(StandardCharsets.UTF_8);
 
         for (String peer : new String[] {"c", "d", "e"}) {
-            ask("PUT", nodeA.resolve("/v1/peers/" + peer), "text/plain", body);
+            request("PUT", nodeA.resolve("/v1/peers/" + peer), "text/plain", body);
         }
-        ask("PUT", nodeA.resolve("/v1/peers/c"), "application/json", body);
-        ask("POST", nodeA.resolve("/v1/messages"), "application/octet-stream", new byte[] {0});
-        ask("POST", nodeA.resolve("/v1/messages"), "text/plain", body);
+        request("PUT", nodeA.resolve("/v1/peers/c"), "application/json", body);
+        request("POST", nodeA.resolve("/v1/messages"), "application/octet-stream", new byte[] {0});
+        request("POST", nodeA.resolve("/v1/messages"), "text/plain", body);
 
         assertThat(node.texts())
                 .filteredOn(line -> line.contains("rejected with status"))
@@ -42,7 +42,7 @@ class LimitedLinesIT extends SidecarFixture {
     }
 
     @Test
-    void shouldTellOfEachReasonForWhichTheNodesMessagesAreDropped() throws Exception {
+    void shouldLogEachDropReasonOnce() throws Exception {
         a();
 
         post(Sidecars.frame(Sidecars.message(1).toBuilder().setTo(0x99).build()));
@@ -57,10 +57,10 @@ class LimitedLinesIT extends SidecarFixture {
     }
 
     @Test
-    void shouldWarnWithTheCauseWhenTheCallbackCannotBeReached() {
+    void shouldLogCauseWhenCallbackIsUnreachable() {
         b(Optional.of(Sidecars.freeUrl()));
 
-        await().atMost(PATIENCE)
+        await().atMost(AWAIT_TIMEOUT)
                 .untilAsserted(() -> assertThat(node.texts())
                         .anySatisfy(
                                 line -> assertThat(line).contains("cannot post to the node at", "Connection refused")));

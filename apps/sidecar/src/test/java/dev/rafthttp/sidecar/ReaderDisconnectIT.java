@@ -14,7 +14,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests connection handling and logging when readers are replaced or disconnect. */
-class ReaderEndsIT extends SidecarFixture {
+class ReaderDisconnectIT extends SidecarFixture {
     private static final int ROUNDS = 100;
     private static final byte[] READ =
             "GET /v1/messages HTTP/1.1\r\nHost: localhost\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
@@ -30,13 +30,13 @@ class ReaderEndsIT extends SidecarFixture {
 
     private Socket reader() throws IOException {
         Socket reader = new Socket(nodeA.getHost(), nodeA.getPort());
-        reader.setSoTimeout((int) LIMIT.toMillis());
+        reader.setSoTimeout((int) TIMEOUT.toMillis());
         reader.getOutputStream().write(READ);
         return reader;
     }
 
     private void awaitEnds(long readers) {
-        await().atMost(PATIENCE)
+        await().atMost(AWAIT_TIMEOUT)
                 .until(() -> node.texts().stream()
                                 .filter(line -> line.startsWith("node detached"))
                                 .count()
@@ -44,7 +44,7 @@ class ReaderEndsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldLeaveConnectionsToJettyInGoodOrderWhenReadersAreReplacedAndHangUp() throws Exception {
+    void shouldLogNoWarningsWhenReadersAreReplacedAndDisconnect() throws Exception {
         a();
 
         for (int round = 1; round <= ROUNDS; round++) {
@@ -61,7 +61,7 @@ class ReaderEndsIT extends SidecarFixture {
 
     /** The server must close the connection even if the client keeps it open. */
     @Test
-    void shouldEndTheConnectionOfAReaderThatWasReplaced() throws Exception {
+    void shouldCloseConnectionOfReplacedReader() throws Exception {
         a();
         try (Socket replaced = reader()) {
             assertThat(replaced.getInputStream().read()).isEqualTo('H');
@@ -74,7 +74,7 @@ class ReaderEndsIT extends SidecarFixture {
             awaitEnds(2);
             assertThat(jetty.all()).noneMatch(line -> line.getLevel().isGreaterOrEqual(Level.WARN));
         } catch (SocketException e) {
-            throw new AssertionError("the connection of the reader that was replaced was cut", e);
+            throw new AssertionError("connection of the replaced reader was reset", e);
         }
     }
 }
