@@ -1,14 +1,14 @@
 openapi: 3.1.0
 info:
-  title: rafthttp sidecar, the node side
+  title: rafthttp sidecar node API
   version: "1"
   description: |
     The HTTP API that a sidecar serves to its Raft node, at `--listen-node`. docs/reference/http-api.md explains it.
 
-    IDs are hexadecimal without leading zeroes. Only within messages they are decimal strings, like all 64-bit numbers there:
-    a message in JSON is protobuf's mapping of `raftpb.Message`.
+    IDs are hexadecimal without leading zeros, except in JSON messages. Those follow protobuf's JSON mapping of
+    `raftpb.Message`, in which all 64-bit numbers are decimal strings.
 
-    Every path that has GET also has HEAD.
+    Every path that supports GET also supports HEAD.
 servers:
   - url: http://127.0.0.1:2381
   - url: https://127.0.0.1:2381
@@ -22,13 +22,13 @@ paths:
       operationId: sendMessages
       summary: Send messages to peers, in one long body or many short ones.
       description: |
-        Each message is sent as soon as it has arrived completely. The response comes at the end of the body.
+        Each message is sent as soon as it has arrived completely. The response is sent at the end of the body.
 
         A message that is oversized, malformed, invalid or cannot be queued is dropped, and the request continues. Every drop is
         reported by an `unreachable`, `groups-dropped` or `snapshot-status` event. If the message itself was the cause, a
         `message-dropped` event explains it. A MsgSnap frame can have any size. Only a framing error ends the body.
 
-        In JSON the body is one object per message, with only white space between them, for example one per line.
+        In JSON the body is one object per message, separated only by whitespace, for example one per line.
       requestBody:
         # An empty body contains no message.
         required: false
@@ -46,18 +46,18 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Account"}
-        "400": {$ref: "#/components/responses/RefusedMessages"}
-        "413": {$ref: "#/components/responses/RefusedMessages"}
-        "415": {$ref: "#/components/responses/RefusedMessages"}
-        "503": {$ref: "#/components/responses/RefusedMessages"}
-        "507": {$ref: "#/components/responses/RefusedMessages"}
+        "400": {$ref: "#/components/responses/RejectedMessages"}
+        "413": {$ref: "#/components/responses/RejectedMessages"}
+        "415": {$ref: "#/components/responses/RejectedMessages"}
+        "503": {$ref: "#/components/responses/RejectedMessages"}
+        "507": {$ref: "#/components/responses/RejectedMessages"}
         default: {$ref: "#/components/responses/Rejected"}
     get:
       operationId: readMessages
       summary: Read received messages, for as long as the connection lasts.
       description: |
         The node is attached while this response lasts. A newer reader ends the previous response. When a response ends, all
-        messages that wait for it are discarded, and until the next reader arrives peers see this member as unreachable.
+        messages queued for it are discarded, and until the next reader arrives peers see this member as unreachable.
       parameters:
         - name: snapshot-data
           in: query
@@ -79,7 +79,7 @@ paths:
   /v1/messages/snapshots:
     get:
       operationId: readSnapshotMessages
-      summary: Read received snapshots on their own connection, so that they delay no heartbeat.
+      summary: Read received snapshots on a separate connection, so that they do not delay heartbeats.
       description: Optional. It requires an open `GET /v1/messages`, and ends with it.
       responses:
         "200":
@@ -102,7 +102,7 @@ paths:
         The other events are `peer-active`, `peer-inactive`, `peer-slow`,
         `peer-recovered`, `member-removed`, `draining`, `message-dropped`,
         `snapshot-progress`, `snapshot-receiving`, `safety-violation`, and `missed`, with the number of events
-        that are no longer kept.
+        that are no longer retained.
       parameters:
         - $ref: "#/components/parameters/LastEventId"
       responses:
@@ -139,8 +139,8 @@ paths:
       operationId: setPeers
       summary: Set all peers and all removed members at once.
       description: |
-        Everything is checked before anything changes. A peer that is not in the list is forgotten. A peer that is unchanged keeps
-        its connections. From then on the peers in the options no longer count.
+        The whole request is validated before it is applied. Unlisted peers are dropped, and unchanged peers keep their
+        connections. The new set permanently overrides the peers in the options.
       requestBody:
         required: true
         content:
@@ -149,7 +149,7 @@ paths:
       responses:
         "200": {$ref: "#/components/responses/Peers"}
         "400": {$ref: "#/components/responses/Error"}
-        "409": {$ref: "#/components/responses/ImpossiblePeer"}
+        "409": {$ref: "#/components/responses/PeerConflict"}
         "413": {$ref: "#/components/responses/Error"}
         "415": {$ref: "#/components/responses/Error"}
         "500": {$ref: "#/components/responses/Error"}
@@ -179,27 +179,27 @@ paths:
       responses:
         "200": {$ref: "#/components/responses/Peer"}
         "400": {$ref: "#/components/responses/Error"}
-        "409": {$ref: "#/components/responses/ImpossiblePeer"}
+        "409": {$ref: "#/components/responses/PeerConflict"}
         "413": {$ref: "#/components/responses/Error"}
         "415": {$ref: "#/components/responses/Error"}
         "500": {$ref: "#/components/responses/Error"}
         default: {$ref: "#/components/responses/Rejected"}
     delete:
       operationId: removePeer
-      summary: Remove a member, whether or not it is a peer. It is refused from then on.
+      summary: Remove a member, whether or not it is a peer. Its future requests are rejected.
       responses:
         "204":
-          description: The member is removed now, or was removed before.
+          description: The member was removed, or had already been removed.
         "400": {$ref: "#/components/responses/Error"}
         "500": {$ref: "#/components/responses/Error"}
         default: {$ref: "#/components/responses/Rejected"}
   /v1/snapshots:
     get:
       operationId: listSnapshots
-      summary: List the snapshot data that is stored, by group, term and index.
+      summary: List the stored snapshot data, sorted by group, term and index.
       responses:
         "200":
-          description: The data that came from peers, and that the node has not deleted.
+          description: Received snapshot data that the node has not deleted.
           content:
             application/json:
               schema: {$ref: "#/components/schemas/StoredSnapshots"}
@@ -209,9 +209,9 @@ paths:
       summary: Send a snapshot with its data to a peer.
       description: |
         The body is one frame with a message of type MsgSnap, and then the snapshot data, up to the end. The sidecar spools it
-        if it fits, and otherwise reads it as fast as the peer takes it. The ID is `PEER-TERM-INDEX`, or in a group
+        if it fits, and otherwise reads it as fast as the peer accepts it. The ID is `PEER-TERM-INDEX`, or in a group
         `PEER-GROUP-TERM-INDEX`. `snapshot-progress` events
-        report the progress, once per second, and the end.
+        report the progress once per second, and the result.
       parameters:
         - name: file
           in: query
@@ -228,7 +228,7 @@ paths:
             schema: {$ref: "#/components/schemas/Frames"}
       responses:
         "202":
-          description: The whole body has been read. An event reports whether the peer took the snapshot.
+          description: The whole body has been read. An event reports whether the peer accepted the snapshot.
           content:
             application/json:
               schema: {$ref: "#/components/schemas/SnapshotId"}
@@ -241,7 +241,7 @@ paths:
         "413": {$ref: "#/components/responses/Error"}
         "415": {$ref: "#/components/responses/Error"}
         "502":
-          description: The peer cannot be reached, or refused the snapshot. The rest of the body was not read.
+          description: The peer is unreachable or rejected the snapshot. The rest of the body was not read.
           content:
             application/json:
               schema:
@@ -276,8 +276,8 @@ paths:
       operationId: getSnapshotData
       summary: Get the snapshot data of a received MsgSnap, by the term and index in its metadata.
       description: |
-        Later snapshot data of the same term and index replaces this one at once. A response that has begun continues with the earlier
-        one. The `ETag` is strong, for `If-Range`. A request for several ranges gets the whole.
+        Newer data with the same term and index replaces this data immediately, but open downloads are not affected.
+        The `ETag` is strong and can be used with `If-Range`. A request for multiple ranges returns the complete data.
       parameters:
         - $ref: "#/components/parameters/Range"
         - $ref: "#/components/parameters/IfRange"
@@ -290,7 +290,7 @@ paths:
         default: {$ref: "#/components/responses/Rejected"}
     delete:
       operationId: deleteSnapshotData
-      summary: Delete snapshot data. Data that arrived several times must be deleted as often.
+      summary: Delete snapshot data. Data that was received several times requires one delete per receipt.
       responses:
         "204":
           description: The snapshot data is deleted.
@@ -308,7 +308,7 @@ paths:
     get:
       operationId: getGroupSnapshotData
       summary: Get the snapshot data of a MsgSnap that was received in a group, by the term and index in its metadata.
-      description: As for a snapshot of no group.
+      description: Behaves like the operation for snapshots outside of groups.
       parameters:
         - $ref: "#/components/parameters/Range"
         - $ref: "#/components/parameters/IfRange"
@@ -321,7 +321,7 @@ paths:
         default: {$ref: "#/components/responses/Rejected"}
     delete:
       operationId: deleteGroupSnapshotData
-      summary: Delete the snapshot data of a group. Data that arrived several times must be deleted as often.
+      summary: Delete the snapshot data of a group. Data that was received several times requires one delete per receipt.
       responses:
         "204":
           description: The snapshot data is deleted.
@@ -331,13 +331,13 @@ paths:
   /v1/snapshot-rate:
     get:
       operationId: snapshotRate
-      summary: The limit for all snapshots that are sent.
+      summary: Get the rate limit for outgoing snapshots.
       responses:
         "200": {$ref: "#/components/responses/SnapshotRate"}
         default: {$ref: "#/components/responses/Rejected"}
     put:
       operationId: setSnapshotRate
-      summary: Change the limit, also for snapshots under way, until the next start.
+      summary: Change the rate limit until the next restart. Also applies to snapshots in flight.
       requestBody:
         required: true
         content:
@@ -359,7 +359,7 @@ paths:
         schema: {$ref: "#/components/schemas/Id"}
       - name: group
         in: query
-        description: 0 for the messages of no group.
+        description: 0 selects messages outside of groups.
         schema: {$ref: "#/components/schemas/Uint64"}
       - name: type
         in: query
@@ -370,8 +370,8 @@ paths:
       responses:
         "200":
           description: |
-            Lines, for as long as the connection lasts: text or, with `Accept` of JSON, objects. A reader that is too slow misses
-            lines, and is told how many.
+            Lines, for as long as the connection lasts: text or, with `Accept` of JSON, objects. A slow reader misses
+            lines, and receives the number of missed lines instead.
           content:
             text/plain:
               schema:
@@ -385,7 +385,7 @@ paths:
   /v1/faults:
     get:
       operationId: faults
-      summary: The rules for faults, and what they have done.
+      summary: Get the fault rules and their counters.
       description: docs/guides/testing-with-faults.md explains the rules. The sidecar must be started with `--enable-faults`.
       responses:
         "200": {$ref: "#/components/responses/Faults"}
@@ -393,7 +393,7 @@ paths:
         default: {$ref: "#/components/responses/Rejected"}
     put:
       operationId: setFaults
-      summary: Replace all rules for faults.
+      summary: Replace all fault rules.
       requestBody:
         required: true
         content:
@@ -408,20 +408,20 @@ paths:
         default: {$ref: "#/components/responses/Rejected"}
     delete:
       operationId: endFaults
-      summary: Remove all rules for faults. Messages that are delayed already still arrive later.
+      summary: Remove all fault rules. Messages that are already delayed are still delivered.
       responses:
         "204":
-          description: There are no rules.
+          description: All rules were removed.
         "403": {$ref: "#/components/responses/NotEnabled"}
         default: {$ref: "#/components/responses/Rejected"}
   /v1/safety:
     get:
       operationId: safety
-      summary: The violations of Raft's safety properties that were found in the messages of this member.
+      summary: List the Raft safety violations found in this member's messages.
       description: docs/guides/safety-checker.md explains the properties. The sidecar must be started with `--check-safety`.
       responses:
         "200":
-          description: What was found so far.
+          description: The violations found so far.
           content:
             application/json:
               schema: {$ref: "#/components/schemas/SafetyReport"}
@@ -429,16 +429,16 @@ paths:
         default: {$ref: "#/components/responses/Rejected"}
     delete:
       operationId: forgetSafety
-      summary: Forget all messages and violations, because the members begin anew under the same IDs.
+      summary: Reset the safety checker, for example after the cluster is recreated with the same IDs.
       responses:
         "204":
-          description: Everything is forgotten.
+          description: The checker was reset.
         "403": {$ref: "#/components/responses/NotEnabled"}
         default: {$ref: "#/components/responses/Rejected"}
   /v1/status:
     get:
       operationId: status
-      summary: This member, the messages that wait for its node, and every peer's lanes.
+      summary: Get the status of this member, its node and its peers.
       responses:
         "200":
           description: The current state.
@@ -449,7 +449,7 @@ paths:
   /version:
     get:
       operationId: version
-      summary: The versions of etcd that peers are told, and the version of the sidecar.
+      summary: Get the announced etcd versions and the sidecar version.
       responses:
         "200":
           description: The versions.
@@ -460,7 +460,7 @@ paths:
   /metrics:
     get:
       operationId: metrics
-      summary: Metrics for Prometheus.
+      summary: Get Prometheus metrics.
       responses:
         "200":
           description: Prometheus' text format. docs/reference/metrics.md lists the metrics.
@@ -472,7 +472,7 @@ paths:
   /:
     get:
       operationId: dashboard
-      summary: The dashboard, which shows the cluster. docs/guides/monitoring.md explains it.
+      summary: Get the cluster dashboard. See docs/guides/monitoring.md.
       description: The dashboard and its files need no token. The dashboard asks the user for it.
       security: []
       responses:
@@ -492,7 +492,7 @@ paths:
   /healthz:
     get:
       operationId: health
-      summary: Whether the sidecar is alive, and no thread of its transport is stuck.
+      summary: Check that the sidecar is running and no transport thread is stuck.
       security: []
       responses:
         "200": {$ref: "#/components/responses/Ok"}
@@ -501,7 +501,7 @@ paths:
   /readyz:
     get:
       operationId: readiness
-      summary: Whether a node is attached, and the sidecar is not shutting down.
+      summary: Check that a node is attached and the sidecar is not shutting down.
       security: []
       responses:
         "200": {$ref: "#/components/responses/Ok"}
@@ -512,7 +512,7 @@ components:
     token:
       type: http
       scheme: bearer
-      description: Needed if the sidecar was started with `--node-token-file`.
+      description: Required if the sidecar was started with `--node-token-file`.
   parameters:
     Index:
       name: index
@@ -527,7 +527,7 @@ components:
     IfRange:
       name: If-Range
       in: header
-      description: Respond with the range only if the snapshot data has this `ETag`, otherwise with the whole.
+      description: Respond with the range only if the snapshot data has this `ETag`, otherwise with the complete data.
       schema:
         type: string
     LastEventId:
@@ -535,7 +535,7 @@ components:
       in: header
       description: |
         The last event that the node has seen. Without it, the response has only new events. If it is from another run, the response
-        has all events of this run that are kept, and `run` names the other run as `previousRun`.
+        contains all retained events of this run, and `run` names the other run as `previousRun`.
       schema: {$ref: "#/components/schemas/EventId"}
     Range:
       name: Range
@@ -559,14 +559,14 @@ components:
       description: The status, without a body.
     Rejected:
       description: |
-        What any request can get. 401, with `WWW-Authenticate`: the token is missing or wrong. 403: a web page of
+        Possible for any request. 401, with `WWW-Authenticate`: the token is missing or wrong. 403: a web page of
         another site caused the request or, without a token, its `Host` is not loopback. 405, with `Allow`: the path
-        does not have this method.
+        does not support this method.
       content:
         application/json:
           schema: {$ref: "#/components/schemas/Error"}
     Ok:
-      description: Yes.
+      description: The check passed.
       content:
         application/json:
           schema:
@@ -577,12 +577,12 @@ components:
               ok:
                 const: true
     Error:
-      description: The request cannot be carried out. The error names the wrong value and what is expected.
+      description: The request failed. The error describes the cause.
       content:
         application/json:
           schema: {$ref: "#/components/schemas/Error"}
-    ImpossiblePeer:
-      description: The member is the sidecar's own, has been removed (which is for good), would be both a peer and removed, or has etcd's dialect although `--peer-checksums` is `on`.
+    PeerConflict:
+      description: The member is the local member, has been removed, is listed as both a peer and removed, or uses the etcd dialect while `--peer-checksums` is `on`.
       content:
         application/json:
           schema: {$ref: "#/components/schemas/Error"}
@@ -592,7 +592,7 @@ components:
         application/json:
           schema: {$ref: "#/components/schemas/Error"}
     Faults:
-      description: The seed, and the rules with what they have done.
+      description: The seed, and the rules with their counters.
       content:
         application/json:
           schema:
@@ -604,8 +604,8 @@ components:
               rules:
                 type: array
                 items: {$ref: "#/components/schemas/ActiveFaultRule"}
-    RefusedMessages:
-      description: The body is wrong from some offset on. The messages before that offset were sent, and are counted.
+    RejectedMessages:
+      description: The body is invalid. Messages before the error were sent and are included in the counts.
       content:
         application/json:
           schema:
@@ -637,7 +637,7 @@ components:
                 items: {$ref: "#/components/schemas/Peer"}
               removed: {$ref: "#/components/schemas/Ids"}
     SnapshotRate:
-      description: The present limit.
+      description: The current limit.
       content:
         application/json:
           schema: {$ref: "#/components/schemas/SnapshotRate"}
@@ -675,11 +675,11 @@ components:
           examples: ["0.1.0"]
     Id:
       type: string
-      description: Lowercase hexadecimal without leading zeroes, and not 0.
+      description: Lowercase hexadecimal without leading zeros, and not 0.
       pattern: "^[1-9a-f][0-9a-f]{0,15}$"
       examples: [8e9e05c52164694d]
     Group:
-      description: One of many Raft groups, decimal and below 2^64. As a field, it is absent for what belongs to no group.
+      description: A Raft group ID, decimal and below 2^64. The field is absent outside of groups.
       type: string
       format: positive-uint64
       pattern: "^[1-9][0-9]{0,19}$"
@@ -707,22 +707,22 @@ components:
     Message:
       description: |
         protobuf's JSON mapping of raftpb.Message, with etcd's names. raft-rs' `request_snapshot` is field 13, which etcd calls
-        `vote`. Fields without a name, such as raft-rs' fields 14 to 16, are kept in `unknownFields`.
+        `vote`. Unknown fields, such as raft-rs' fields 14 to 16, are kept in `unknownFields`.
       type: object
       additionalProperties: false
       properties:
         group:
-          description: One of many Raft groups, in which `from` and `to` are replica IDs. Absent or 0 for none.
+          description: The Raft group ID. In a group, `from` and `to` are replica IDs. Absent or 0 for none.
           $ref: "#/components/schemas/Uint64"
         member:
-          description: In a group, the member that it goes to (absent or 0 for `to`), or that has sent it.
+          description: In a group, the recipient of an outgoing message (defaults to `to`), or the sender of a received one.
           $ref: "#/components/schemas/Uint64"
         separateDataBytes:
           description: Only in a received MsgSnap whose data is at `/v1/snapshots`. The size of that data.
           readOnly: true
           $ref: "#/components/schemas/Uint64"
         type:
-          description: The name, or the number if there is no name.
+          description: The type name, or the number of an unknown type.
           anyOf:
             - $ref: "#/components/schemas/MessageType"
             - $ref: "#/components/schemas/Number"
@@ -788,7 +788,7 @@ components:
       additionalProperties: false
       properties:
         Type:
-          description: The name, or the number if there is no name.
+          description: The type name, or the number of an unknown type.
           anyOf:
             - $ref: "#/components/schemas/EntryType"
             - $ref: "#/components/schemas/Number"
@@ -822,7 +822,7 @@ components:
           type: boolean
         unknownFields: {$ref: "#/components/schemas/UnknownFields"}
     Uint64:
-      description: Decimal without leading zeroes, below 2^64. In a message, the sidecar also reads a number.
+      description: Decimal without leading zeros, below 2^64. In a message, the sidecar also reads a number.
       type: string
       format: uint64
       pattern: "^(0|[1-9][0-9]{0,19})$"
@@ -834,7 +834,7 @@ components:
       format: byte
       contentEncoding: base64
     UnknownFields:
-      description: Fields without a name, as their bytes on the wire.
+      description: The wire bytes of fields that raft.proto does not define.
       type: string
       format: protobuf-fields
       contentEncoding: base64
@@ -847,7 +847,7 @@ components:
         dropped: {$ref: "#/components/schemas/Count"}
         reasons: {$ref: "#/components/schemas/DropReasons"}
     DropReasons:
-      description: For each reason of a drop, what was wrong with the first such message. Absent if none was dropped.
+      description: The error of the first dropped message for each drop reason. Absent if nothing was dropped.
       type: object
       additionalProperties:
         type: string
@@ -963,7 +963,7 @@ components:
       minimum: -9007199254740991
       maximum: 9007199254740991
     FaultPlan:
-      description: The first rule that hits a message decides about it. The same messages get the same faults from the same seed.
+      description: The first rule that fires for a message applies. The same seed and messages produce the same faults.
       type: object
       required: [rules]
       additionalProperties: false
@@ -974,7 +974,7 @@ components:
           maxItems: 100
           items: {$ref: "#/components/schemas/FaultRule"}
     FaultRule:
-      description: Without `from`, `to`, `group`, `types` and `lane`, the rule is for all messages.
+      description: Without `from`, `to`, `group`, `types` and `lane`, the rule matches all messages.
       type: object
       required: [action]
       additionalProperties: false
@@ -982,7 +982,7 @@ components:
         from: {$ref: "#/components/schemas/Id"}
         to: {$ref: "#/components/schemas/Id"}
         group:
-          description: 0 for the messages of no group.
+          description: 0 selects messages outside of groups.
           $ref: "#/components/schemas/Uint64"
         types:
           type: array
@@ -995,7 +995,7 @@ components:
         bytesPerSecond: {$ref: "#/components/schemas/PositiveCount"}
         limit: {$ref: "#/components/schemas/PositiveCount"}
     ActiveFaultRule:
-      description: A rule, and what it has done.
+      description: A rule with its counters.
       type: object
       required: [action, probability, matched, applied, overflowed]
       additionalProperties: false
@@ -1003,7 +1003,7 @@ components:
         from: {$ref: "#/components/schemas/Id"}
         to: {$ref: "#/components/schemas/Id"}
         group:
-          description: 0 for the messages of no group.
+          description: 0 selects messages outside of groups.
           $ref: "#/components/schemas/Uint64"
         types:
           type: array
@@ -1016,13 +1016,13 @@ components:
         bytesPerSecond: {$ref: "#/components/schemas/PositiveCount"}
         limit: {$ref: "#/components/schemas/PositiveCount"}
         matched:
-          description: The number of messages for which the rule is.
+          description: The number of messages that matched the rule.
           $ref: "#/components/schemas/Count"
         applied:
-          description: The number of messages that it has hit.
+          description: The number of messages to which the action was applied.
           $ref: "#/components/schemas/Count"
         overflowed:
-          description: The number of messages that were dropped because too many were delayed already.
+          description: The number of messages that were dropped because too many were already delayed.
           $ref: "#/components/schemas/Count"
     FaultAction:
       type: string
@@ -1083,7 +1083,7 @@ components:
         - leader-completeness
         - current-term
     Observation:
-      description: A message, and what it says about its sender.
+      description: A message and the sender state that it implies.
       type: object
       required: [time, from, to, type, term, says]
       additionalProperties: false
@@ -1144,7 +1144,7 @@ components:
               type: integer
               minimum: 1
             type:
-              description: The type of the last such message. A type without a name is `type` and its number.
+              description: The type of the last such message. An unknown type is `type` followed by its number.
               type: string
             from:
               description: The `from` of that message; 0 if it has none. In a group, this member.
@@ -1164,7 +1164,7 @@ components:
               description: Such as `queue_full`, `backlog_full`, `too_large` or `groups_unsupported`.
               type: string
             groups:
-              description: Those that have lost messages since the previous event of this peer and reason.
+              description: The groups that lost messages since the previous event for this peer and reason.
               type: array
               maxItems: 256
               items: {$ref: "#/components/schemas/Group"}
@@ -1206,14 +1206,14 @@ components:
               enum: [queued, resuming, transferring, completing]
             bytesPerSecond: {$ref: "#/components/schemas/Count"}
             remainingSeconds:
-              description: The estimated end, from the time of the event on.
+              description: The estimated remaining time when the event was emitted.
               $ref: "#/components/schemas/NonNegative"
             retries: {$ref: "#/components/schemas/Counts"}
             lastError:
               description: The cause of the last retry.
               type: string
             error:
-              description: The reason of the failure.
+              description: The cause of the failure.
               type: string
             time: {$ref: "#/components/schemas/Time"}
         - title: snapshot-receiving
@@ -1231,7 +1231,7 @@ components:
               enum: [queued, resuming, transferring, completing]
             bytesPerSecond: {$ref: "#/components/schemas/Count"}
             remainingSeconds:
-              description: The estimated end, from the time of the event on.
+              description: The estimated remaining time when the event was emitted.
               $ref: "#/components/schemas/NonNegative"
             retries: {$ref: "#/components/schemas/Counts"}
             lastError:
@@ -1285,10 +1285,10 @@ components:
             bytes: {$ref: "#/components/schemas/Count"}
             group: {$ref: "#/components/schemas/Group"}
             from:
-              description: In a group, the member that sends.
+              description: In a group, the sending member.
               $ref: "#/components/schemas/Id"
             to:
-              description: In a group, the member that receives.
+              description: In a group, the receiving member.
               $ref: "#/components/schemas/Id"
             message: {$ref: "#/components/schemas/Message"}
         - type: object
@@ -1321,12 +1321,12 @@ components:
           description: The size limit of a message, as configured or derived from the heap.
           $ref: "#/components/schemas/Count"
         problems:
-          description: What is wrong now, the most urgent first.
+          description: Current problems, most urgent first.
           type: array
           items: {$ref: "#/components/schemas/Problem"}
         raft: {$ref: "#/components/schemas/Raft"}
         name:
-          description: This member's name, if `--name` gives one.
+          description: This member's name, if set by `--name`.
           type: string
         node:
           type: object
@@ -1350,22 +1350,22 @@ components:
               $ref: "#/components/schemas/Counts"
         refused:
           description: |
-            The requests to this API that were refused, by the status of the response: those without the token or from a web
-            page, and messages and snapshots that are not taken.
+            Rejected requests to this API, by response status: unauthenticated and cross-origin requests, and rejected
+            messages and snapshots.
           type: object
           propertyNames:
             pattern: "^[45][0-9]{2}$"
           additionalProperties: {$ref: "#/components/schemas/Count"}
         refusedConnections:
           description: >-
-            The connections to the peer port that were closed because of a limit, by reason. The requests that had to wait
-            are counted as `too_fast`, and TLS handshakes that failed as `handshake`.
+            The connections to the peer port that were closed because of a limit, by reason. Throttled requests
+            are counted as `too_fast`, and failed TLS handshakes as `handshake`.
           type: object
           propertyNames:
             enum: [too_many, too_many_from_address, too_many_of_member, slow_headers, too_fast, handshake]
           additionalProperties: {$ref: "#/components/schemas/Count"}
         refusedPeerRequests:
-          description: The requests to the peer port that were refused, by the status of the response.
+          description: Rejected requests to the peer port, by response status.
           type: object
           propertyNames:
             pattern: "^[45][0-9]{2}$"
@@ -1374,7 +1374,7 @@ components:
           type: array
           items: {$ref: "#/components/schemas/PeerStatus"}
     Raft:
-      description: What the messages that pass show of Raft (docs/reference/raft-status.md). What they do not show is absent. `state` to `followers` are about group 0.
+      description: Raft state inferred from the observed messages (docs/reference/raft-status.md). Unknown values are absent. The fields from `state` to `followers` describe group 0.
       type: object
       required: [state, followers, unreachable, elections, outages]
       additionalProperties: false
@@ -1386,34 +1386,34 @@ components:
           description: The number of messages observed, if none of them revealed any Raft state.
           $ref: "#/components/schemas/Count"
         leader:
-          description: Present in the state `led`, and in `quiet` unless it has stepped down.
+          description: Present in the state `led`, and in `quiet` unless the leader has stepped down.
           $ref: "#/components/schemas/Id"
         lastLeader:
           description: The previous leader, while `leader` is absent.
           $ref: "#/components/schemas/Id"
         silentSeconds:
-          description: The time since the last message of a leader, while there is none.
+          description: The time since the last message from a leader. Present only while there is no leader.
           $ref: "#/components/schemas/NonNegative"
         term: {$ref: "#/components/schemas/Count"}
         commit: {$ref: "#/components/schemas/Count"}
         commitsPerSecond: {$ref: "#/components/schemas/NonNegative"}
         quorum: {$ref: "#/components/schemas/RaftQuorum"}
         followers:
-          description: The sidecar of the leader sees all followers, and that of a follower only its own.
+          description: The leader's sidecar lists all followers. A follower's sidecar lists only that follower.
           type: array
           items: {$ref: "#/components/schemas/RaftFollower"}
         unreachable: {$ref: "#/components/schemas/Ids"}
         elections:
-          description: The newest 32 of all groups, the newest first.
+          description: The latest 32 across all groups, newest first.
           type: array
           items: {$ref: "#/components/schemas/RaftElection"}
         outages:
-          description: The newest first.
+          description: Newest first.
           type: array
           items: {$ref: "#/components/schemas/RaftOutage"}
         groups: {$ref: "#/components/schemas/RaftGroups"}
     RaftQuorum:
-      description: How many voters take part.
+      description: The number of participating voters.
       type: object
       required: [voters, needed, connected, tolerates, assumed]
       additionalProperties: false
@@ -1422,13 +1422,13 @@ components:
         needed: {$ref: "#/components/schemas/Count"}
         connected: {$ref: "#/components/schemas/Count"}
         tolerates:
-          description: How many more voters may fail. Negative if so many are missing.
+          description: The number of additional voter failures that can be tolerated. Negative if the quorum is lost.
           type: integer
         assumed:
-          description: Whether it is only assumed that no member is a learner.
+          description: Whether all members are assumed to be voters because learners are unknown.
           type: boolean
     RaftFollower:
-      description: How far a follower is.
+      description: A follower's replication progress.
       type: object
       required: [member, responding]
       additionalProperties: false
@@ -1438,13 +1438,13 @@ components:
           type: boolean
         match: {$ref: "#/components/schemas/Count"}
         lagEntries:
-          description: Committed entries that it has not confirmed.
+          description: Committed entries that the follower has not acknowledged.
           $ref: "#/components/schemas/Count"
         lagSeconds:
           description: The time since the first of these was committed.
           $ref: "#/components/schemas/NonNegative"
     RaftElection:
-      description: All campaigns of a group until it has a leader again.
+      description: All campaigns in a group until a leader is established.
       type: object
       required: [group, started, outcome, transfer, term, campaigns]
       additionalProperties: false
@@ -1453,11 +1453,11 @@ components:
         started: {$ref: "#/components/schemas/Time"}
         ended: {$ref: "#/components/schemas/Time"}
         outcome:
-          description: It has `failed` if the previous leader has kept its term.
+          description: The election `failed` if the previous leader kept its term.
           type: string
           enum: [open, won, failed]
         initiator:
-          description: The first candidate. Absent if no request for a vote passed here.
+          description: The first candidate. Absent if no vote request was observed.
           $ref: "#/components/schemas/Id"
         transfer:
           description: Whether the leader had asked the initiator to take over.
@@ -1467,14 +1467,14 @@ components:
           description: How long the previous leader had been silent at the start.
           $ref: "#/components/schemas/NonNegative"
         winner:
-          description: The leader afterwards.
+          description: The leader after the election.
           $ref: "#/components/schemas/Id"
         term: {$ref: "#/components/schemas/Count"}
         campaigns:
-          description: In how many terms a member has asked for votes.
+          description: The number of terms in which votes were requested.
           $ref: "#/components/schemas/Count"
     RaftOutage:
-      description: A time in which a member was unreachable.
+      description: A period during which a member was unreachable.
       type: object
       required: [member, from, started, interruptions]
       additionalProperties: false
@@ -1486,7 +1486,7 @@ components:
         started: {$ref: "#/components/schemas/Time"}
         ended: {$ref: "#/components/schemas/Time"}
         interruptions:
-          description: How often it was lost in quick succession.
+          description: The number of disconnects in quick succession.
           $ref: "#/components/schemas/Count"
         reason:
           type: string
@@ -1497,23 +1497,23 @@ components:
       additionalProperties: false
       properties:
         count:
-          description: How many groups have had a message in the last five minutes.
+          description: The number of groups with traffic in the last five minutes.
           $ref: "#/components/schemas/Count"
         states:
           description: How many groups are `led`, `quiet` and `leaderless`.
           $ref: "#/components/schemas/Counts"
         untrackedMessages:
-          description: Messages that were not observed, because 20,000 groups were known already.
+          description: Messages that were not observed, because the limit of 20,000 tracked groups was reached.
           $ref: "#/components/schemas/Count"
         leaders:
           description: How many groups each member leads.
           $ref: "#/components/schemas/Counts"
         withoutLeader:
-          description: The 10 that have been without one for longest.
+          description: The 10 groups that have been leaderless the longest.
           type: array
           items: {$ref: "#/components/schemas/RaftLeaderless"}
         mostLag:
-          description: The 10 followers that have lagged for longest, and for at least 1 s.
+          description: The 10 followers that have lagged the longest, if for at least 1 s.
           type: array
           items: {$ref: "#/components/schemas/RaftLag"}
     RaftLeaderless:
@@ -1553,7 +1553,7 @@ components:
       properties:
         id: {$ref: "#/components/schemas/Id"}
         name:
-          description: The peer's name, if `--initial-cluster` gives one.
+          description: The peer's name, if set by `--initial-cluster`.
           type: string
         urls:
           type: array
@@ -1564,11 +1564,11 @@ components:
           description: Present and true if the member was accepted as a remote, and has not been added as a peer.
           type: boolean
         activeSince:
-          description: The time since when the peer is reachable. Absent while it is not.
+          description: When the peer became reachable. Absent while it is unreachable.
           type: string
         received: {$ref: "#/components/schemas/Count"}
         impersonated:
-          description: The requests in this peer's name that were refused, because they came with no certificate of it.
+          description: Requests that claimed to be from this peer and were rejected because they lacked its certificate.
           $ref: "#/components/schemas/Count"
         maxMessageBytes:
           description: The largest message that each end accepts. Absent unless the peer has stated its limit.
@@ -1582,7 +1582,7 @@ components:
           required: [msgapp, message, pipeline]
           additionalProperties: {$ref: "#/components/schemas/Lane"}
         link:
-          description: How long messages to the peer take. Absent until enough has been measured.
+          description: Message latency to the peer. Absent until there are enough samples.
           type: object
           required: [slow, score, delayNanos, baselineNanos, lostStreams]
           additionalProperties: false
@@ -1591,16 +1591,16 @@ components:
               type: boolean
             score: {$ref: "#/components/schemas/SlowScore"}
             delayNanos:
-              description: How long messages take now.
+              description: The current latency.
               $ref: "#/components/schemas/Count"
             baselineNanos:
-              description: The shortest that they took in the last half hour to hour.
+              description: The minimum latency over the last 30 to 60 minutes.
               $ref: "#/components/schemas/Count"
             lostStreams:
               description: The number of streams that were lost with messages in doubt within the last 30 s, at most 3.
               $ref: "#/components/schemas/Count"
         snapshots:
-          description: The snapshots with data that are being sent to the peer or received from it, the oldest first.
+          description: Snapshot transfers to and from the peer, oldest first.
           type: array
           items: {$ref: "#/components/schemas/SnapshotTransfer"}
     SnapshotTransfer:
@@ -1616,31 +1616,31 @@ components:
         index: {$ref: "#/components/schemas/Uint64"}
         state:
           description: |
-            `queued`: it waits until fewer snapshots are being sent. `resuming`: the two ends find out which bytes the
-            receiver has. `completing`: the receiver syncs the bytes, and gives the message to Raft.
+            `queued`: waiting for a transfer slot. `resuming`: negotiating the offset with the receiver.
+            `completing`: the receiver is syncing the data and delivering the message to Raft.
           enum: [queued, resuming, transferring, completing]
         bytes:
-          description: How many bytes the receiver has stored, also from earlier tries. Towards etcd, how many were written.
+          description: The bytes stored by the receiver, including earlier attempts. For an etcd peer, the bytes written.
           $ref: "#/components/schemas/Count"
         totalBytes:
           description: The size of the snapshot data and the message. Absent while it is unknown.
           $ref: "#/components/schemas/Count"
         bytesPerSecond:
-          description: The rate of the last two to four seconds.
+          description: The rate over the last two to four seconds.
           $ref: "#/components/schemas/Count"
         remainingSeconds:
-          description: The estimated end, from now on. Absent if the size is unknown, or nothing moves.
+          description: The estimated remaining time. Absent if the size is unknown or the transfer is stalled.
           $ref: "#/components/schemas/NonNegative"
         retries:
           description: |
-            How often the transfer was interrupted and went on, by reason: `connection`, `timeout`, `damaged`, `busy`,
+            The number of retries, by reason: `connection`, `timeout`, `damaged`, `busy`,
             `upload_lost`, `data_changed` or `part_too_large`.
           $ref: "#/components/schemas/Counts"
         lastError:
           description: The cause of the last retry.
           type: string
     SlowScore:
-      description: A peer is slow from 1 on, and well again below 0.5.
+      description: A peer becomes slow at 1 or above, and recovers below 0.5.
       type: number
     Lane:
       type: object
@@ -1663,7 +1663,7 @@ components:
           type: boolean
         batched:
           description: >-
-            Whether the attached stream goes in batches of finite posts, because a proxy does not pass it or delays it.
+            Whether the attached stream is sent as batches in finite posts, because a proxy blocks or buffers streams.
             Always false for the pipeline.
           type: boolean
         queuedMessages: {$ref: "#/components/schemas/Count"}
@@ -1683,7 +1683,7 @@ components:
         inDoubt:
           description: >-
             The number of messages on streams and posts that failed before the peer confirmed the messages. For a stream
-            of etcd's dialect, only the messages whose writing was under way.
+            of etcd's dialect, only the messages that were being written.
           $ref: "#/components/schemas/Count"
         dropped:
           description: The number of dropped messages, by reason.
@@ -1691,7 +1691,7 @@ components:
         roundTripP50Nanos: {$ref: "#/components/schemas/Count"}
         roundTripP99Nanos: {$ref: "#/components/schemas/Count"}
         encoding:
-          description: The checksums and the compression of the lane. For the pipeline, those of the snapshots to the peer.
+          description: The lane's checksums and compression. For the pipeline, describes snapshots to the peer.
           type: object
           required: [checksums, bytesBefore, bytesAfter, checksumMismatches]
           additionalProperties: false
@@ -1703,13 +1703,13 @@ components:
               description: The algorithm of that stream, such as `zstd`. Absent if it has no compression.
               type: string
             bytesBefore:
-              description: The bytes that were given to streams to the peer that have compression.
+              description: The uncompressed size of the data on compressed streams to the peer.
               $ref: "#/components/schemas/Count"
             bytesAfter:
-              description: What they became, with the headers and checksums of blocks, but without those of HTTP.
+              description: The compressed size, including block headers and checksums but excluding HTTP framing.
               $ref: "#/components/schemas/Count"
             checksumMismatches:
-              description: The number of streams, posts and parts of snapshots from the peer that were altered on their way.
+              description: The number of streams, posts and snapshot parts from the peer that were corrupted in transit.
               $ref: "#/components/schemas/Count"
         lastFailure:
           description: |
