@@ -36,7 +36,7 @@ class StalledNodeIT extends SidecarFixture {
     private static final int PEERS = 32;
     private static final int POSTS = 300;
 
-    /** Inbox capacity in messages. */
+    /** The inbox's message limit per peer and lane. */
     private static final int CAPACITY = 4096;
 
     private static MemberId peer(int number) {
@@ -123,51 +123,56 @@ class StalledNodeIT extends SidecarFixture {
                 .count();
     }
 
-    /** Fills the inbox from a stream of peer 0, which is then backpressured. */
-    private Socket fillWith(Message message) throws IOException {
-        ByteArrayOutputStream filling = new ByteArrayOutputStream();
+    /** Opens a stream and sends enough copies of a frame to pause it. */
+    private Socket flood(int from, Lane lane, byte[] frame) throws IOException {
+        ByteArrayOutputStream frames = new ByteArrayOutputStream();
         // Send one message over capacity in a single write, because a sender that pauses may time out.
         for (int i = 0; i <= CAPACITY; i++) {
-            filling.writeBytes(Sidecars.frame(message));
+            frames.writeBytes(frame);
         }
-        Socket filler = stream(0, Lane.MESSAGE, filling.toByteArray());
-        await().atMost(AWAIT_TIMEOUT).until(() -> node().get("waitingMessages").getAsInt() == CAPACITY);
-        return filler;
+        return stream(from, lane, frames.toByteArray());
+    }
+
+    private void awaitCount(String field, int count) {
+        await().atMost(AWAIT_TIMEOUT)
+                .untilAsserted(() -> assertThat(node().get(field).getAsInt()).isEqualTo(count));
     }
 
     @Test
     void shouldDeliverVoteAheadOfFloodForwardedByAnotherPeer() throws Exception {
         DataInputStream reader = startWithStalledNode();
-        fillWith(message(1, MessageType.MsgReadIndex));
+        flood(0, Lane.MESSAGE, Sidecars.frame(message(1, MessageType.MsgReadIndex)));
+        awaitCount("backpressured", 1);
         Message vote = message(1, MessageType.MsgVote);
         stream(1, Lane.MESSAGE, Sidecars.frame(vote));
-        await().atMost(AWAIT_TIMEOUT).until(() -> node().get("backpressured").getAsInt() == 2);
+        awaitCount("waitingMessages", CAPACITY + 1);
 
-        next(reader);
-        assertThat(List.of(next(reader), next(reader))).contains(vote);
+        // The flood may use one round-robin turn first.
+        List<Message> first = new ArrayList<>();
+        while (first.size() < CAPACITY / 10) {
+            first.add(next(reader));
+        }
+        assertThat(first).contains(vote);
     }
 
     @Test
     void shouldNotBlockThreadsWhileNodeIsStalled() throws Exception {
         DataInputStream reader = startWithStalledNode();
-        Socket filler = fillWith(message(0, MessageType.MsgAppResp));
 
         List<Socket> streams = new ArrayList<>();
-        streams.add(filler);
+        streams.add(flood(0, Lane.MSGAPP, msgAppFrame(0)));
         for (int i = 0; i < PEERS; i++) {
-            streams.add(stream(i, Lane.MSGAPP, msgAppFrame(i)));
-            if (i > 0) {
-                streams.add(stream(i, Lane.MESSAGE, Sidecars.frame(message(i, MessageType.MsgAppResp))));
-            }
+            streams.add(flood(i, Lane.MESSAGE, Sidecars.frame(message(i, MessageType.MsgAppResp))));
         }
+        awaitCount("backpressured", streams.size());
         List<Socket> posts = new ArrayList<>();
         for (int i = 0; i < POSTS; i++) {
             // Spread the posts over all peers to stay within the per-peer connection limit.
             byte[] posted = message(i % PEERS, MessageType.MsgVote).toByteArray();
             posts.add(send(i % PEERS, "/raft", "Content-Length: " + posted.length, posted));
         }
-        int held = 2 * PEERS + POSTS;
-        await().atMost(AWAIT_TIMEOUT).until(() -> node().get("backpressured").getAsInt() == held);
+        int held = streams.size() + POSTS;
+        awaitCount("backpressured", held);
 
         // The request threads exit once they are idle.
         await().atMost(AWAIT_TIMEOUT).until(() -> threads() < 20);
@@ -191,7 +196,7 @@ class StalledNodeIT extends SidecarFixture {
                         .getAsLong())
                 .isEqualTo(1);
 
-        for (int i = 0; i < 1 + CAPACITY + held; i++) {
+        for (int i = 0; i < 1 + streams.size() * (CAPACITY + 1) + POSTS; i++) {
             next(reader);
         }
         for (Socket each : posts) {
