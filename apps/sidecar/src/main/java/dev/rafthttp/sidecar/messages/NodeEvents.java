@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Publishes events to the node. Events that Raft depends on have separate buffers, so that the repeated events of an
@@ -82,7 +83,7 @@ public final class NodeEvents {
         MemberId peer = snapshot.peer();
         long group = snapshot.group();
         long replica = snapshot.message().getTo();
-        LOG.debug("snapshot{} to peer {} completed with status {}", MessageText.ofGroup(group), names.displayName(peer), status);
+        LOG.atLevel(group == Envelope.NO_GROUP ? Level.INFO : Level.DEBUG).log("snapshot{} to peer {} completed with status {}", MessageText.ofGroup(group), names.displayName(peer), status);
         Optional<String> inGroup = Documents.group(group);
         snapshots.add(
                 "snapshot-status",
