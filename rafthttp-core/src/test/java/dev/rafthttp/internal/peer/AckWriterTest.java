@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
 
-/** Which count is written at which time. Time is virtual, and the output has space only when the test says so. */
+/** Tests acknowledgement timing with a virtual clock and an output that the test can block. */
 class AckWriterTest {
     private static final Duration FLOWING = Duration.ofMillis(100);
     private static final Duration IDLE = Duration.ofMillis(500);
@@ -72,7 +72,7 @@ class AckWriterTest {
             ended.succeeded();
         }
 
-        /** Ends the write that waits for space. */
+        /** Unblocks the output and completes the pending write. */
         void makeSpace() {
             hasSpace = true;
             waiting.run();

@@ -21,7 +21,7 @@ class BatchReceiverTest {
     private final BatchReceiver receiver =
             bench.peer.inbound(StreamType.MESSAGE).acceptBatches("one", new DialNumber("process", 2), Extensions.NONE);
 
-    /** The outcomes of a post: how many messages were consumed or are backpressured, or the refusal. */
+    /** Posts a batch and returns a live list of its outcomes: responses with their delivered count, or rejections. */
     private List<String> post(Batch batch) {
         List<String> outcomes = new ArrayList<>();
         receiver.receive(batch, new BatchReceiver.Responder() {

@@ -29,7 +29,7 @@ class BatchSenderTest {
     private final Queue<Post> underWay = new ArrayDeque<>();
     private final List<String> events = new ArrayList<>();
 
-    /** The bytes of the posts that got a response. */
+    /** Concatenated bodies of the posts that received a response. */
     private final ByteArrayOutputStream taken = new ByteArrayOutputStream();
 
     private final BatchSender sender = new BatchSender(
@@ -93,7 +93,7 @@ class BatchSenderTest {
         assertThat(respond(0, true).position()).isEqualTo(Position.FIRST);
     }
 
-    /** Responds until all is posted, and returns the sizes of the batches. */
+    /** Responds to posts until the sender is idle, and returns the batch sizes. */
     private List<Integer> drain() {
         List<Integer> sizes = new ArrayList<>();
         for (bench.settle(); !underWay.isEmpty(); ) {

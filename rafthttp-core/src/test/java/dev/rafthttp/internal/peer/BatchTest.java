@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What a peer makes of {@code sendAll}: all messages are queued, and then flushed. */
+/** Tests the {@code sendAll} pattern, which queues all messages before flushing. */
 class BatchTest {
     private static final int QUEUE = 16;
 

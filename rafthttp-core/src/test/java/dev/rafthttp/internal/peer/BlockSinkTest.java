@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** The compressor is the user's code, so it is closed once and without the sink's lock. */
+/** The compressor is user code, so the sink must close it exactly once and without holding its lock. */
 class BlockSinkTest {
     private final List<Boolean> lockedAtClose = new ArrayList<>();
     private final BlockSink sink;
@@ -48,7 +48,7 @@ class BlockSinkTest {
         assertThat(lockedAtClose).containsExactly(false);
     }
 
-    /** Ends the stream while it compresses. */
+    /** A compressor that ends the stream from inside {@code compress}. */
     private final class Ending implements Compression, Compression.Compressor {
         @Override
         public String name() {

@@ -20,7 +20,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** A peer's streams with checksums and compression. The peer reads what it has written itself. */
+/** Tests streams with checksums and compression by feeding a peer its own output. */
 class BlockStreamTest {
     private static final Message SMALL = TestMessages.fromPeer(TestMessages.proposal(1, 1_000));
     private static final Message LARGE = TestMessages.fromPeer(TestMessages.proposal(2, 20_000));

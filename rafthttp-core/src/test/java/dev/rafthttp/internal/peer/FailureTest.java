@@ -45,16 +45,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
 
-/**
- * Objects that a peer uses throw exceptions, although they must not. At most one stream ends, and the peer continues to
- * work.
- */
+/** Verifies that a peer keeps working, and loses at most one stream, when its collaborators throw. */
 class FailureTest {
     static final List<Throwable> FAILURES =
             List.of(new IllegalStateException("broken"), new StackOverflowError("deep"), new OutOfMemoryError("full"));
 
     private final LogLines failedReports = LogLines.of(RaftReports.class);
-    /** Which else tell of the failures, with thousands of lines of stack traces. */
+    /** Captures the loggers that would otherwise print thousands of lines of stack traces. */
     private final List<LogLines> stackTraces = Stream.of(
                     Pipeline.class, LimitedExecutor.class, Mailbox.class, PeerStats.class, Listeners.class)
             .map(LogLines::of)
@@ -70,7 +67,7 @@ class FailureTest {
         stackTraces.forEach(LogLines::close);
     }
 
-    /** Every method of an interface throws. */
+    /** Returns a proxy whose methods all throw {@code failure}. */
     private static <T> T throwing(Class<T> type, Throwable failure) {
         return type.cast(Proxy.newProxyInstance(
                 FailureTest.class.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
@@ -263,7 +260,7 @@ class FailureTest {
 
         completions.forEach(StreamSink.WriteCompletion::succeeded);
 
-        // If the peer believed this, it would begin a second write before the first has ended.
+        // Honoring the stale completion would start a second write while the first is in flight.
         assertThat(sink.writes()).hasSize(1);
         sink.succeed();
         fixture.executor.runAll();
@@ -376,7 +373,7 @@ class FailureTest {
         assertThat(fixture.raft.snapshots()).hasSize(1);
     }
 
-    /** Raft counts what it is told, and throws each time. */
+    /** Returns a peer whose Raft callback records each method name and then throws. */
     private Peer peerOfThrowingRaft(List<String> told, Throwable failure) {
         PeerEnvironment usual = fixture.environment();
         RaftCallback raft = RaftCallback.class.cast(Proxy.newProxyInstance(
@@ -416,7 +413,7 @@ class FailureTest {
         assertWritten(sink, heartbeat(1));
     }
 
-    /** When a post is refused, Raft first learns that this member was removed, and then how its snapshot ended. */
+    /** A rejected post reports the removal before the snapshot status, so the first must not suppress the second. */
     @ParameterizedTest
     @FieldSource("FAILURES")
     void shouldReportTheSnapshotTooWhenRaftThrowsAtItsRemoval(Throwable failure) {

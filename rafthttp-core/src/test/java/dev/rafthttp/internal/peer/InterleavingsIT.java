@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * What the simulation cannot see on its one thread: the queue and the mailbox under the interleavings of several, which Lincheck's
- * model checker explores. Run it on JDK 17; on JDK 25 Lincheck 3.7 misses races.
+ * Checks the queue and the mailbox with Lincheck's model checker, covering thread interleavings that the
+ * single-threaded simulation cannot. Run on JDK 17: Lincheck 3.7 misses races on JDK 25.
  */
 @Tag("simulation")
 class InterleavingsIT {
@@ -28,7 +28,7 @@ class InterleavingsIT {
     private static final Envelope FIRST = Envelope.of(TestMessages.heartbeat(1));
     private static final Envelope SECOND = Envelope.of(TestMessages.heartbeat(2));
 
-    /** Runs each task on a thread of its own. Plain Java, because Lincheck would also explore the insides of AssertJ. */
+    /** Runs each task on a new thread. Avoids AssertJ, whose internals Lincheck would also explore. */
     private static final class Threads implements Executor {
         private final Queue<Thread> started = new ConcurrentLinkedQueue<>();
 
@@ -75,7 +75,7 @@ class InterleavingsIT {
         Lincheck.runConcurrentTest(INTERLEAVINGS, () -> {
             Threads threads = new Threads();
             Mailbox mailbox = new Mailbox(threads);
-            // Unsynchronized, so that two events at once lose a digit.
+            // Deliberately unsynchronized: overlapping events lose a digit.
             int[] digits = {0};
 
             threads.runAll(

@@ -31,12 +31,12 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
-/** A peer under test, with everything around it scripted. */
+/** Test harness for a {@link Peer} with scripted collaborators. */
 final class PeerBench {
     static final MemberId ID = new MemberId(TestMessages.REMOTE);
     static final URI URL = URI.create("http://peer:2380");
 
-    /** Of the streams that it takes. */
+    /** Idle timeout of inbound streams. */
     static final Duration MAX_SILENCE = Duration.ofSeconds(3);
 
     final PeerFixture fixture = new PeerFixture();
@@ -57,7 +57,7 @@ final class PeerBench {
         peer = new Peer(fixture.environment(changes), ID, List.of(URL), dialect, remote, poster);
     }
 
-    /** @param executor runs what the peer does not do on the caller's thread */
+    /** Creates a harness whose peer runs asynchronous tasks on {@code executor}. */
     PeerBench(Executor executor) {
         peer = new Peer(
                 fixture.environment(builder -> builder, executor), ID, List.of(URL), Dialect.PUSH, false, poster);
@@ -72,13 +72,13 @@ final class PeerBench {
         return stream;
     }
 
-    /** Detaches both lanes, as if a dial of each had failed. */
+    /** Detaches both lanes by failing a dial on each. */
     void dialInVain() {
         peer.writer(StreamType.MSGAPP).dialFailed();
         peer.writer(StreamType.MESSAGE).dialFailed();
     }
 
-    /** Takes a stream that the peer writes. */
+    /** Accepts an inbound stream. */
     StreamReceiver accept(StreamType type, InboundStream stream) {
         return peer.inbound(type).accept(stream, MAX_SILENCE);
     }
@@ -91,7 +91,7 @@ final class PeerBench {
         return accept(type, new ScriptedInbound(closed));
     }
 
-    /** Sends messages to a lane that rests between them, so that nothing goes to the executor. */
+    /** Sends messages with a pause after each, so that they are written on the calling thread. */
     void send(Message... messages) {
         for (Message message : messages) {
             peer.send(Envelope.of(message));
@@ -103,7 +103,7 @@ final class PeerBench {
         fixture.scheduler.advance(Duration.ofMillis(1));
     }
 
-    /** Lets time pass, and runs what waits for the executor every 10 ms. */
+    /** Advances the clock, running pending executor tasks every 10 ms. */
     void pass(long millis) {
         settle();
         for (long left = millis; left > 0; left -= 10) {
@@ -112,7 +112,7 @@ final class PeerBench {
         }
     }
 
-    /** Runs what waits for the executor: reports, proposals, drains. */
+    /** Runs pending executor tasks: reports, proposals and drains. */
     void settle() {
         fixture.executor.runAll();
     }
@@ -121,31 +121,31 @@ final class PeerBench {
         return Objects.requireNonNull(peer.status().lanes().get(lane));
     }
 
-    /** The labels of what a message stream's successful writes carried. */
+    /** Returns the labels of the messages successfully written to a message stream. */
     static List<String> writtenTo(ScriptedSink sink) {
         return WriterBench.framesIn(sink).messages().stream()
                 .map(TestMessages::label)
                 .toList();
     }
 
-    /** The labels of what was posted. */
+    /** Returns the labels of the posted messages. */
     List<String> posted() {
         return poster.posts().stream()
                 .map(post -> TestMessages.label(post.message()))
                 .toList();
     }
 
-    /** The labels of what Raft took. */
+    /** Returns the labels of the messages that Raft accepted. */
     List<String> processed() {
         return raft.processed().stream().map(TestMessages::label).toList();
     }
 
-    /** The bytes of a message stream that the peer writes, or such a stream's next bytes. */
+    /** Encodes messages as inbound message stream frames from the remote member. */
     static ByteBuffer frames(Message... messages) {
         return framesAsGiven(Arrays.stream(messages).map(TestMessages::fromPeer).toArray(Message[]::new));
     }
 
-    /** The bytes of a msgapp stream that the peer writes. */
+    /** Encodes messages as a new inbound msgapp stream from the remote member. */
     static ByteBuffer msgAppFrames(Message... messages) {
         FrameBuffer buffer = new FrameBuffer();
         MsgAppV2Encoder encoder = new MsgAppV2Encoder(TestMessages.REMOTE, TestMessages.LOCAL, FrameLimits.DEFAULT);
@@ -155,7 +155,7 @@ final class PeerBench {
         return Objects.requireNonNull(buffer.next());
     }
 
-    /** The bytes of a message stream with messages whose {@code from} and {@code to} stay as they are. */
+    /** Encodes messages as message stream frames without rewriting {@code from} and {@code to}. */
     static ByteBuffer framesAsGiven(Message... messages) {
         FrameBuffer buffer = new FrameBuffer();
         MessageEncoder encoder = new MessageEncoder();

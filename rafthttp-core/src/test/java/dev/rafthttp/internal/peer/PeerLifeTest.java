@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A peer from start to close, and its status. */
+/** Tests the peer's lifecycle, timeouts and status. */
 class PeerLifeTest {
     private static final PeerUnreachableException RESET = new PeerUnreachableException("connection reset");
 
@@ -119,7 +119,7 @@ class PeerLifeTest {
         bench.settle();
         assertThat(message.closeCalls()).isZero();
 
-        // The acknowledgement that waited in the socket.
+        // This acknowledgement was buffered in the socket during the pause.
         stream.acknowledged(new Acknowledgement(0, 0, 0));
         bench.fixture.scheduler.advance(Duration.ofMillis(1000));
         bench.settle();

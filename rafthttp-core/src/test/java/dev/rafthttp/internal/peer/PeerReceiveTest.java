@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The rules for incoming messages. */
+/** Tests the handling of inbound messages. */
 class PeerReceiveTest {
     private final PeerBench bench = new PeerBench();
 
@@ -60,7 +60,7 @@ class PeerReceiveTest {
         assertThat(bench.processed()).containsExactly("MsgProp 1", "MsgHeartbeat 1", "MsgProp 2");
     }
 
-    /** As while there is no leader. */
+    /** Blocks proposals, as Raft does while there is no leader. */
     private void holdProposals() {
         bench.raft.backpressure().holdWhen(message -> message.getType() == MessageType.MsgProp);
     }
@@ -189,7 +189,7 @@ class PeerReceiveTest {
         StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
 
         receiver.receive(frames());
-        // The mailbox is busy with this event, so the stream is closed only after it.
+        // The mailbox is running this event, so the stream closes only after it returns.
         bench.peer.mailbox().execute(() -> {
             bench.peer.close();
             receiver.receive(frames(heartbeat(1)));
@@ -235,7 +235,7 @@ class PeerReceiveTest {
                 .containsOnly(entry(DropReason.TO_MISMATCH, 2L), entry(DropReason.FROM_MISMATCH, 1L));
         assertThat(bench.metrics.count("dropped", Lane.MESSAGE, MessageType.MsgVoteResp, DropReason.TO_MISMATCH))
                 .isEqualTo(2);
-        // The sender is not told that what was refused was delivered.
+        // Rejected messages are not acknowledged as delivered.
         assertThat(receiver.delivered()).isEqualTo(1);
         assertThat(bench.peer.status().received()).isEqualTo(1);
         assertThat(bench.raft.unreachable()).isEmpty();
@@ -399,7 +399,7 @@ class PeerReceiveTest {
         PeerBench bench = new PeerBench(config -> config.unknownTypes(asks), false);
         Peer peer = bench.peer;
         StreamReceiver receiver = peer.inbound(StreamType.MESSAGE).accept(new ScriptedInbound(), PeerBench.MAX_SILENCE);
-        // Type 99.
+        // Message type 99 is undefined.
         Message unknown = Message.parseFrom(new byte[] {0x08, 99});
 
         receiver.receive(frames(unknown, heartbeat(1)));

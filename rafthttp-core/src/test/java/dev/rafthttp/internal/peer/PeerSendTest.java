@@ -31,13 +31,12 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The rules for outgoing messages: which lane a message takes, and what happens if there is none. */
+/** Tests lane selection and drops for outbound messages. */
 class PeerSendTest {
     private final PeerBench bench = new PeerBench();
     private final ScriptedSink msgApp = new ScriptedSink();
     private final ScriptedSink message = new ScriptedSink();
 
-    // Neither blocks nor throws.
 
     @Test
     @Timeout(20)
@@ -66,7 +65,6 @@ class PeerSendTest {
         assertThat(sent + queued + dropped).isEqualTo(40_000);
     }
 
-    // Which lane.
 
     @Test
     void shouldSendMsgAppOnItsLaneAndTheRestOnTheMessageLaneWhenBothAreAttached() {
@@ -142,7 +140,6 @@ class PeerSendTest {
         assertThat(bench.status(Lane.MSGAPP).queuedMessages()).isEqualTo(1);
     }
 
-    // Urgent before bulk; no overtaking within a class.
 
     @Test
     void shouldSendHeartbeatsBeforeProposalsAndMsgAppThatFellBack() {
@@ -174,7 +171,6 @@ class PeerSendTest {
                 .isZero();
     }
 
-    // Bounded in messages and bytes; dropped and counted.
 
     @Test
     void shouldDropAndCountByReasonWhenTheQueueHoldsItsLimitOfMessages() {
@@ -262,7 +258,7 @@ class PeerSendTest {
                 .startsWith("unexpected IOException at ");
     }
 
-    // reportUnreachable: once per outage, and again for lost messages, at most once per second.
+    // Unreachable is reported once per outage, and again at most once per second while messages are lost.
 
     @Test
     void shouldReportUnreachableOnceWhenManyMessagesAreDropped() {
@@ -342,7 +338,6 @@ class PeerSendTest {
         assertThat(bench.raft.unreachable()).hasSize(1);
     }
 
-    // reportSnapshot: exactly once for each MsgSnap.
 
     @Test
     void shouldReportASnapshotFinishedOnceWhenThePeerTookIt() {
@@ -423,7 +418,6 @@ class PeerSendTest {
         assertThat(bench.raft.snapshots()).extracting(SnapshotReport::status).containsExactly(statuses);
     }
 
-    // One log line per reason and interval, and two per outage.
 
     @Test
     void shouldLogOneLinePerReasonAndIntervalWithTheNumberBackpressured() {
@@ -446,7 +440,6 @@ class PeerSendTest {
         }
     }
 
-    // Paused, closed, removed.
 
     @Test
     void shouldDropQuietlyWhilePausedAndSendAgainWhenResumed() {

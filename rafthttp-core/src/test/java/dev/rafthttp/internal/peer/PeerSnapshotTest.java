@@ -21,7 +21,7 @@ import dev.rafthttp.raftpb.MessageType;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Snapshots that go and come with their data: what Raft is told, and what is counted. */
+/** Tests the Raft reports and metrics for snapshot transfers. */
 class PeerSnapshotTest {
     private static final SnapshotReport FINISH = new SnapshotReport(ID, SnapshotStatus.FINISH);
     private static final SnapshotReport FAILURE = new SnapshotReport(ID, SnapshotStatus.FAILURE);

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The extension {@code quiet}, with the default timeouts. What the peer writes is brought back to it, as if by the other member. */
+/** Tests the {@code quiet} extension with default timeouts by looping the peer's output back to its input. */
 class QuietStreamTest {
     private static final Extensions QUIET = new Extensions(true, true, false, Optional.empty(), Optional.empty());
 
@@ -166,7 +166,7 @@ class QuietStreamTest {
         assertThat(loops).allMatch(loop -> loop.sink.closeCause() == null && !loop.receiver.isClosed());
     }
 
-    /** An outbound stream whose bytes become an inbound one. */
+    /** Feeds an outbound stream into an inbound stream. */
     private final class Loop {
         final ScriptedSink sink = new ScriptedSink();
         final StreamReceiver receiver;
@@ -174,7 +174,7 @@ class QuietStreamTest {
         private int read;
 
         Loop(StreamType type) {
-            // The encoder of the other member.
+            // Encode as the remote member, because the frames are read back as inbound.
             FrameEncoder encoder = type == StreamType.MSGAPP
                     ? new MsgAppV2Encoder(TestMessages.REMOTE, TestMessages.LOCAL, FrameLimits.DEFAULT)
                     : new MessageEncoder();

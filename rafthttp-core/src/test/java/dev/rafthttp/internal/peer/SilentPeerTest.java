@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A peer that stops without closing its streams is reported early, and cut late. */
+/** Verifies that a frozen peer is reported as unreachable well before its streams are closed. */
 class SilentPeerTest {
     private final ScriptedSink sink = new ScriptedSink();
     private final List<Throwable> closed = new ArrayList<>();
@@ -24,7 +24,7 @@ class SilentPeerTest {
         return bench;
     }
 
-    /** Opens the streams of etcd's dialect in both directions. */
+    /** Opens etcd-dialect streams in both directions. */
     private StreamReceiver pull(PeerBench bench) {
         bench.peer.attach(StreamType.MESSAGE, sink, false);
         StreamReceiver receiver =
@@ -104,7 +104,7 @@ class SilentPeerTest {
         assertThat(bench.peer.activeSince()).isEmpty();
         assertThat(closed).isEmpty();
 
-        // Its kernel still takes what this member writes.
+        // The frozen peer's kernel still accepts writes, so the outbound stream remains open.
         bench.pass(20_000);
         assertThat(closed).singleElement().asString().contains("no data for 5");
         assertThat(bench.status(Lane.MESSAGE).attached()).isTrue();

@@ -30,7 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** How a dialer chooses between a stream and batches, and when it renews a stream that passes a proxy. */
+/** Tests the fallback from streams to batches, backoff, and the renewal of proxied streams. */
 class StreamDialerTest {
     private static final PeerUnreachableException RESET = new PeerUnreachableException("connection reset");
 
@@ -72,7 +72,7 @@ class StreamDialerTest {
     private final StreamDialer dialer =
             new StreamDialer(bench.fixture.environment(), connector, bench.peer, StreamType.MESSAGE);
 
-    /** Nobody responds to it, unless the test says so. */
+    /** A dial that remains pending until the test completes it. */
     private final class Dial implements DialledStream {
         final boolean isBatched;
         final Listener listener;
@@ -296,7 +296,7 @@ class StreamDialerTest {
         assertThat(third.isFinished).isEqualTo(isRenewed);
     }
 
-    /** Runs streams through a proxy that ends them at an age, and returns the ages at which they end. */
+    /** Runs streams through a proxy with a maximum stream age, and returns the lifetime of each in milliseconds. */
     private List<Long> agesBehindProxy(long limitMillis, Duration time) {
         List<Long> ages = new ArrayList<>();
         for (long passed = 0; passed < time.toMillis(); passed += ages.get(ages.size() - 1)) {

@@ -23,7 +23,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 
-/** The order of the calls to a coupler about a stream that a peer writes. */
+/** Tests the order of coupler callbacks for an inbound stream. */
 class StreamEventsTest {
     private static final PeerUnreachableException CUT = new PeerUnreachableException("cut");
 

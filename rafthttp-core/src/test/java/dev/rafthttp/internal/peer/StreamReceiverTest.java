@@ -24,7 +24,7 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/** Reading one stream, also while Raft is slow, and when a newer stream replaces it. */
+/** Tests reading an inbound stream, including backpressure and stream replacement. */
 class StreamReceiverTest {
     private final PeerBench bench = new PeerBench();
 
@@ -134,7 +134,7 @@ class StreamReceiverTest {
         assertThat(reader.closeCause()).hasMessage("no data for 3000 ms");
     }
 
-    /** In steps that are shorter than the peer's ticks. */
+    /** Advances the clock in steps shorter than the peer's tick interval. */
     private void advance(Duration time) {
         for (long left = time.toMillis(); left > 0; left -= 50) {
             bench.fixture.scheduler.advance(Duration.ofMillis(50));

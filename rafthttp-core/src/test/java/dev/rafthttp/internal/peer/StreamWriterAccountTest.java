@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What the lane knows of the messages it wrote. */
+/** Tests the writer's sent, delivered and in-doubt counters and its round-trip measurements. */
 class StreamWriterAccountTest {
     private static final PeerUnreachableException RESET = new PeerUnreachableException("connection reset");
 
@@ -199,7 +199,7 @@ class StreamWriterAccountTest {
         bench.tick();
         bench.fixture.scheduler.advance(Duration.ofMillis(3));
 
-        // This one was on its way already.
+        // This acknowledgement predates the link heartbeat.
         stream.acknowledged(new Acknowledgement(1, 0, 0));
         assertThat(bench.fixture.metrics.roundTrips()).isEmpty();
         bench.fixture.scheduler.advance(Duration.ofMillis(4));

@@ -15,9 +15,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Who writes: the sender, the completion of a write, or the executor. */
+/** Tests which thread performs a write: the sender, the write completion, or the executor. */
 class StreamWriterDrainTest {
-    /** Data that makes its message a batch by itself, and one piece. */
+    /** Entry size at which one message fills a batch but still fits in a single write. */
     private static final int FULL_BATCH = 61 << 10;
 
     private final WriterBench bench = new WriterBench();

@@ -17,7 +17,7 @@ import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** What the lane does with messages and streams, as streams come and go. */
+/** Tests the writer's state transitions as streams are attached, replaced and closed. */
 class StreamWriterPhaseTest {
     private static final PeerUnreachableException RESET = new PeerUnreachableException("connection reset");
     private static final PeerUnreachableException REMOVED = new PeerUnreachableException("removed");
@@ -323,7 +323,7 @@ class StreamWriterPhaseTest {
         assertThat(bench.writer.status().queuedMessages()).isZero();
     }
 
-    /** Attaches a stream, and leaves a drain of {@code heartbeat(2)} to the executor. */
+    /** Attaches a stream and leaves a drain of {@code heartbeat(2)} pending on the executor. */
     private void giveTheLaneToTheExecutor() {
         bench.attach(sink);
         bench.offer(heartbeat(1));

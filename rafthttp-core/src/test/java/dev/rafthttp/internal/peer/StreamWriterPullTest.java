@@ -13,7 +13,7 @@ import dev.rafthttp.internal.error.PeerUnreachableException;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** A lane in etcd's dialect: the peer dials its streams when it likes to, and acknowledges nothing. */
+/** Tests the writer in etcd's dialect, where the peer dials the stream and sends no acknowledgements. */
 class StreamWriterPullTest {
     private static final PeerUnreachableException RESET = new PeerUnreachableException("connection reset");
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(6);

@@ -31,8 +31,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Two threads that ask for different things of a writer at the same moment, many times. Drains run on the thread that asks
- * for them, so when both threads are through, the writer must have settled: nobody will remind it.
+ * Races pairs of writer operations. Drains run on the calling thread, so the writer must reach its final state by the
+ * time both calls return, without a further signal.
  */
 @Timeout(120)
 @Tag("simulation")
@@ -85,7 +85,7 @@ class StreamWriterRaceIT {
         }
     }
 
-    /** Runs two actions on two threads, started together but for a gap that differs from round to round. */
+    /** Runs two actions concurrently, with a start offset that varies per round. */
     private void atOnce(Runnable one, Runnable two) throws Exception {
         CyclicBarrier start = new CyclicBarrier(2);
         int gap = round.getAndIncrement() % 64 - 32;

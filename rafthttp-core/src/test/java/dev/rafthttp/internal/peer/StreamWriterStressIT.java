@@ -54,8 +54,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.event.Level;
 
 /**
- * Many senders, streams that come, break and are replaced at any moment, and writes that complete before or after they
- * return: every message is written once, in order, or accounted for as lost.
+ * Verifies that each message is either written once and in order or counted as lost, under concurrent senders, random
+ * stream failures and replacements, and both synchronous and asynchronous write completions.
  */
 @Timeout(120)
 class StreamWriterStressIT {
@@ -158,7 +158,7 @@ class StreamWriterStressIT {
                 .setTerm(sender)
                 .setIndex(number);
         if (random.nextInt(5000) == 0) {
-            // Of several pieces.
+            // Large enough to span several writes.
             message.addEntries(Entry.newBuilder().setData(ByteString.copyFrom(new byte[300_000])));
         }
         Message built = message.build();
@@ -188,7 +188,7 @@ class StreamWriterStressIT {
         pause(random);
     }
 
-    /** Gives a stream some time to carry messages. */
+    /** Spins briefly so that the current stream can write some messages. */
     private static void pause(SplittableRandom random) {
         long until = System.nanoTime() + random.nextInt(400_000);
         while (System.nanoTime() < until) {
@@ -213,7 +213,7 @@ class StreamWriterStressIT {
         REJECTED
     }
 
-    /** Records the fate of each message, and everything that is wrong. */
+    /** Records each message's outcome and any invariant violations. */
     private static final class CountingStats extends PeerStats {
         private final AtomicIntegerArray fates = new AtomicIntegerArray(SENDERS * MESSAGES_A_SENDER);
         private final AtomicIntegerArray counts = new AtomicIntegerArray(Fate.values().length);
@@ -293,8 +293,8 @@ class StreamWriterStressIT {
     }
 
     /**
-     * Completes each write at once, later on another thread, or with a failure, by chance; acknowledges what was
-     * written.
+     * Randomly completes each write synchronously, asynchronously or with a failure, and acknowledges successful
+     * writes.
      */
     private final class RandomSink implements StreamSink, FrameDecoder.FrameSink {
         private final SplittableRandom random;
@@ -308,7 +308,7 @@ class StreamWriterStressIT {
         private @Nullable ByteBuffer piece;
         private @Nullable Throwable closeCause;
 
-        /** @param failOneIn how rare failures are; 0: there are none */
+        /** Creates a sink that fails one in {@code failOneIn} writes, or none if it is 0. */
         RandomSink(SplittableRandom random, int failOneIn) {
             this.random = random;
             this.failOneIn = failOneIn;
@@ -344,7 +344,7 @@ class StreamWriterStressIT {
         private void succeed() {
             WriteCompletion completion;
             synchronized (this) {
-                // Under the lock, because a receiver takes nothing from a stream that has been closed.
+                // Decode under the lock: a real receiver reads nothing from a closed stream.
                 if (piece != null) {
                     decoder.decode(piece, this);
                 }

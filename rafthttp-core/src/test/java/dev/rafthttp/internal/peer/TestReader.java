@@ -5,8 +5,8 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one stream as a server or client does: keeps the bytes that the receiver did not take, and offers them again
- * when told. One thread.
+ * Reads a stream like the real server and client: retains unconsumed bytes and offers them again on resume. Not
+ * thread-safe.
  */
 final class TestReader implements InboundStream {
     private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
@@ -27,7 +27,7 @@ final class TestReader implements InboundStream {
         return receiver;
     }
 
-    /** More has arrived. */
+    /** Offers newly received bytes to the receiver. */
     TestReader read(ByteBuffer arrived) {
         if (waiting) {
             throw new IllegalStateException("nothing is read while Raft has a message that it has not taken");
@@ -65,17 +65,17 @@ final class TestReader implements InboundStream {
         closeCause = cause;
     }
 
-    /** Whether it waits until it is told to go on. */
+    /** Returns whether reading is paused by backpressure. */
     boolean isWaiting() {
         return waiting;
     }
 
-    /** Why the stream was closed; null if it was not. */
+    /** Returns the close cause, or null if the stream is open. */
     @Nullable Throwable closeCause() {
         return closeCause;
     }
 
-    /** What the receiver threw; null if it did not. */
+    /** Returns the exception thrown by the receiver, or null. */
     @Nullable Throwable failure() {
         return failure;
     }

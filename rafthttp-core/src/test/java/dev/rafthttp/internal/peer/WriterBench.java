@@ -23,9 +23,9 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
-/** A message lane's writer under test, with everything around it scripted. */
+/** Test harness for the message lane's {@link StreamWriter} with scripted collaborators. */
 public final class WriterBench {
-    /** A time after which a lane no longer counts as busy. */
+    /** Idle time after which a lane is no longer considered busy. */
     public static final Duration REST = Duration.ofMillis(1);
 
     public final PeerFixture fixture = new PeerFixture();
@@ -42,7 +42,7 @@ public final class WriterBench {
         this(changes, true);
     }
 
-    /** @param dialled whether we dial the lane's streams */
+    /** Creates a harness. The flag is true if the local member dials the lane's streams. */
     public WriterBench(UnaryOperator<TestConfig> changes, boolean dialled) {
         this(
                 changes,
@@ -50,7 +50,7 @@ public final class WriterBench {
                 around -> new RecordingStats(around.raft, around.metrics, around.scheduler, Runnable::run));
     }
 
-    /** @param statsOf make the stats */
+    /** Creates a harness with custom stats. */
     public WriterBench(
             UnaryOperator<TestConfig> changes, boolean dialled, Function<PeerFixture, RecordingStats> statsOf) {
         stats = statsOf.apply(fixture);
@@ -65,12 +65,12 @@ public final class WriterBench {
                 stats);
     }
 
-    /** The lane's counts. */
+    /** Returns the lane's counters. */
     public LaneStatus account() {
         return stats.counts(Lane.MESSAGE);
     }
 
-    /** Attaches an acknowledged stream, and lets the lane rest. */
+    /** Attaches a stream with acknowledgements and advances the clock by {@link #REST}. */
     public OutboundStream attach(ScriptedSink sink) {
         return attach(sink, true);
     }
@@ -95,19 +95,19 @@ public final class WriterBench {
         writer.tick(fixture.scheduler.nanoTime(), true, false);
     }
 
-    /** Completes the write under way, and runs what continues on the executor. */
+    /** Completes the in-flight write and runs pending executor tasks. */
     public void succeed(ScriptedSink sink) {
         sink.succeed();
         fixture.executor.runAll();
     }
 
-    /** Offers a message to a lane that rested before and rests afterwards, so that the sender writes it. */
+    /** Offers a message and advances the clock by {@link #REST}, so that the next one is also written inline. */
     public void send(Message message) {
         offer(message);
         rest();
     }
 
-    /** Asserts that the writes that succeeded carried exactly these messages, in this order. */
+    /** Asserts that the successful writes contained exactly these messages, in order. */
     public static void assertWritten(ScriptedSink sink, List<Message> expected) {
         List<Message> written = framesIn(sink).messages();
         assertThat(written.stream().map(TestMessages::label))
