@@ -27,15 +27,15 @@ import org.junit.jupiter.params.provider.FieldSource;
 
 /** Tests acknowledgement timing with a virtual clock and an output that the test can block. */
 class AckWriterTest {
-    private static final Duration FLOWING = Duration.ofMillis(100);
+    private static final Duration ACTIVE = Duration.ofMillis(100);
     private static final Duration IDLE = Duration.ofMillis(500);
 
     private static final TransportConfig CONFIG =
-            PeerFixture.config(builder -> builder.acknowledgements(FLOWING, IDLE));
+            PeerFixture.config(builder -> builder.acknowledgements(ACTIVE, IDLE));
 
-    private final PeerBench bench = new PeerBench(builder -> builder.acknowledgements(FLOWING, IDLE), false);
+    private final PeerBench bench = new PeerBench(builder -> builder.acknowledgements(ACTIVE, IDLE), false);
     private final Output out = new Output();
-    private final List<Throwable> broken = new CopyOnWriteArrayList<>();
+    private final List<Throwable> failures = new CopyOnWriteArrayList<>();
     private final AtomicInteger completions = new AtomicInteger();
     private StreamReceiver receiver;
     private AckWriter acks;
@@ -44,45 +44,45 @@ class AckWriterTest {
         private final List<Long> written = new ArrayList<>();
         private final AtomicBoolean inUse = new AtomicBoolean();
         private volatile boolean overlapped;
-        private boolean hasSpace = true;
-        private Runnable waiting = () -> {};
+        private boolean writable = true;
+        private Runnable pendingWrite = () -> {};
         private Consumer<ByteBuffer> before = buffer -> {};
         private boolean failing;
 
         @Override
-        public void write(ByteBuffer bytes, StreamSink.WriteCompletion ended) {
+        public void write(ByteBuffer bytes, StreamSink.WriteCompletion completion) {
             before.accept(bytes);
             overlapped |= !inUse.compareAndSet(false, true);
-            if (hasSpace) {
-                end(bytes, ended);
+            if (writable) {
+                end(bytes, completion);
             } else {
-                waiting = () -> end(bytes, ended);
+                pendingWrite = () -> end(bytes, completion);
             }
         }
 
-        private void end(ByteBuffer bytes, StreamSink.WriteCompletion ended) {
+        private void end(ByteBuffer bytes, StreamSink.WriteCompletion completion) {
             inUse.set(false);
             if (failing) {
-                ended.failed(new IOException("reset"));
+                completion.failed(new IOException("reset"));
                 return;
             }
             while (bytes.hasRemaining()) {
                 written.add(bytes.getLong());
             }
-            ended.succeeded();
+            completion.succeeded();
         }
 
         /** Unblocks the output and completes the pending write. */
-        void makeSpace() {
-            hasSpace = true;
-            waiting.run();
+        void unblock() {
+            writable = true;
+            pendingWrite.run();
         }
     }
 
     @BeforeEach
     void open() {
         bench.peer.start();
-        accept(broken::add);
+        accept(failures::add);
         acks.start();
     }
 
@@ -113,7 +113,7 @@ class AckWriterTest {
     }
 
     @Test
-    void shouldWriteOneCountForEachLinkHeartbeat() {
+    void shouldWriteOneAckPerLinkHeartbeat() {
         receiveMessages(3);
         receiveLinkHeartbeats(2);
 
@@ -121,57 +121,57 @@ class AckWriterTest {
     }
 
     @Test
-    void shouldRespondToOnlySoManyLinkHeartbeatsOneByOneWhenAFloodOfThemComes() {
+    void shouldLimitAcksWhenFloodedWithLinkHeartbeats() {
         receiveLinkHeartbeats(10_000);
 
         assertThat(out.written).hasSize(16);
     }
 
     @Test
-    void shouldWriteAtLeastEveryIntervalWhileMessagesFlow() {
+    void shouldAckEveryIntervalWhenMessagesArrive() {
         for (int i = 0; i < 10; i++) {
             receiveMessages(1);
-            pass(FLOWING);
+            pass(ACTIVE);
             assertThat(out.written).last().isEqualTo(i + 1L);
         }
         assertThat(out.written).hasSizeLessThanOrEqualTo(20);
     }
 
     @Test
-    void shouldWriteAtLeastEveryIdleIntervalAndNoMoreWhileNothingFlows() {
+    void shouldAckAtIdleIntervalWhenNoMessagesArrive() {
         pass(IDLE.multipliedBy(10));
 
         assertThat(out.written).hasSizeBetween(10, 12).containsOnly(0L);
     }
 
     @Test
-    void shouldWriteTheNewestCountOnlyWhenThereWasNoSpaceForOlderOnes() {
-        out.hasSpace = false;
+    void shouldCoalesceAcksWhenOutputIsBlocked() {
+        out.writable = false;
         for (int i = 0; i < 5; i++) {
             receiveMessages(1);
-            pass(FLOWING);
+            pass(ACTIVE);
         }
         assertThat(out.written).isEmpty();
 
-        out.makeSpace();
-        pass(FLOWING);
+        out.unblock();
+        pass(ACTIVE);
 
         assertThat(out.written).containsExactly(1L, 5L);
     }
 
     @Test
-    void shouldReportABrokenResponseOnceAndWriteNoMore() {
+    void shouldReportFailureOnceAndStopWhenWriteFails() {
         out.failing = true;
         pass(IDLE.multipliedBy(3));
         out.failing = false;
         pass(IDLE.multipliedBy(3));
 
-        assertThat(broken).singleElement().satisfies(cause -> assertThat(cause).hasMessage("reset"));
+        assertThat(failures).singleElement().satisfies(cause -> assertThat(cause).hasMessage("reset"));
         assertThat(out.written).isEmpty();
     }
 
     @Test
-    void shouldWriteTheLastCountAndThenNothingWhenFinished() {
+    void shouldWriteFinalAckAndStopWhenFinished() {
         receiveMessages(2);
         acks.finish(completions::incrementAndGet);
         receiveMessages(1);
@@ -183,33 +183,33 @@ class AckWriterTest {
     }
 
     @Test
-    void shouldCompleteWhenTheLastCountHasBeenWritten() {
-        out.hasSpace = false;
+    void shouldCompleteWhenFinalAckIsWritten() {
+        out.writable = false;
         receiveMessages(2);
         acks.finish(completions::incrementAndGet);
         assertThat(completions).hasValue(0);
 
-        out.makeSpace();
+        out.unblock();
 
         assertThat(out.written).containsExactly(2L);
         assertThat(completions).hasValue(1);
     }
 
     @Test
-    void shouldCompleteWhenTheLastCountCannotBeWritten() {
-        out.hasSpace = false;
+    void shouldCompleteWhenFinalAckFails() {
+        out.writable = false;
         receiveMessages(2);
         acks.finish(completions::incrementAndGet);
         out.failing = true;
 
-        out.makeSpace();
+        out.unblock();
 
-        assertThat(broken).hasSize(1);
+        assertThat(failures).hasSize(1);
         assertThat(completions).hasValue(1);
     }
 
     @Test
-    void shouldWriteNothingBeforeTheHeadersHaveBeenFlushed() {
+    void shouldNotWriteBeforeHeadersAreFlushed() {
         accept(cause -> {});
         receiveLinkHeartbeats(1);
         pass(IDLE);
@@ -221,17 +221,17 @@ class AckWriterTest {
     }
 
     @Test
-    void shouldLetOneThreadAtATimeWriteWhenSeveralAskAtOnce() {
+    void shouldSerializeWritesWhenTickedConcurrently() {
         int calls = 20_000;
-        Runnable asking = () -> {
+        Runnable ticker = () -> {
             for (int i = 0; i < calls; i++) {
                 bench.peer.mailbox().execute(() -> acks.tick(bench.fixture.scheduler.nanoTime() + IDLE.toNanos()));
             }
         };
         CompletableFuture.allOf(
-                        CompletableFuture.runAsync(asking),
-                        CompletableFuture.runAsync(asking),
-                        CompletableFuture.runAsync(asking))
+                        CompletableFuture.runAsync(ticker),
+                        CompletableFuture.runAsync(ticker),
+                        CompletableFuture.runAsync(ticker))
                 .join();
         acks.finish(completions::incrementAndGet);
         bench.settle();
@@ -253,19 +253,19 @@ class AckWriterTest {
 
     @ParameterizedTest
     @FieldSource("FAILURES")
-    void shouldTellOnceAndStillEndTheResponseWhenTheOutputThrows(Throwable failure) {
+    void shouldReportFailureOnceAndCompleteWhenOutputThrows(Throwable failure) {
         out.before = buffer -> sneakyThrow(failure);
         receiveMessages(1);
         pass(IDLE.multipliedBy(3));
 
-        assertThat(broken).singleElement().satisfies(e -> assertThat(e).hasCause(failure));
+        assertThat(failures).singleElement().satisfies(e -> assertThat(e).hasCause(failure));
         acks.finish(completions::incrementAndGet);
         assertThat(completions).hasValue(1);
     }
 
     @ParameterizedTest
     @FieldSource("FAILURES")
-    void shouldStillEndTheResponseWhenItsOwnerThrowsAtTheNewsThatItIsBroken(Throwable failure) {
+    void shouldCompleteWhenCloseCallbackThrows(Throwable failure) {
         accept(cause -> sneakyThrow(failure));
         acks.start();
         out.failing = true;
@@ -279,7 +279,7 @@ class AckWriterTest {
 
     @ParameterizedTest
     @FieldSource("FAILURES")
-    void shouldLeaveTheOutputAloneWhenTheEndOfTheResponseThrows(Throwable failure) {
+    void shouldStopWritingWhenCompletionCallbackThrows(Throwable failure) {
         acks.finish(() -> sneakyThrow(failure));
         int written = out.written.size();
 
@@ -287,6 +287,6 @@ class AckWriterTest {
         pass(IDLE.multipliedBy(3));
 
         assertThat(out.written).hasSize(written);
-        assertThat(broken).isEmpty();
+        assertThat(failures).isEmpty();
     }
 }

@@ -18,19 +18,19 @@ class AcknowledgementReaderTest {
             new AcknowledgementReader(Extensions.NONE, ack -> read.add(ack.delivered()));
 
     @Test
-    void shouldReadEveryNumberWhenCutAtAnyByte() {
+    void shouldReadAllAcksWhenInputIsSplitAtAnyByte() {
         byte[] bytes = bytes();
-        for (int cut = 0; cut <= bytes.length; cut++) {
+        for (int split = 0; split <= bytes.length; split++) {
             read.clear();
-            reader.read(ByteBuffer.wrap(bytes, 0, cut));
-            assertThat(read).as("before the cut at %d", cut).isEqualTo(NUMBERS.subList(0, cut / Long.BYTES));
-            reader.read(ByteBuffer.wrap(bytes, cut, bytes.length - cut));
-            assertThat(read).as("after the cut at %d", cut).isEqualTo(NUMBERS);
+            reader.read(ByteBuffer.wrap(bytes, 0, split));
+            assertThat(read).as("before the split at %d", split).isEqualTo(NUMBERS.subList(0, split / Long.BYTES));
+            reader.read(ByteBuffer.wrap(bytes, split, bytes.length - split));
+            assertThat(read).as("after the split at %d", split).isEqualTo(NUMBERS);
         }
     }
 
     @Test
-    void shouldReadEveryNumberWhenBytesComeOneByOne() {
+    void shouldReadAllAcksWhenFedByteByByte() {
         for (byte each : bytes()) {
             reader.read(ByteBuffer.wrap(new byte[] {each}));
         }
@@ -39,7 +39,7 @@ class AcknowledgementReaderTest {
     }
 
     @Test
-    void shouldConsumeItsInputWhenItEndsWithinANumber() {
+    void shouldConsumeInputWhenAckIsIncomplete() {
         ByteBuffer in = ByteBuffer.wrap(bytes(), 0, 11);
 
         reader.read(in);
@@ -48,17 +48,17 @@ class AcknowledgementReaderTest {
     }
 
     @Test
-    void shouldReadThreeNumbersAtATimeWhenAcknowledgementsAreFull() {
+    void shouldReadThreeCountersWhenFullAcksAreNegotiated() {
         ByteBuffer bytes = ByteBuffer.allocate(6 * Long.BYTES);
         LongStream.of(1, 2, 3, 4, 5, -1).forEach(bytes::putLong);
-        for (int cut = 0; cut <= bytes.capacity(); cut++) {
+        for (int split = 0; split <= bytes.capacity(); split++) {
             List<Acknowledgement> acks = new ArrayList<>();
             AcknowledgementReader full = new AcknowledgementReader(
                     new Extensions(true, false, false, Optional.empty(), Optional.empty()), acks::add);
 
-            full.read(bytes.slice(0, cut));
-            assertThat(acks).hasSize(cut / (3 * Long.BYTES));
-            full.read(bytes.slice(cut, bytes.capacity() - cut));
+            full.read(bytes.slice(0, split));
+            assertThat(acks).hasSize(split / (3 * Long.BYTES));
+            full.read(bytes.slice(split, bytes.capacity() - split));
 
             assertThat(acks).containsExactly(new Acknowledgement(1, 2, 3), new Acknowledgement(4, 5, -1));
         }
@@ -71,7 +71,7 @@ class AcknowledgementReaderTest {
     }
 
     @Test
-    void shouldReadTheGroupsThatLostMessagesAndRejectTooMany() {
+    void shouldReadGroupListAndRejectOversizedList() {
         List<Acknowledgement> acks = new ArrayList<>();
         AcknowledgementReader groups = new AcknowledgementReader(
                 new Extensions(true, false, true, Optional.empty(), Optional.empty()), acks::add);

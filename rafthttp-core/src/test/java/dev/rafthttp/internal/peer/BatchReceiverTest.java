@@ -49,7 +49,7 @@ class BatchReceiverTest {
     }
 
     @Test
-    void shouldDeliverEachMessageOnceWhenBatchesCutFramesAndAreRepeatedOrOverlap() {
+    void shouldDeliverExactlyOnceWhenBatchesRepeatOrOverlap() {
         assertThat(post(0, 3)).containsExactly("consumed 0");
         assertThat(post(3, FRAME + 1)).containsExactly("consumed 1");
         assertThat(post(3, FRAME + 1)).containsExactly("consumed 1");
@@ -60,7 +60,7 @@ class BatchReceiverTest {
     }
 
     @Test
-    void shouldRefuseABatchAndKeepTheStreamWhenBytesAreMissingBeforeIt() {
+    void shouldRejectBatchButKeepStreamWhenOffsetSkipsBytes() {
         assertThat(post(FRAME, 2 * FRAME)).containsExactly("OFFSET_MISMATCH");
         assertThat(last(1)).containsExactly("OFFSET_MISMATCH");
 
@@ -69,7 +69,7 @@ class BatchReceiverTest {
     }
 
     @Test
-    void shouldRespondInTimeAndTakeNoMoreBytesWhenRaftAppliesBackpressure() {
+    void shouldRespondAndRejectNewBytesUnderBackpressure() {
         bench.raft.backpressure().holdWhen(message -> true);
         List<String> held = post(0, 2 * FRAME);
         bench.pass(499);
@@ -89,20 +89,20 @@ class BatchReceiverTest {
     }
 
     @Test
-    void shouldRespondToAWaitingPostWhenItIsRepeated() {
+    void shouldRespondToPendingPostWhenRetried() {
         bench.raft.backpressure().holdWhen(message -> true);
-        List<String> givenUp = post(0, FRAME);
+        List<String> abandoned = post(0, FRAME);
 
         List<String> repeated = post(0, FRAME);
         bench.raft.backpressure().release();
         bench.settle();
 
-        assertThat(givenUp).containsExactly("backpressure 0");
+        assertThat(abandoned).containsExactly("backpressure 0");
         assertThat(repeated).containsExactly("consumed 1");
     }
 
     @Test
-    void shouldEndTheStreamAndAcceptOnlyItsRepetitionWhenTheLastBatchComes() {
+    void shouldCloseStreamAndAllowOnlyRetryAfterLastBatch() {
         post(0, FRAME);
 
         assertThat(last(FRAME)).containsExactly("consumed 1");
@@ -114,7 +114,7 @@ class BatchReceiverTest {
     }
 
     @Test
-    void shouldRefuseTheLastBatchWhenItComesWithinAFrame() {
+    void shouldRejectLastBatchWhenFrameIsIncomplete() {
         post(0, FRAME - 1);
 
         assertThat(last(FRAME - 1)).containsExactly("UNKNOWN_STREAM");
@@ -122,7 +122,7 @@ class BatchReceiverTest {
     }
 
     @Test
-    void shouldCloseTheStreamWhenTheBytesAreNoFrames() {
+    void shouldCloseStreamWhenFrameIsInvalid() {
         assertThat(post(new Batch(0, Position.MIDDLE, ByteBuffer.allocate(8).putLong(0, -1))))
                 .containsExactly("UNKNOWN_STREAM");
 
@@ -130,7 +130,7 @@ class BatchReceiverTest {
     }
 
     @Test
-    void shouldRefuseTheWaitingPostAndLaterOnesWhenANewerStreamReplacesIt() {
+    void shouldRejectPendingAndLaterPostsWhenStreamIsReplaced() {
         bench.raft.backpressure().holdWhen(message -> true);
         List<String> held = post(0, 2 * FRAME);
 
@@ -148,7 +148,7 @@ class BatchReceiverTest {
     }
 
     @Test
-    void shouldCloseTheStreamWhenNoBatchComesForTheStreamTimeout() {
+    void shouldCloseStreamWhenIdleTimeoutExpires() {
         bench.peer.start();
         post(0, FRAME);
 
@@ -158,7 +158,7 @@ class BatchReceiverTest {
     }
 
     @Test
-    void shouldKeepTheStreamWhenDialsThatWereGivenUpBeforeItArriveLate() {
+    void shouldKeepStreamWhenStaleDialsArrive() {
         DialNumber earlier = new DialNumber("process", 1);
         List<Throwable> closed = new ArrayList<>();
 
@@ -174,7 +174,7 @@ class BatchReceiverTest {
     }
 
     @Test
-    void shouldReplaceTheStreamWhenARestartedProcessDialsWithALowerNumber() {
+    void shouldReplaceStreamWhenRestartedPeerUsesLowerDialNumber() {
         bench.peer.inbound(StreamType.MESSAGE).acceptBatches("new", new DialNumber("restarted", 1), Extensions.NONE);
 
         assertThat(receiver.isClosed()).isTrue();

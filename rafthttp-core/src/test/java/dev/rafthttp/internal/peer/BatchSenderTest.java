@@ -26,19 +26,19 @@ class BatchSenderTest {
     private static final PeerUnreachableException RESET = new PeerUnreachableException("connection reset");
 
     private final PeerBench bench = new PeerBench();
-    private final Queue<Post> underWay = new ArrayDeque<>();
+    private final Queue<Post> inFlight = new ArrayDeque<>();
     private final List<String> events = new ArrayList<>();
 
     /** Concatenated bodies of the posts that received a response. */
-    private final ByteArrayOutputStream taken = new ByteArrayOutputStream();
+    private final ByteArrayOutputStream accepted = new ByteArrayOutputStream();
 
     private final BatchSender sender = new BatchSender(
             bench.fixture.environment(),
             bench.peer,
             StreamType.MESSAGE,
             (batch, outcome) -> {
-                assertThat(underWay).isEmpty();
-                underWay.add(new Post(batch, outcome));
+                assertThat(inFlight).isEmpty();
+                inFlight.add(new Post(batch, outcome));
                 return () -> events.add("aborted");
             },
             new DialledStream.Listener() {
@@ -70,21 +70,21 @@ class BatchSenderTest {
 
     private Batch next() {
         bench.settle();
-        return underWay.element().batch;
+        return inFlight.element().batch;
     }
 
     private Batch respond(long delivered, boolean isConsumed) {
         Batch batch = next();
-        assertThat(batch.offset()).isEqualTo(taken.size());
-        taken.writeBytes(batch.body().array());
-        underWay.remove().outcome.responded(new Batch.Response(new Acknowledgement(delivered, 0, 0), isConsumed));
+        assertThat(batch.offset()).isEqualTo(accepted.size());
+        accepted.writeBytes(batch.body().array());
+        inFlight.remove().outcome.responded(new Batch.Response(new Acknowledgement(delivered, 0, 0), isConsumed));
         bench.pass(1);
         return batch;
     }
 
     private void fail(RaftTransportException cause) {
         bench.settle();
-        underWay.remove().outcome.failed(cause);
+        inFlight.remove().outcome.failed(cause);
         bench.pass(100);
     }
 
@@ -96,43 +96,43 @@ class BatchSenderTest {
     /** Responds to posts until the sender is idle, and returns the batch sizes. */
     private List<Integer> drain() {
         List<Integer> sizes = new ArrayList<>();
-        for (bench.settle(); !underWay.isEmpty(); ) {
+        for (bench.settle(); !inFlight.isEmpty(); ) {
             sizes.add(respond(0, true).body().remaining());
         }
         return sizes;
     }
 
-    private void assertTaken(Message... messages) {
-        assertThat(ByteBuffer.wrap(taken.toByteArray())).isEqualTo(PeerBench.framesAsGiven(messages));
+    private void assertAccepted(Message... messages) {
+        assertThat(ByteBuffer.wrap(accepted.toByteArray())).isEqualTo(PeerBench.framesAsGiven(messages));
     }
 
     @Test
-    void shouldGatherMessagesWhenAPostIsUnderWay() {
+    void shouldBatchMessagesWhilePostIsInFlight() {
         open();
         bench.send(heartbeat(1), heartbeat(2), heartbeat(3));
 
         respond(1, true);
-        assertTaken(heartbeat(1));
+        assertAccepted(heartbeat(1));
         respond(3, true);
 
-        assertTaken(heartbeat(1), heartbeat(2), heartbeat(3));
-        assertThat(underWay).isEmpty();
+        assertAccepted(heartbeat(1), heartbeat(2), heartbeat(3));
+        assertThat(inFlight).isEmpty();
         assertThat(bench.status(Lane.MESSAGE).batched()).isTrue();
         assertThat(bench.status(Lane.MESSAGE).delivered()).isEqualTo(3);
     }
 
     @Test
-    void shouldGrowBatchesUpToTheLimitWhenAMessageIsLarge() {
+    void shouldGrowBatchesToLimitWhenMessageIsLarge() {
         open();
 
         bench.send(proposal(1, 4 << 20));
 
         assertThat(Collections.max(drain())).isEqualTo(Protocol.MAX_BATCH_BYTES);
-        assertTaken(proposal(1, 4 << 20));
+        assertAccepted(proposal(1, 4 << 20));
     }
 
     @Test
-    void shouldShrinkBatchesWhenTheLinkIsSlow() {
+    void shouldShrinkBatchesWhenLinkIsSlow() {
         open();
         bench.send(proposal(1, 1 << 20));
 
@@ -145,7 +145,7 @@ class BatchSenderTest {
     }
 
     @Test
-    void shouldKeepBatchesSmallerWhenAProxyRespondsWith413() {
+    void shouldCapBatchSizeWhenProxyReturns413() {
         open();
         bench.send(proposal(1, 1 << 20));
 
@@ -155,11 +155,11 @@ class BatchSenderTest {
         fail(new FrameTooLargeException("413"));
 
         assertThat(Collections.max(drain())).isEqualTo(32 << 10);
-        assertTaken(proposal(1, 1 << 20));
+        assertAccepted(proposal(1, 1 << 20));
     }
 
     @Test
-    void shouldRepeatTheSameBytesWhenAPostFails() {
+    void shouldRetrySameBytesWhenPostFails() {
         open();
         for (int i = 1; i <= 2; i++) {
             bench.send(heartbeat(i));
@@ -175,7 +175,7 @@ class BatchSenderTest {
     }
 
     @Test
-    void shouldLoseTheStreamWhenAPostFailsFourTimes() {
+    void shouldCloseStreamWhenPostFailsFourTimes() {
         open();
         bench.send(heartbeat(1));
 
@@ -184,25 +184,25 @@ class BatchSenderTest {
         }
 
         assertThat(events).containsExactly("opened", "lost");
-        assertThat(underWay).isEmpty();
+        assertThat(inFlight).isEmpty();
         assertThat(bench.status(Lane.MESSAGE).inDoubt()).isOne();
         assertThat(bench.status(Lane.MESSAGE).batched()).isFalse();
     }
 
     @Test
-    void shouldLoseTheStreamAtOnceWhenThePeerRefusesABatch() {
+    void shouldCloseStreamWithoutRetryWhenBatchIsRejected() {
         open();
         bench.send(heartbeat(1));
 
-        underWay.remove().outcome.refused(RESET);
+        inFlight.remove().outcome.refused(RESET);
         bench.pass(100);
 
         assertThat(events).containsExactly("opened", "lost");
-        assertThat(underWay).isEmpty();
+        assertThat(inFlight).isEmpty();
     }
 
     @Test
-    void shouldPollAndLeaveMessagesInTheQueueWhenThePeerAppliesBackpressure() {
+    void shouldPollWithoutDequeuingUnderBackpressure() {
         Message[] messages =
                 LongStream.range(0, 20).mapToObj(i -> proposal(i, 50 << 10)).toArray(Message[]::new);
         open();
@@ -212,7 +212,7 @@ class BatchSenderTest {
         for (int i = 0; i < 5; i++) {
             assertThat(respond(0, false).body().remaining()).isZero();
             int millis = 1;
-            for (; underWay.isEmpty() && millis < 1_000; millis++) {
+            for (; inFlight.isEmpty() && millis < 1_000; millis++) {
                 bench.pass(1);
             }
             assertThat(millis).as("backoff").isBetween(8 << Math.min(i, 3), 250);
@@ -220,11 +220,11 @@ class BatchSenderTest {
 
         assertThat(bench.status(Lane.MESSAGE).queuedMessages()).isGreaterThan(12);
         drain();
-        assertTaken(messages);
+        assertAccepted(messages);
     }
 
     @Test
-    void shouldPostTheLastBatchAfterAllIsConsumedWhenItIsFinished() {
+    void shouldPostLastBatchOnlyAfterEarlierBatchesAreConsumed() {
         open();
         bench.send(heartbeat(1));
         sender.finish();
@@ -241,7 +241,7 @@ class BatchSenderTest {
     }
 
     @Test
-    void shouldAbortThePostAndEndOnceWhenItIsClosed() {
+    void shouldAbortPostAndNotifyOnceWhenClosed() {
         open();
         bench.send(heartbeat(1));
 
@@ -254,17 +254,17 @@ class BatchSenderTest {
     }
 
     @Test
-    void shouldBeRefusedWithoutARetryWhenTheFirstPostFails() {
+    void shouldFailDialWithoutRetryWhenFirstPostFails() {
         sender.open();
 
         fail(RESET);
 
         assertThat(events).containsExactly("refused: connection reset");
-        assertThat(underWay).isEmpty();
+        assertThat(inFlight).isEmpty();
     }
 
     @Test
-    void shouldNotOpenWhenTheResponseComesAfterTheDialHasTimedOut() {
+    void shouldNotOpenWhenResponseArrivesAfterDialTimeout() {
         sender.open();
 
         sender.dialTimedOut(1000);

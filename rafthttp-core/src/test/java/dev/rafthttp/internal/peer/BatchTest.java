@@ -30,7 +30,7 @@ class BatchTest {
     }
 
     @Test
-    void shouldWriteOncePerLaneWhenABatchIsFlushed() {
+    void shouldWriteOncePerLaneWhenBatchIsFlushed() {
         int messageWrites = message.writes().size();
         int msgAppWrites = msgApp.writes().size();
 
@@ -45,7 +45,7 @@ class BatchTest {
     }
 
     @Test
-    void shouldWriteAllInOrderWhenABatchIsLongerThanTheQueue() {
+    void shouldWriteAllInOrderWhenBatchExceedsQueueCapacity() {
         send(heartbeats(10 * QUEUE));
         bench.settle();
 

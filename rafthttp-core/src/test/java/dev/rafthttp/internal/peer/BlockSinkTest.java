@@ -23,12 +23,12 @@ class BlockSinkTest {
         PeerEnvironment environment = new PeerFixture().environment();
         Peer peer =
                 new Peer(environment, PeerBench.ID, List.of(PeerBench.URL), Dialect.PUSH, false, new ScriptedPoster());
-        Extensions extensions = new Extensions(true, false, false, Optional.empty(), Optional.of(new Ending()));
+        Extensions extensions = new Extensions(true, false, false, Optional.empty(), Optional.of(new EndingCompressor()));
         sink = new BlockSink(new ScriptedSink(), extensions, environment, peer.stats(), Lane.MESSAGE);
     }
 
     @Test
-    void shouldCloseTheCompressorWithoutTheLockWhenTheStreamEndsIdle() {
+    void shouldCloseCompressorOutsideLockWhenIdleStreamEnds() {
         sink.end();
         sink.end();
 
@@ -36,7 +36,7 @@ class BlockSinkTest {
     }
 
     @Test
-    void shouldCloseTheCompressorWithoutTheLockWhenTheStreamEndsDuringACompression() {
+    void shouldCloseCompressorOutsideLockWhenStreamEndsMidCompression() {
         sink.write(ByteBuffer.allocate(1000), new StreamSink.WriteCompletion() {
             @Override
             public void succeeded() {}
@@ -49,7 +49,7 @@ class BlockSinkTest {
     }
 
     /** A compressor that ends the stream from inside {@code compress}. */
-    private final class Ending implements Compression, Compression.Compressor {
+    private final class EndingCompressor implements Compression, Compression.Compressor {
         @Override
         public String name() {
             return "ending";

@@ -33,14 +33,14 @@ class BlockStreamTest {
     private final ScriptedSink sink = new ScriptedSink();
 
     @AfterEach
-    void checkThatAllIsFreedWhenThePeerIsClosed() {
+    void assertNoLeakAfterClose() {
         bench.peer.close();
         bench.settle();
         assertThat(deflate.nativeBytes()).isZero();
     }
 
     @Test
-    void shouldCompressOnTheCallersThreadOnlyWhenAPieceIsSmall() {
+    void shouldCompressOnCallerThreadOnlyWhenChunkIsSmall() {
         attach(sink);
         bench.send(SMALL);
         assertThat(sink.writes()).hasSize(1);
@@ -58,7 +58,7 @@ class BlockStreamTest {
     }
 
     @Test
-    void shouldWriteNothingWhenTheStreamClosesWhileAPieceWaitsForTheExecutor() {
+    void shouldNotWriteWhenStreamClosesBeforeCompressionRuns() {
         OutboundStream stream = attach(sink);
         bench.send(LARGE);
 
@@ -70,45 +70,45 @@ class BlockStreamTest {
     }
 
     @Test
-    void shouldFreeTheCompressorHoweverItsStreamEnds() {
+    void shouldFreeCompressorWhenStreamEnds() {
         attach(new ScriptedSink());
         OutboundStream finished = attach(sink);
-        assertThat(deflate.nativeBytes()).as("after it was replaced").isOne();
+        assertThat(deflate.nativeBytes()).as("after replacement").isOne();
 
         finished.finish();
         finished.responseEnded(LOST);
         bench.settle();
         assertThat(sink.ends()).isOne();
-        assertThat(deflate.nativeBytes()).as("after it was finished").isZero();
+        assertThat(deflate.nativeBytes()).as("after finish").isZero();
 
         attach(new ScriptedSink().failAtOnce());
         bench.send(SMALL);
         bench.settle();
-        assertThat(deflate.nativeBytes()).as("after a write has failed").isZero();
+        assertThat(deflate.nativeBytes()).as("after a failed write").isZero();
 
         bench.peer.close();
         attach(new ScriptedSink());
     }
 
     @Test
-    void shouldFreeTheDecompressorHoweverItsStreamEnds() {
+    void shouldFreeDecompressorWhenStreamEnds() {
         bench.peer.start();
         accept(new ScriptedInbound());
         StreamReceiver closed = accept(new ScriptedInbound());
-        assertThat(deflate.nativeBytes()).as("after it was replaced").isOne();
+        assertThat(deflate.nativeBytes()).as("after replacement").isOne();
 
         closed.close(LOST);
-        assertThat(deflate.nativeBytes()).as("after it was closed").isZero();
+        assertThat(deflate.nativeBytes()).as("after close").isZero();
 
         bench.peer.inbound(StreamType.MESSAGE).acceptBatches("id", DialNumber.NONE, extensions);
         bench.pass(2_000);
-        assertThat(deflate.nativeBytes()).as("after silence").isZero();
+        assertThat(deflate.nativeBytes()).as("after the idle timeout").isZero();
 
         accept(new ScriptedInbound());
     }
 
     @Test
-    void shouldResumeItsReaderWhenItHasYielded() {
+    void shouldResumeReaderAfterYield() {
         ByteBuffer in = ByteBuffer.wrap(written(LARGE));
         AtomicInteger resumed = new AtomicInteger();
         StreamReceiver receiver = accept(new InboundStream() {
@@ -131,7 +131,7 @@ class BlockStreamTest {
     }
 
     @Test
-    void shouldRespondToABatchOnlyWhenAllOfItIsDeliveredThoughItsReaderYields() {
+    void shouldRespondOnlyAfterWholeBatchIsDeliveredWhenReaderYields() {
         ByteBuffer body = ByteBuffer.wrap(written(LARGE, SMALL, LARGE));
         List<Object> responses = new ArrayList<>();
 

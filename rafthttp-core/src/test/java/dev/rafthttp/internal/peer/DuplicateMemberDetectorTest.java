@@ -108,7 +108,7 @@ class DuplicateMemberDetectorTest {
     }
 
     @Test
-    void shouldKeepProcessThatReturnsAfterBeingReplaced() {
+    void shouldKeepReplacedProcessWhenItReconnects() {
         assertAccepted(ETCD);
         assertAccepted(OTHER_ETCD);
         assertAccepted(ETCD);
@@ -120,7 +120,7 @@ class DuplicateMemberDetectorTest {
     }
 
     @Test
-    void shouldGiveBothLanesToOneProcessWhenEachStartsWithOne() {
+    void shouldAssignBothLanesToOneProcessWhenClaimsAreSplit() {
         dial(StreamType.MSGAPP, FIRST);
         dial(StreamType.MESSAGE, SECOND);
 
@@ -143,7 +143,7 @@ class DuplicateMemberDetectorTest {
     }
 
     @Test
-    void shouldLetProcessWithoutInstanceReplaceItsOwnStreams() {
+    void shouldAllowReconnectWhenProcessHasNoInstanceId() {
         alive.add(ETCD);
         for (int port = 0; port < 100; port++) {
             assertAccepted(ETCD);
@@ -152,7 +152,7 @@ class DuplicateMemberDetectorTest {
     }
 
     @Test
-    void shouldAcceptPostsFromProcessThatWasNeverRejected() {
+    void shouldAcceptPostsWhenProcessWasNeverRejected() {
         alive.add(FIRST);
         assertAccepted(FIRST);
 
@@ -173,7 +173,7 @@ class DuplicateMemberDetectorTest {
     }
 
     @Test
-    void shouldAcceptRestartedProcessOnceItIsProbed() {
+    void shouldAcceptRestartedProcessAfterProbe() {
         detector.probed(StreamOrigin.digestOf("first"));
         assertAccepted(FIRST);
         assertRejected(SECOND, FIRST);

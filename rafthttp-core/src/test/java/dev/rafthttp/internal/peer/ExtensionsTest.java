@@ -35,10 +35,10 @@ class ExtensionsTest {
         "OFF, false, AUTO, true, false",
         "OFF, false, OFF, false, false"
     })
-    void shouldHaveChecksumsWhenEitherEndAsks(
-            Checksums ofWriter, boolean writerHasTls, Checksums ofReader, boolean readerHasTls, boolean expected) {
-        writer.checksums(ofWriter);
-        reader.checksums(ofReader);
+    void shouldUseChecksumsWhenEitherSideRequestsThem(
+            Checksums writerChecksums, boolean writerHasTls, Checksums readerChecksums, boolean readerHasTls, boolean expected) {
+        writer.checksums(writerChecksums);
+        reader.checksums(readerChecksums);
 
         Extensions agreed = negotiate(writerHasTls, readerHasTls);
 
@@ -48,20 +48,20 @@ class ExtensionsTest {
 
     @ParameterizedTest
     @CsvSource({"true, true", "true, false", "false, true"})
-    void shouldCompressOnlyWhenBothEndsHaveTheAlgorithm(boolean writerHasIt, boolean readerHasIt) {
-        if (writerHasIt) {
+    void shouldCompressOnlyWhenBothSidesSupportAlgorithm(boolean writerSupports, boolean readerSupports) {
+        if (writerSupports) {
             writer.compression(DEFLATE);
         }
-        if (readerHasIt) {
+        if (readerSupports) {
             reader.compression(DEFLATE);
         }
 
-        assertThat(negotiate(true, true).hasBlocks()).isEqualTo(writerHasIt && readerHasIt);
+        assertThat(negotiate(true, true).hasBlocks()).isEqualTo(writerSupports && readerSupports);
     }
 
     @ParameterizedTest
     @CsvSource({"5000, 5000, true", "60000, 5000, true", "5000, 2000, false", "2000, 5000, false"})
-    void shouldBeQuietOnlyWhenBothStreamTimeoutsAllowIt(long writerMillis, long readerMillis, boolean expected) {
+    void shouldNegotiateQuietOnlyWhenBothTimeoutsAreLongEnough(long writerMillis, long readerMillis, boolean expected) {
         writer.streamTimeout(Duration.ofMillis(writerMillis));
         reader.streamTimeout(Duration.ofMillis(readerMillis));
 
@@ -69,7 +69,7 @@ class ExtensionsTest {
     }
 
     @Test
-    void shouldUseTheBaseWhenTheOtherEndNamesNothing() {
+    void shouldUseNoExtensionsWhenPeerListsNone() {
         TransportConfig config =
                 writer.compression(DEFLATE).checksums(Checksums.ON).build();
 
@@ -80,7 +80,7 @@ class ExtensionsTest {
     }
 
     @Test
-    void shouldUseNothingThatItHasNotOfferedWhenTheReaderNamesIt() {
+    void shouldIgnoreExtensionsThatWereNotOffered() {
         Extensions offer = Extensions.offer(writer.build(), true);
 
         assertThat(offer.retain(Set.of("crc32c", "deflate")::contains)).isEqualTo(Extensions.NONE);
@@ -89,7 +89,7 @@ class ExtensionsTest {
     private Extensions negotiate(boolean writerHasTls, boolean readerHasTls) {
         Extensions offer = Extensions.offer(writer.build(), writerHasTls);
         Extensions picked = Extensions.pick(reader.build(), readerHasTls, tokensOf(offer));
-        assertThat(offer.retain(tokensOf(picked))).as("what the writer uses").isEqualTo(picked);
+        assertThat(offer.retain(tokensOf(picked))).as("writer's extensions").isEqualTo(picked);
         return picked;
     }
 

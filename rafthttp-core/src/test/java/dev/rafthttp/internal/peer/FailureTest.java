@@ -81,9 +81,9 @@ class FailureTest {
     }
 
     private Peer peer(PeerListener metrics, StreamCoupler coupler, Executor executor) {
-        PeerEnvironment usual = fixture.environment();
+        PeerEnvironment defaults = fixture.environment();
         PeerEnvironment environment = new PeerEnvironment(
-                usual.config(),
+                defaults.config(),
                 fixture.raft,
                 fixture.scheduler,
                 executor,
@@ -94,7 +94,7 @@ class FailureTest {
     }
 
     @Test
-    void shouldHandOnAnErrorOfTheJvmWhenRaftThrowsItAtAReport() {
+    void shouldPropagateJvmErrorWhenReportCallbackThrows() {
         Throwable failure = new OutOfMemoryError("full");
         List<Throwable> uncaught = new ArrayList<>();
         Thread self = Thread.currentThread();
@@ -134,13 +134,13 @@ class FailureTest {
 
     @ParameterizedTest
     @FieldSource("FAILURES")
-    void shouldSendAndReceiveWhenTheMetricsThrow(Throwable failure) {
-        shouldSendAndReceive(peer(throwing(PeerListener.class, failure), StreamCoupler.NONE, fixture.executor));
+    void shouldSendAndReceiveWhenMetricsListenerThrows(Throwable failure) {
+        assertSendsAndReceives(peer(throwing(PeerListener.class, failure), StreamCoupler.NONE, fixture.executor));
     }
 
     @ParameterizedTest
     @FieldSource("FAILURES")
-    void shouldSendAndReceiveWhenTheCouplerThrowsAtEvents(Throwable failure) {
+    void shouldSendAndReceiveWhenCouplerListenerThrows(Throwable failure) {
         StreamCoupler coupler = new StreamCoupler() {
             @Override
             public PeerListener forPeer(MemberId id) {
@@ -148,12 +148,12 @@ class FailureTest {
             }
         };
 
-        shouldSendAndReceive(peer(fixture.metrics, coupler, fixture.executor));
+        assertSendsAndReceives(peer(fixture.metrics, coupler, fixture.executor));
     }
 
     @ParameterizedTest
     @FieldSource("FAILURES")
-    void shouldCloseAStreamWhenTheCouplerThrowsAtWhetherItIsReadable(Throwable failure) {
+    void shouldCloseStreamWhenReadabilityCheckThrows(Throwable failure) {
         StreamCoupler broken = throwing(StreamCoupler.class, failure);
         StreamCoupler coupler = new StreamCoupler() {
             @Override
@@ -171,7 +171,7 @@ class FailureTest {
         assertThat(causes).containsExactly(failure);
     }
 
-    private void shouldSendAndReceive(Peer peer) {
+    private void assertSendsAndReceives(Peer peer) {
         for (int i = 0; i < 3; i++) {
             ScriptedSink each = new ScriptedSink();
             attach(peer, each, new MessageEncoder());
@@ -203,7 +203,7 @@ class FailureTest {
 
     @ParameterizedTest
     @FieldSource("FAILURES")
-    void shouldGoOnWithTheNextStreamWhenASinkThrows(Throwable failure) {
+    void shouldRecoverOnNextStreamWhenSinkThrows(Throwable failure) {
         Peer peer = peer();
         StreamSink broken = new StreamSink() {
             @Override
@@ -235,7 +235,7 @@ class FailureTest {
     }
 
     @Test
-    void shouldNotBelieveAWriteThatCompletesAfterItsSinkHasThrown() {
+    void shouldIgnoreCompletionWhenWriteAlreadyThrew() {
         Peer peer = peer();
         List<StreamSink.WriteCompletion> completions = new ArrayList<>();
         attach(
@@ -271,7 +271,7 @@ class FailureTest {
 
     @ParameterizedTest
     @FieldSource("FAILURES")
-    void shouldGoOnWithTheNextStreamWhenAnEncoderThrows(Throwable failure) {
+    void shouldRecoverOnNextStreamWhenEncoderThrows(Throwable failure) {
         Peer peer = peer();
         attach(peer, new ScriptedSink(), new FrameEncoder() {
             @Override
@@ -299,7 +299,7 @@ class FailureTest {
 
     @ParameterizedTest
     @FieldSource("FAILURES")
-    void shouldPostTheNextMessageWhenAPosterThrows(Throwable failure) {
+    void shouldPostNextMessageWhenPosterThrows(Throwable failure) {
         Peer peer = peer();
         peer.writer(StreamType.MESSAGE).dialFailed();
         peer.writer(StreamType.MSGAPP).dialFailed();
@@ -315,7 +315,7 @@ class FailureTest {
 
     @ParameterizedTest
     @FieldSource("FAILURES")
-    void shouldDrainTheOtherLanesWhenOneThrows(Throwable failure) {
+    void shouldDrainOtherLanesWhenOneDrainThrows(Throwable failure) {
         WriteScheduler writeScheduler = new WriteScheduler(fixture.executor, 1, fixture.scheduler);
         List<String> drained = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
@@ -331,7 +331,7 @@ class FailureTest {
 
     @ParameterizedTest
     @FieldSource("FAILURES")
-    void shouldTickTheOtherLaneAndAgainWhenASinkThrows(Throwable failure) {
+    void shouldKeepTickingBothLanesWhenSinkThrows(Throwable failure) {
         Peer peer = peer();
         peer.start();
         StreamSink broken = new StreamSink() {
@@ -354,13 +354,13 @@ class FailureTest {
         assertThat(WriterBench.framesIn(sink).linkHeartbeats()).isGreaterThanOrEqualTo(2);
         fixture.scheduler.advance(Duration.ofSeconds(1));
         assertThat(lane(peer, Lane.MESSAGE).attached())
-                .as("cut for its silence")
+                .as("attached after the ack timeout")
                 .isFalse();
-        assertThat(lane(peer, Lane.MSGAPP).attached()).as("cut for its silence").isFalse();
+        assertThat(lane(peer, Lane.MSGAPP).attached()).as("attached after the ack timeout").isFalse();
     }
 
     @Test
-    void shouldReportASnapshotOnceWhenTheMetricsThrow() {
+    void shouldReportSnapshotOnceWhenMetricsListenerThrows() {
         Peer peer = peer(
                 throwing(PeerListener.class, new IllegalStateException("broken")),
                 StreamCoupler.NONE,
@@ -374,15 +374,15 @@ class FailureTest {
     }
 
     /** Returns a peer whose Raft callback records each method name and then throws. */
-    private Peer peerOfThrowingRaft(List<String> told, Throwable failure) {
-        PeerEnvironment usual = fixture.environment();
+    private Peer peerWithThrowingRaft(List<String> calls, Throwable failure) {
+        PeerEnvironment defaults = fixture.environment();
         RaftCallback raft = RaftCallback.class.cast(Proxy.newProxyInstance(
                 FailureTest.class.getClassLoader(), new Class<?>[] {RaftCallback.class}, (proxy, method, arguments) -> {
-                    told.add(method.getName());
+                    calls.add(method.getName());
                     throw failure;
                 }));
         PeerEnvironment environment = new PeerEnvironment(
-                usual.config(),
+                defaults.config(),
                 raft,
                 fixture.scheduler,
                 fixture.executor,
@@ -394,9 +394,9 @@ class FailureTest {
 
     @ParameterizedTest
     @FieldSource("FAILURES")
-    void shouldReportAgainAndSendWhenRaftThrowsAtReports(Throwable failure) {
-        List<String> told = new ArrayList<>();
-        Peer peer = peerOfThrowingRaft(told, failure);
+    void shouldKeepReportingAndSendingWhenReportCallbacksThrow(Throwable failure) {
+        List<String> calls = new ArrayList<>();
+        Peer peer = peerWithThrowingRaft(calls, failure);
         poster.endAtOnce(outcome -> outcome.failed(new IOException("reset")));
 
         for (int i = 1; i <= 3; i++) {
@@ -406,8 +406,8 @@ class FailureTest {
             fixture.executor.runAll();
         }
 
-        assertThat(told).filteredOn("reportSnapshot"::equals).hasSize(3);
-        assertThat(told).filteredOn("reportUnreachable"::equals).hasSize(3);
+        assertThat(calls).filteredOn("reportSnapshot"::equals).hasSize(3);
+        assertThat(calls).filteredOn("reportUnreachable"::equals).hasSize(3);
         attach(peer, sink, new MessageEncoder());
         send(peer, heartbeat(1));
         assertWritten(sink, heartbeat(1));
@@ -416,9 +416,9 @@ class FailureTest {
     /** A rejected post reports the removal before the snapshot status, so the first must not suppress the second. */
     @ParameterizedTest
     @FieldSource("FAILURES")
-    void shouldReportTheSnapshotTooWhenRaftThrowsAtItsRemoval(Throwable failure) {
-        List<String> told = new ArrayList<>();
-        Peer peer = peerOfThrowingRaft(told, failure);
+    void shouldReportSnapshotWhenRemovalCallbackThrows(Throwable failure) {
+        List<String> calls = new ArrayList<>();
+        Peer peer = peerWithThrowingRaft(calls, failure);
         poster.endAtOnce(outcome -> outcome.refused(new RemovedMemberException(PeerBench.ID, "removed")));
 
         for (int i = 1; i <= 2; i++) {
@@ -426,8 +426,8 @@ class FailureTest {
             fixture.executor.runAll();
         }
 
-        assertThat(told).filteredOn("reportRemoved"::equals).hasSize(1);
-        assertThat(told).filteredOn("reportSnapshot"::equals).hasSize(2);
+        assertThat(calls).filteredOn("reportRemoved"::equals).hasSize(1);
+        assertThat(calls).filteredOn("reportSnapshot"::equals).hasSize(2);
         assertThat(failedReports.texts())
                 .contains(
                         "Raft failed to take the report that this member was removed",

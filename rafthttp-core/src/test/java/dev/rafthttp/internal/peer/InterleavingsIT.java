@@ -53,9 +53,9 @@ class InterleavingsIT {
         }
     }
 
-    private static void require(boolean holds, String otherwise) {
-        if (!holds) {
-            throw new AssertionError(otherwise);
+    private static void require(boolean condition, String message) {
+        if (!condition) {
+            throw new AssertionError(message);
         }
     }
 
@@ -63,15 +63,15 @@ class InterleavingsIT {
         return new MessageQueue(MemoryBudget.unlimited(), maxMessages, () -> 0, (envelope, reason) -> {});
     }
 
-    private static void drain(MessageQueue queue, List<Envelope> taken) {
+    private static void drain(MessageQueue queue, List<Envelope> dequeued) {
         for (var batch = queue.poll(0, true, null); batch != null; batch = queue.poll(0, true, null)) {
-            taken.add(batch.takeMessages().get(0).envelope());
+            dequeued.add(batch.takeMessages().get(0).envelope());
             batch.release();
         }
     }
 
     @Test
-    void shouldRunEachEventOnceAndAloneAndInOrder() {
+    void shouldRunEventsOnceSeriallyAndInOrder() {
         Lincheck.runConcurrentTest(INTERLEAVINGS, () -> {
             Threads threads = new Threads();
             Mailbox mailbox = new Mailbox(threads);
@@ -95,13 +95,13 @@ class InterleavingsIT {
     }
 
     @Test
-    void shouldLeaveNoMessageBehindWhenSendersRaceWithTheFlusher() {
+    void shouldDrainAllMessagesWhenSendersRaceWithFlusher() {
         Lincheck.runConcurrentTest(INTERLEAVINGS, () -> {
             Threads threads = new Threads();
             MessageQueue queue = queueOf(8);
-            List<Envelope> taken = new ArrayList<>();
+            List<Envelope> dequeued = new ArrayList<>();
             Flusher flusher = new Flusher(new Mailbox(threads), () -> {
-                drain(queue, taken);
+                drain(queue, dequeued);
                 return false;
             });
 
@@ -115,12 +115,12 @@ class InterleavingsIT {
                         flusher.signalLater();
                     });
 
-            require(taken.size() == 2 && queue.messages() == 0 && queue.bytes() == 0, "a wake-up was lost");
+            require(dequeued.size() == 2 && queue.messages() == 0 && queue.bytes() == 0, "a wake-up was lost");
         });
     }
 
     @Test
-    void shouldAdmitExactlyAsManyAsFitWhenSendersRace() {
+    void shouldFillQueueExactlyToCapacityWhenSendersRace() {
         Lincheck.runConcurrentTest(INTERLEAVINGS, () -> {
             MessageQueue queue = queueOf(2);
             AtomicInteger admitted = new AtomicInteger();
@@ -128,7 +128,7 @@ class InterleavingsIT {
 
             new Threads().runAll(offer, offer, offer);
 
-            require(admitted.get() == 2 && queue.messages() == 2, "the bound was not kept exactly");
+            require(admitted.get() == 2 && queue.messages() == 2, "queue did not admit exactly 2 messages");
         });
     }
 
@@ -137,14 +137,14 @@ class InterleavingsIT {
         Lincheck.runConcurrentTest(INTERLEAVINGS, () -> {
             MessageQueue queue = queueOf(1);
             queue.offer(new QueuedMessage(FIRST));
-            List<Envelope> taken = new ArrayList<>();
+            List<Envelope> dequeued = new ArrayList<>();
             AtomicInteger resumed = new AtomicInteger();
             new Threads()
                     .runAll(
                             () -> queue.put(new QueuedMessage(SECOND)).thenRun(resumed::incrementAndGet),
-                            () -> drain(queue, taken));
-            drain(queue, taken);
-            require(taken.size() == 2 && resumed.get() == 1, "a message was lost, or its source stays paused");
+                            () -> drain(queue, dequeued));
+            drain(queue, dequeued);
+            require(dequeued.size() == 2 && resumed.get() == 1, "a message was lost, or its source was not resumed");
         });
     }
 }

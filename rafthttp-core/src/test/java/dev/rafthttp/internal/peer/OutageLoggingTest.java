@@ -30,7 +30,7 @@ class OutageLoggingTest {
                 .toList();
     }
 
-    private void lose(List<OutboundStream> streams) {
+    private void reset(List<OutboundStream> streams) {
         streams.forEach(stream -> stream.close(new PeerUnreachableException("connection reset")));
     }
 
@@ -40,7 +40,7 @@ class OutageLoggingTest {
         }
     }
 
-    private void stayAway(int seconds) {
+    private void failDialsFor(int seconds) {
         for (int i = 0; i < seconds; i++) {
             failDials(REFUSED);
             bench.send(heartbeat(i));
@@ -54,8 +54,8 @@ class OutageLoggingTest {
 
     @Test
     void shouldLogOneWarningAndOneRecoveryPerCrash() {
-        lose(connect());
-        stayAway(600);
+        reset(connect());
+        failDialsFor(600);
         connect();
 
         assertThat(log.warnings()).containsExactly("lost connection to peer 2: connection reset; reconnecting");
@@ -69,7 +69,7 @@ class OutageLoggingTest {
 
     @Test
     void shouldNotLogRecoveryUntilBothStreamsAreOpen() {
-        stayAway(1);
+        failDialsFor(1);
 
         bench.attach(StreamType.MESSAGE, new ScriptedSink());
         bench.peer.dialFailed(StreamType.MSGAPP, PeerBench.URL, REFUSED);
@@ -85,7 +85,7 @@ class OutageLoggingTest {
         connect();
 
         bench.pass(10_000);
-        stayAway(10);
+        failDialsFor(10);
 
         assertThat(log.warnings()).singleElement().asString().startsWith("peer 2 has been silent for");
     }
@@ -95,26 +95,26 @@ class OutageLoggingTest {
         List<OutboundStream> streams = connect();
 
         closeInboundGracefully();
-        lose(streams);
-        stayAway(60);
+        reset(streams);
+        failDialsFor(60);
         streams = connect();
 
         assertThat(log.warnings()).isEmpty();
         assertThat(log.texts()).hasSize(3).contains("peer 2 has shut down");
 
-        lose(streams);
+        reset(streams);
         bench.pass(1_000);
         assertThat(log.warnings()).as("a later crash").hasSize(1);
     }
 
     @Test
     void shouldNotWarnWhenShutdownFollowsLostStreams() {
-        lose(connect());
+        reset(connect());
         failDials(REFUSED);
         bench.pass(500);
 
         closeInboundGracefully();
-        stayAway(5);
+        failDialsFor(5);
 
         assertThat(log.texts()).containsExactly("connected to peer 2", "peer 2 has shut down");
     }
@@ -125,7 +125,7 @@ class OutageLoggingTest {
         closeInboundGracefully();
         bench.accept(StreamType.MESSAGE);
 
-        lose(streams);
+        reset(streams);
         bench.pass(1_000);
 
         assertThat(log.warnings()).hasSize(1);
@@ -134,7 +134,7 @@ class OutageLoggingTest {
     @Test
     void shouldWarnWhenPeerRestartsMisconfigured() {
         closeInboundGracefully();
-        stayAway(1);
+        failDialsFor(1);
 
         failDials(new ClusterMismatchException("other cluster"));
 
@@ -144,12 +144,12 @@ class OutageLoggingTest {
     @Test
     void shouldLimitLinesWhenLinkFlaps() {
         for (int i = 0; i < 100; i++) {
-            lose(connect());
+            reset(connect());
         }
         assertThat(log.warnings()).hasSize(3);
         assertThat(log.texts()).hasSize(7);
 
-        stayAway(6);
+        failDialsFor(6);
         assertThat(log.warnings()).hasSize(4).last().asString().contains("similar messages suppressed");
     }
 }

@@ -73,7 +73,7 @@ final class PeerBench {
     }
 
     /** Detaches both lanes by failing a dial on each. */
-    void dialInVain() {
+    void failDials() {
         peer.writer(StreamType.MSGAPP).dialFailed();
         peer.writer(StreamType.MESSAGE).dialFailed();
     }

@@ -34,7 +34,7 @@ class PeerLifeTest {
     private final ScriptedSink message = new ScriptedSink();
 
     @Test
-    void shouldWriteLinkHeartbeatsOnBothLanesWhenStartedAndAtRest() {
+    void shouldWriteLinkHeartbeatsOnBothLanesWhenIdle() {
         bench.peer.start();
         OutboundStream first = bench.attach(StreamType.MSGAPP, msgApp);
         OutboundStream second = bench.attach(StreamType.MESSAGE, message);
@@ -50,7 +50,7 @@ class PeerLifeTest {
     }
 
     @Test
-    void shouldCutAStreamAndReportThePeerWithinTwoSecondsWhenItAcknowledgesNothing() {
+    void shouldCloseStreamAndReportUnreachableWhenAcksStop() {
         bench.peer.start();
         bench.attach(StreamType.MESSAGE, message);
 
@@ -65,7 +65,7 @@ class PeerLifeTest {
     }
 
     @Test
-    void shouldWriteOnlyLinkHeartbeatsWhenAtRest() {
+    void shouldWriteOnlyLinkHeartbeatsWhenIdle() {
         bench.peer.start();
         bench.rest();
         OutboundStream first = bench.attach(StreamType.MSGAPP, msgApp);
@@ -82,7 +82,7 @@ class PeerLifeTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 99, 250, 499, 601, 850})
-    void shouldCutWithinATickOfTheTimeoutWheneverTheLastAcknowledgementCame(int millis) {
+    void shouldCloseStreamWithinOneTickOfAckTimeout(int millis) {
         bench.peer.start();
         OutboundStream stream = bench.attach(StreamType.MESSAGE, message);
         bench.fixture.scheduler.advance(Duration.ofMillis(millis));
@@ -97,7 +97,7 @@ class PeerLifeTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 101, 250, 499, 601, 850})
-    void shouldCutWithinATickOfTheTimeoutWheneverASilentStreamOpened(int millis) {
+    void shouldCloseInboundStreamWithinOneTickOfIdleTimeout(int millis) {
         List<Throwable> closed = new ArrayList<>();
         bench.peer.start();
         bench.fixture.scheduler.advance(Duration.ofMillis(millis));
@@ -111,7 +111,7 @@ class PeerLifeTest {
     }
 
     @Test
-    void shouldCutNoStreamForASilenceInWhichThisProcessDidNotRun() {
+    void shouldNotTimeOutStreamWhenLocalProcessWasPaused() {
         bench.peer.start();
         OutboundStream stream = bench.attach(StreamType.MESSAGE, message);
 
@@ -132,7 +132,7 @@ class PeerLifeTest {
     }
 
     @Test
-    void shouldCutASilentStreamWhenEveryTickIsLate() {
+    void shouldCloseSilentStreamWhenEveryTickIsLate() {
         bench.peer.start();
         bench.attach(StreamType.MESSAGE, message);
 
@@ -145,7 +145,7 @@ class PeerLifeTest {
     }
 
     @Test
-    void shouldGoOnWatchingWhenAStreamCannotBeClosed() {
+    void shouldKeepCheckingTimeoutsWhenCloseThrows() {
         bench.peer.start();
         StreamSink broken = new StreamSink() {
             @Override
@@ -171,7 +171,7 @@ class PeerLifeTest {
     }
 
     @Test
-    void shouldCountAMessageAsUnderWayUntilItIsAcknowledged() {
+    void shouldCountMessageAsInFlightUntilAcknowledged() {
         OutboundStream stream = bench.attach(StreamType.MESSAGE, message);
 
         bench.send(TestMessages.heartbeat(1));
@@ -182,7 +182,7 @@ class PeerLifeTest {
     }
 
     @Test
-    void shouldNotCountAMessageAsUnderWayForEverWhenThePeerDropsIt() {
+    void shouldStopCountingMessageAsInFlightWhenPeerDropsIt() {
         bench.peer.start();
         bench.attach(StreamType.MESSAGE, message);
         bench.send(TestMessages.heartbeat(1));
@@ -194,7 +194,7 @@ class PeerLifeTest {
     }
 
     @Test
-    void shouldLeaveNothingToTheSchedulerWhenClosed() {
+    void shouldCancelTimersWhenClosed() {
         bench.peer.start();
         assertThat(bench.fixture.scheduler.pending()).isPositive();
 
@@ -218,7 +218,7 @@ class PeerLifeTest {
     }
 
     @Test
-    void shouldCloseAStreamThatIsAttachedAfterClose() {
+    void shouldCloseStreamWhenAttachedAfterClose() {
         bench.peer.close();
 
         bench.attach(StreamType.MESSAGE, message);
@@ -228,7 +228,7 @@ class PeerLifeTest {
     }
 
     @Test
-    void shouldBeActiveSinceAStreamWasAttachedUntilTheLastIsLost() {
+    void shouldStayActiveUntilLastStreamIsLost() {
         assertThat(bench.peer.activeSince()).isEmpty();
         Instant attached = bench.fixture.scheduler.now();
         OutboundStream first = bench.attach(StreamType.MSGAPP, msgApp);
@@ -244,8 +244,8 @@ class PeerLifeTest {
     }
 
     @Test
-    void shouldBeActiveSinceAPostWasDelivered() {
-        bench.dialInVain();
+    void shouldBecomeActiveWhenPostIsDelivered() {
+        bench.failDials();
         bench.send(heartbeat(1));
 
         bench.poster.outcome(0).delivered();
@@ -254,7 +254,7 @@ class PeerLifeTest {
     }
 
     @Test
-    void shouldTurnToTheNextUrlWhenADialFails() {
+    void shouldTryNextUrlWhenDialFails() {
         Peer two = new Peer(
                 bench.fixture.environment(),
                 ID,
@@ -269,7 +269,7 @@ class PeerLifeTest {
     }
 
     @Test
-    void shouldSayWhatItKnowsOfItself() {
+    void shouldReportStatus() {
         OutboundStream stream = bench.attach(StreamType.MESSAGE, message);
         bench.send(heartbeat(1), heartbeat(2));
         stream.acknowledged(new Acknowledgement(1, 0, 0));
@@ -293,7 +293,7 @@ class PeerLifeTest {
     }
 
     @Test
-    void shouldTellItsStateInOneLine() {
+    void shouldDescribeStateOnOneLine() {
         bench.attach(StreamType.MESSAGE, new ScriptedSink());
 
         assertThat(bench.peer.toString())

@@ -37,7 +37,7 @@ class PeerReceiveTest {
     private final PeerBench bench = new PeerBench();
 
     @Test
-    void shouldGiveMessagesToRaftInOrderBeforeReceiveReturns() {
+    void shouldDeliverMessagesInOrderBeforeReceiveReturns() {
         StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
 
         receiver.receive(frames(heartbeat(1), heartbeat(2), heartbeat(3)));
@@ -51,7 +51,7 @@ class PeerReceiveTest {
     }
 
     @Test
-    void shouldGiveProposalsToRaftInOrderWhenItTakesThem() {
+    void shouldDeliverProposalsInOrderWhenRaftAcceptsThem() {
         StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
 
         receiver.receive(frames(proposal(1), heartbeat(1), proposal(2)));
@@ -66,7 +66,7 @@ class PeerReceiveTest {
     }
 
     @Test
-    void shouldHoldUpNothingWhenProposalsAreStuckAndTheirQueueIsFull() {
+    void shouldNotBlockOtherMessagesWhenProposalQueueIsFull() {
         holdProposals();
         StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
 
@@ -82,7 +82,7 @@ class PeerReceiveTest {
     }
 
     @Test
-    void shouldNotCountAProposalAsReceivedWhenRaftNeverGotIt() {
+    void shouldNotCountDroppedProposalAsReceived() {
         holdProposals();
         StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
         for (int i = 0; i < 5000; i++) {
@@ -100,7 +100,7 @@ class PeerReceiveTest {
     }
 
     @Test
-    void shouldLogOneLineAnIntervalAndReportNothingWhenProposalsAreDropped() {
+    void shouldRateLimitLogAndNotReportWhenProposalsAreDropped() {
         holdProposals();
         StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
         try (LogLines lines = LogLines.named("dev.rafthttp.internal.stats.DropLog")) {
@@ -120,7 +120,7 @@ class PeerReceiveTest {
     }
 
     @Test
-    void shouldDropProposalsThatWaitWhenClosed() {
+    void shouldDropQueuedProposalsWhenClosed() {
         StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
         holdProposals();
         receiver.receive(frames(proposal(1), proposal(2), proposal(3)));
@@ -134,7 +134,7 @@ class PeerReceiveTest {
     }
 
     @Test
-    void shouldGoOnAndLogOneLineAnIntervalWhenRaftFails() {
+    void shouldContinueAndRateLimitLogWhenCallbackThrows() {
         StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
         bench.raft.onProcess(message -> {
             if (message.getCommit() != 3) {
@@ -155,7 +155,7 @@ class PeerReceiveTest {
     }
 
     @Test
-    void shouldGiveRaftTheNextProposalWhenItWasInterruptedInOne() {
+    void shouldDeliverNextProposalWhenCallbackIsInterrupted() {
         StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
         bench.raft.onProcess(message -> {
             if (message.getIndex() == 1) {
@@ -171,7 +171,7 @@ class PeerReceiveTest {
     }
 
     @Test
-    void shouldDropQuietlyWhilePausedAndTakeAgainWhenResumed() {
+    void shouldDropSilentlyWhilePausedAndDeliverAfterResume() {
         StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
         bench.peer.setPaused(true);
         receiver.receive(frames(heartbeat(1), proposal(1)));
@@ -185,7 +185,7 @@ class PeerReceiveTest {
     }
 
     @Test
-    void shouldGiveRaftNothingWhenThePeerIsClosedAndItsStreamNotYet() {
+    void shouldDropMessageWhenPeerClosesBeforeStream() {
         StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
 
         receiver.receive(frames());
@@ -201,7 +201,7 @@ class PeerReceiveTest {
     }
 
     @Test
-    void shouldAcknowledgeNothingOfWhatIsDroppedWhilePaused() {
+    void shouldNotAcknowledgeMessagesDroppedWhilePaused() {
         StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
         bench.peer.setPaused(true);
 
@@ -211,7 +211,7 @@ class PeerReceiveTest {
     }
 
     @Test
-    void shouldRefuseWhatIsForOrFromAnotherMemberAndGoOnWithTheStream() {
+    void shouldRejectMisaddressedMessagesAndKeepStream() {
         Message vote = fromPeer(heartbeat(1)).toBuilder()
                 .setType(MessageType.MsgVoteResp)
                 .build();
@@ -242,7 +242,7 @@ class PeerReceiveTest {
     }
 
     @Test
-    void shouldRefuseLocalTypesAndZeroBytesAndWhatIsFromARemovedMember() {
+    void shouldRejectLocalEmptyAndRemovedMemberMessages() {
         StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
         receiver.receive(framesAsGiven(
                 fromPeer(heartbeat(1)).toBuilder().setType(MessageType.MsgHup).build(), Message.getDefaultInstance()));
@@ -260,7 +260,7 @@ class PeerReceiveTest {
     }
 
     @Test
-    void shouldRefuseAllButMsgAppOnAMsgAppStream() {
+    void shouldRejectOtherTypesOnMsgAppStream() {
         StreamReceiver receiver = bench.accept(StreamType.MSGAPP);
 
         receiver.receive(msgAppFrames(heartbeat(1), app(1)));
@@ -270,7 +270,7 @@ class PeerReceiveTest {
     }
 
     @Test
-    void shouldTakeProposalsOfOtherMembersThatThePeerForwards() {
+    void shouldAcceptForwardedProposals() {
         StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
 
         receiver.receive(
@@ -281,7 +281,7 @@ class PeerReceiveTest {
     }
 
     @Test
-    void shouldGiveAPostToRaftOnTheCallersThread() throws Exception {
+    void shouldDeliverPostOnCallerThread() throws Exception {
         bench.peer.inbox().takePost(heartbeat(1));
 
         assertThat(bench.processed()).containsExactly("MsgHeartbeat 1");
@@ -291,7 +291,7 @@ class PeerReceiveTest {
     }
 
     @Test
-    void shouldThrowWhatRaftThrowsWhenItFailsToTakeAPost() {
+    void shouldPropagateCallbackExceptionForPost() {
         IOException full = new IOException("disk full");
         bench.raft.onProcess(message -> {
             throw full;
@@ -303,7 +303,7 @@ class PeerReceiveTest {
     }
 
     @Test
-    void shouldRefuseAPostWhilePaused() {
+    void shouldRejectPostWhilePaused() {
         bench.peer.setPaused(true);
 
         assertThatThrownBy(() -> bench.peer.inbox().takePost(heartbeat(1))).hasMessage("peer 2 is paused");
@@ -311,7 +311,7 @@ class PeerReceiveTest {
     }
 
     @Test
-    void shouldReportNoSnapshotWhenOneThatCameIsDropped() {
+    void shouldNotReportStatusWhenInboundSnapshotIsDropped() {
         bench.peer.setPaused(true);
 
         assertThatThrownBy(() -> bench.peer.inbox().takePost(snapshot(1))).hasMessage("peer 2 is paused");
@@ -321,7 +321,7 @@ class PeerReceiveTest {
     }
 
     @Test
-    void shouldCloseTheOlderStreamOfALaneWhenANewerComes() {
+    void shouldCloseOldStreamWhenReplaced() {
         List<String> closed = new ArrayList<>();
         StreamReceiver older = bench.accept(StreamType.MESSAGE, cause -> closed.add("older: " + cause.getMessage()));
         StreamReceiver other = bench.accept(StreamType.MSGAPP, cause -> closed.add("msgapp"));
@@ -336,27 +336,27 @@ class PeerReceiveTest {
     }
 
     @Test
-    void shouldKeepAStreamFromAnotherProcessAsLongAsItBringsSomething() {
+    void shouldRejectOtherProcessWhileStreamIsActive() {
         StreamOrigin one = new StreamOrigin("10.0.0.1", 1, "", "one");
         StreamOrigin other = new StreamOrigin("10.0.0.1", 2, "", "");
-        assertThat(rivalOf(one)).isEmpty();
+        assertThat(conflictingOrigin(one)).isEmpty();
         StreamReceiver stream = bench.accept(StreamType.MESSAGE);
         stream.receive(frames(heartbeat(1)));
 
         bench.fixture.scheduler.advance(Duration.ofMillis(900));
-        assertThat(rivalOf(other)).contains(one);
-        assertThat(rivalOf(one)).as("its own process").isEmpty();
+        assertThat(conflictingOrigin(other)).contains(one);
+        assertThat(conflictingOrigin(one)).as("same process").isEmpty();
 
         bench.fixture.scheduler.advance(Duration.ofMillis(100));
-        assertThat(rivalOf(other)).as("after two link heartbeats").isEmpty();
+        assertThat(conflictingOrigin(other)).as("after two link heartbeats").isEmpty();
     }
 
-    private Optional<StreamOrigin> rivalOf(StreamOrigin origin) {
+    private Optional<StreamOrigin> conflictingOrigin(StreamOrigin origin) {
         return bench.peer.duplicates().claimStream(StreamType.MESSAGE, origin);
     }
 
     @Test
-    void shouldLeaveTheNewerStreamAloneWhenTheOlderIsClosedLate() {
+    void shouldKeepNewStreamWhenOldStreamClosesLate() {
         List<String> closed = new ArrayList<>();
         StreamReceiver older = bench.accept(StreamType.MESSAGE);
         bench.accept(StreamType.MESSAGE, cause -> closed.add("newer"));
@@ -369,7 +369,7 @@ class PeerReceiveTest {
     }
 
     @Test
-    void shouldCloseItsStreamsWhenClosedAndOnlyOnce() {
+    void shouldCloseInboundStreamsOnceWhenClosedTwice() {
         List<String> closed = new ArrayList<>();
         bench.accept(StreamType.MESSAGE, cause -> closed.add("message: " + cause.getMessage()));
         bench.accept(StreamType.MSGAPP, cause -> closed.add("msgapp: " + cause.getMessage()));
@@ -383,20 +383,20 @@ class PeerReceiveTest {
     }
 
     @Test
-    void shouldRefuseAStreamWhenClosed() {
+    void shouldRejectStreamWhenClosed() {
         List<String> closed = new ArrayList<>();
         bench.peer.close();
 
         assertThatThrownBy(() -> bench.accept(StreamType.MESSAGE, cause -> closed.add("closed")))
                 .isInstanceOf(PeerUnreachableException.class)
                 .hasMessage("peer 2 has been removed");
-        assertThat(closed).as("the caller still has to send the refusal").isEmpty();
+        assertThat(closed).as("stream must stay open for the error response").isEmpty();
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void shouldDeliverAnUnknownTypeOnlyWhenRaftAsksForIt(boolean asks) throws Exception {
-        PeerBench bench = new PeerBench(config -> config.unknownTypes(asks), false);
+    void shouldDeliverUnknownTypeOnlyWhenEnabled(boolean enabled) throws Exception {
+        PeerBench bench = new PeerBench(config -> config.unknownTypes(enabled), false);
         Peer peer = bench.peer;
         StreamReceiver receiver = peer.inbound(StreamType.MESSAGE).accept(new ScriptedInbound(), PeerBench.MAX_SILENCE);
         // Message type 99 is undefined.
@@ -404,11 +404,11 @@ class PeerReceiveTest {
 
         receiver.receive(frames(unknown, heartbeat(1)));
 
-        assertThat(bench.raft.processed()).hasSize(asks ? 2 : 1).endsWith(fromPeer(heartbeat(1)));
-        assertThat(receiver.delivered()).isEqualTo(asks ? 2 : 1);
-        assertThat(receiver.refused()).isEqualTo(asks ? 0 : 1);
+        assertThat(bench.raft.processed()).hasSize(enabled ? 2 : 1).endsWith(fromPeer(heartbeat(1)));
+        assertThat(receiver.delivered()).isEqualTo(enabled ? 2 : 1);
+        assertThat(receiver.refused()).isEqualTo(enabled ? 0 : 1);
         assertThat(Objects.requireNonNull(peer.status().lanes().get(Lane.MESSAGE))
                         .dropped())
-                .isEqualTo(asks ? Map.of() : Map.of(DropReason.UNKNOWN_TYPE, 1L));
+                .isEqualTo(enabled ? Map.of() : Map.of(DropReason.UNKNOWN_TYPE, 1L));
     }
 }

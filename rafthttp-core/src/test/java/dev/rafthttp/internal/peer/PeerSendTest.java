@@ -40,7 +40,7 @@ class PeerSendTest {
 
     @Test
     @Timeout(20)
-    void shouldNeitherBlockNorThrowWhenEveryWayIsStuck() {
+    void shouldNeitherBlockNorThrowWhenAllLanesAreStalled() {
         bench.attach(StreamType.MSGAPP, msgApp.completeWhenTold());
         bench.attach(StreamType.MESSAGE, message.completeWhenTold());
 
@@ -67,7 +67,7 @@ class PeerSendTest {
 
 
     @Test
-    void shouldSendMsgAppOnItsLaneAndTheRestOnTheMessageLaneWhenBothAreAttached() {
+    void shouldRouteByMessageTypeWhenBothLanesAreAttached() {
         bench.attach(StreamType.MSGAPP, msgApp);
         bench.attach(StreamType.MESSAGE, message);
 
@@ -80,7 +80,7 @@ class PeerSendTest {
     }
 
     @Test
-    void shouldSendMsgSnapByThePipelineAlways() {
+    void shouldAlwaysSendMsgSnapOverPipeline() {
         bench.attach(StreamType.MSGAPP, msgApp);
         bench.attach(StreamType.MESSAGE, message);
 
@@ -90,7 +90,7 @@ class PeerSendTest {
     }
 
     @Test
-    void shouldSendMsgAppOnTheMessageLaneWhenItsOwnIsDetached() {
+    void shouldFallBackToMessageLaneWhenMsgAppLaneIsDetached() {
         bench.attach(StreamType.MESSAGE, message);
         bench.peer.writer(StreamType.MSGAPP).dialFailed();
 
@@ -100,7 +100,7 @@ class PeerSendTest {
     }
 
     @Test
-    void shouldPostALargeMsgAppWhenItsLaneIsDetachedSoThatNoHeartbeatWaitsForIt() {
+    void shouldPostLargeMsgAppWhenMsgAppLaneIsDetached() {
         bench.attach(StreamType.MESSAGE, message);
         bench.peer.writer(StreamType.MSGAPP).dialFailed();
 
@@ -112,7 +112,7 @@ class PeerSendTest {
 
     @Test
     void shouldPostEverythingWhenBothLanesAreDetached() {
-        bench.dialInVain();
+        bench.failDials();
 
         bench.send(app(1), heartbeat(1), proposal(1));
 
@@ -120,7 +120,7 @@ class PeerSendTest {
     }
 
     @Test
-    void shouldPostEverythingToARemote() {
+    void shouldPostAllMessagesToRemote() {
         PeerBench remote = new PeerBench(builder -> builder, true);
 
         remote.send(app(1), heartbeat(1));
@@ -130,7 +130,7 @@ class PeerSendTest {
     }
 
     @Test
-    void shouldKeepMessagesForTheStreamWhenItIsBeingDialled() {
+    void shouldQueueMessagesWhileDialing() {
         bench.send(app(1), heartbeat(1));
         assertThat(bench.posted()).isEmpty();
 
@@ -142,7 +142,7 @@ class PeerSendTest {
 
 
     @Test
-    void shouldSendHeartbeatsBeforeProposalsAndMsgAppThatFellBack() {
+    void shouldSendHeartbeatsBeforeBulkMessages() {
         bench.attach(StreamType.MESSAGE, message.completeWhenTold());
         bench.peer.writer(StreamType.MSGAPP).dialFailed();
         bench.send(heartbeat(0), proposal(1), app(2), proposal(3), heartbeat(4), heartbeat(5));
@@ -156,7 +156,7 @@ class PeerSendTest {
     }
 
     @Test
-    void shouldTakeHeartbeatsWhenABurstOfProposalsHasFilledItsPartOfTheQueue() {
+    void shouldAcceptHeartbeatsWhenProposalsFillQueue() {
         bench.attach(StreamType.MESSAGE, message.completeWhenTold());
         for (int i = 0; i < 5000; i++) {
             bench.peer.send(Envelope.of(proposal(i)));
@@ -173,7 +173,7 @@ class PeerSendTest {
 
 
     @Test
-    void shouldDropAndCountByReasonWhenTheQueueHoldsItsLimitOfMessages() {
+    void shouldDropAndCountWhenQueueIsFull() {
         bench.attach(StreamType.MSGAPP, msgApp.completeWhenTold());
         bench.send(app(0));
         for (int i = 1; i <= 5000; i++) {
@@ -201,8 +201,8 @@ class PeerSendTest {
     }
 
     @Test
-    void shouldDropForWantOfAWayWhenThePipelineIsFull() {
-        bench.dialInVain();
+    void shouldDropAsNoRouteWhenPipelineIsFull() {
+        bench.failDials();
         for (int i = 0; i < 100; i++) {
             bench.peer.send(Envelope.of(heartbeat(i)));
         }
@@ -214,7 +214,7 @@ class PeerSendTest {
 
     @Test
     void shouldApplyPeerLimitToPosts() {
-        bench.dialInVain();
+        bench.failDials();
         bench.peer.limitsAnnounced(new StreamLimits(1 << 10, 16));
 
         bench.send(proposal(1, 2 << 10), proposal(2, 500));
@@ -224,7 +224,7 @@ class PeerSendTest {
     }
 
     @Test
-    void shouldDropAndReportWhenADialFailsWithMessagesWaiting() {
+    void shouldDropQueuedMessagesAndReportWhenDialFails() {
         bench.send(heartbeat(1), heartbeat(2));
 
         bench.peer.dialFailed(StreamType.MESSAGE, PeerBench.URL, new PeerUnreachableException("connection refused"));
@@ -235,7 +235,7 @@ class PeerSendTest {
     }
 
     @Test
-    void shouldSayWhyALaneIsNotAttached() {
+    void shouldRecordLastFailurePerLane() {
         assertThat(bench.status(Lane.MESSAGE).lastFailure()).isEmpty();
 
         bench.peer.dialFailed(StreamType.MESSAGE, PeerBench.URL, new PeerUnreachableException("connection refused"));
@@ -250,7 +250,7 @@ class PeerSendTest {
         bench.settle();
         assertThat(bench.status(Lane.MESSAGE).lastFailure()).contains(new LaneFailure(reset, "connection reset"));
 
-        bench.dialInVain();
+        bench.failDials();
         bench.send(heartbeat(1));
         bench.poster.outcome(0).failed(new IOException());
         bench.settle();
@@ -262,7 +262,7 @@ class PeerSendTest {
 
     @Test
     void shouldReportUnreachableOnceWhenManyMessagesAreDropped() {
-        bench.dialInVain();
+        bench.failDials();
         for (int i = 0; i < 1000; i++) {
             bench.peer.send(Envelope.of(heartbeat(i)));
         }
@@ -273,8 +273,8 @@ class PeerSendTest {
     }
 
     @Test
-    void shouldReportUnreachableOnceASecondWhenMessagesAreDroppedForLong() {
-        bench.dialInVain();
+    void shouldReportUnreachableOncePerSecondWhileDropsContinue() {
+        bench.failDials();
         for (int i = 0; i < 68; i++) {
             bench.peer.send(Envelope.of(heartbeat(i)));
         }
@@ -288,8 +288,8 @@ class PeerSendTest {
     }
 
     @Test
-    void shouldReportUnreachableOnceASecondWhenAFullPipelineStillDelivers() {
-        bench.dialInVain();
+    void shouldReportUnreachableOncePerSecondWhenPipelineOverflows() {
+        bench.failDials();
         for (int i = 0; i < 68; i++) {
             bench.peer.send(Envelope.of(heartbeat(i)));
         }
@@ -305,7 +305,7 @@ class PeerSendTest {
     }
 
     @Test
-    void shouldReportUnreachableWhenADialFailsOrAStreamIsLostOrAPostFails() {
+    void shouldReportUnreachableWhenDialStreamOrPostFails() {
         bench.peer.dialFailed(StreamType.MESSAGE, PeerBench.URL, new PeerUnreachableException("connection refused"));
         bench.settle();
         assertThat(bench.raft.unreachable()).hasSize(1);
@@ -327,8 +327,8 @@ class PeerSendTest {
     }
 
     @Test
-    void shouldNotReportOnTheSendersThread() {
-        bench.dialInVain();
+    void shouldNotReportOnSenderThread() {
+        bench.failDials();
         for (int i = 0; i < 100; i++) {
             bench.peer.send(Envelope.of(heartbeat(i)));
         }
@@ -340,7 +340,7 @@ class PeerSendTest {
 
 
     @Test
-    void shouldReportASnapshotFinishedOnceWhenThePeerTookIt() {
+    void shouldReportSnapshotFinishWhenDelivered() {
         bench.send(snapshot(1));
         bench.poster.outcome(0).delivered();
 
@@ -348,7 +348,7 @@ class PeerSendTest {
     }
 
     @Test
-    void shouldReportASnapshotFailedOnceWhenThePeerRefusedIt() {
+    void shouldReportSnapshotFailureWhenRejected() {
         bench.send(snapshot(1));
         bench.poster.outcome(0).refused(new PeerUnreachableException("500"));
 
@@ -356,7 +356,7 @@ class PeerSendTest {
     }
 
     @Test
-    void shouldReportASnapshotFailedOnceWhenNoResponseCame() {
+    void shouldReportSnapshotFailureWhenPostFails() {
         bench.send(snapshot(1));
         bench.poster.outcome(0).failed(new IOException("connection reset"));
 
@@ -364,8 +364,8 @@ class PeerSendTest {
     }
 
     @Test
-    void shouldReportASnapshotFailedOnceWhenThePipelineIsFull() {
-        bench.dialInVain();
+    void shouldReportSnapshotFailureWhenPipelineIsFull() {
+        bench.failDials();
         for (int i = 0; i < 68; i++) {
             bench.send(app(i));
         }
@@ -375,7 +375,7 @@ class PeerSendTest {
     }
 
     @Test
-    void shouldReportASnapshotFailedOnceWhenItIsTooLargeOrThePeerPausedOrClosed() {
+    void shouldReportSnapshotFailureWhenOversizedPausedOrClosed() {
         PeerBench small = new PeerBench(builder -> builder.maxMessageBytes(1 << 10), false);
         Message large = snapshot(1).toBuilder()
                 .setSnapshot(snapshot(1).getSnapshot().toBuilder()
@@ -397,7 +397,7 @@ class PeerSendTest {
     }
 
     @Test
-    void shouldReportEachSnapshotOnceWhenThePeerIsClosedWithSomeQueuedAndSomeUnderWay() {
+    void shouldReportQueuedAndInFlightSnapshotsOnceWhenClosed() {
         for (int i = 1; i <= 6; i++) {
             bench.send(snapshot(i));
         }
@@ -420,7 +420,7 @@ class PeerSendTest {
 
 
     @Test
-    void shouldLogOneLinePerReasonAndIntervalWithTheNumberBackpressured() {
+    void shouldRateLimitDropLogAndCountSuppressedLines() {
         PeerBench small = new PeerBench(builder -> builder.maxMessageBytes(1 << 20), false);
         try (LogLines lines = LogLines.named("dev.rafthttp.internal.stats.DropLog")) {
             for (int i = 0; i < 1000; i++) {
@@ -442,7 +442,7 @@ class PeerSendTest {
 
 
     @Test
-    void shouldDropQuietlyWhilePausedAndSendAgainWhenResumed() {
+    void shouldDropSilentlyWhilePausedAndSendAfterResume() {
         bench.attach(StreamType.MESSAGE, message);
         bench.peer.setPaused(true);
         bench.send(heartbeat(1));
@@ -457,7 +457,7 @@ class PeerSendTest {
     }
 
     @Test
-    void shouldChargeWhatIsDroppedToTheLaneThatItWouldHaveTaken() {
+    void shouldAttributeDropsToIntendedLane() {
         PeerBench small = new PeerBench(builder -> builder.maxMessageBytes(1 << 20), false);
         small.peer.setPaused(true);
         small.send(app(1), heartbeat(1), snapshot(1));
@@ -475,7 +475,7 @@ class PeerSendTest {
     }
 
     @Test
-    void shouldDropQuietlyWhenClosed() {
+    void shouldDropSilentlyWhenClosed() {
         bench.attach(StreamType.MESSAGE, message.completeWhenTold());
         bench.send(heartbeat(1), heartbeat(2));
         try (LogLines lines = LogLines.named("dev.rafthttp.internal.stats.DropLog")) {
@@ -491,8 +491,8 @@ class PeerSendTest {
     }
 
     @Test
-    void shouldReportNothingWhenAPostOfAClosedPeerEndsBadly() {
-        bench.dialInVain();
+    void shouldNotReportWhenPostFailsAfterClose() {
+        bench.failDials();
         bench.send(heartbeat(1), heartbeat(2));
         bench.peer.close();
 
@@ -505,8 +505,8 @@ class PeerSendTest {
     }
 
     @Test
-    void shouldReportThatThisMemberWasRemovedWhenAPostIsToldSo() {
-        bench.dialInVain();
+    void shouldReportRemovalWhenPostIsRejectedAsRemoved() {
+        bench.failDials();
         RemovedMemberException removed =
                 new RemovedMemberException(MemberId.parse("2"), "member 1 has been removed, says peer 2");
         bench.poster.endAtOnce(outcome -> outcome.refused(removed));

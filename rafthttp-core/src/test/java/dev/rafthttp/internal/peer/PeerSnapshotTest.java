@@ -31,7 +31,7 @@ class PeerSnapshotTest {
     private final PeerBench bench = new PeerBench(builder -> builder.maxMessageBytes(1 << 10), false);
 
     @Test
-    void shouldReportFinishOnceWhenThePeerHasTakenIt() {
+    void shouldReportFinishOnceWhenDelivered() {
         SnapshotDelivery delivery = SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, 0, 0);
         delivery.wrote(1000);
         delivery.wrote(24);
@@ -51,15 +51,15 @@ class PeerSnapshotTest {
     }
 
     @Test
-    void shouldCountInThePipelinesAccountWhateverBecomesOfIt() {
-        PeerUnreachableException refusal = new PeerUnreachableException("disk full");
+    void shouldCountEveryOutcomeOnPipelineLane() {
+        PeerUnreachableException rejection = new PeerUnreachableException("disk full");
         SnapshotDelivery taken = SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, 0, 0);
         taken.begun();
         taken.begun();
         taken.delivered();
         SnapshotDelivery refused = SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, 0, 0);
         refused.begun();
-        refused.refused(refusal);
+        refused.refused(rejection);
         SnapshotDelivery broken = SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, 0, 0);
         broken.begun();
         broken.failed(RESET);
@@ -78,7 +78,7 @@ class PeerSnapshotTest {
     }
 
     @Test
-    void shouldReportFailureOnceAndThePeerUnreachableWhenItFails() {
+    void shouldReportFailureAndUnreachableOnceWhenTransferFails() {
         SnapshotDelivery delivery = SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, 0, 0);
 
         delivery.failed(RESET);
@@ -94,7 +94,7 @@ class PeerSnapshotTest {
     }
 
     @Test
-    void shouldReportThatThisMemberIsRemovedWhenThePeerSaysSo() {
+    void shouldReportRemovalWhenRejectedAsRemoved() {
         RemovedMemberException removed = new RemovedMemberException(MemberId.parse("2"), "removed");
 
         SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, 0, 0).refused(removed);
@@ -105,30 +105,30 @@ class PeerSnapshotTest {
     }
 
     @Test
-    void shouldReportFailureAndNotThePeerWhenItIsPaused() {
+    void shouldReportFailureButNotUnreachableWhenPaused() {
         bench.peer.setPaused(true);
 
         assertThatThrownBy(() -> SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, 0, 0))
                 .isInstanceOf(PeerUnreachableException.class)
                 .hasMessage("cannot send snapshot to peer 2: it is paused");
 
-        expectDropped(DropReason.PAUSED);
+        assertDropped(DropReason.PAUSED);
         assertThat(bench.raft.unreachable()).isEmpty();
     }
 
     @Test
-    void shouldReportFailureWhenThePeerIsRemoved() {
+    void shouldReportFailureWhenPeerIsRemoved() {
         bench.peer.close();
 
         assertThatThrownBy(() -> SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, 0, 0))
                 .isInstanceOf(PeerUnreachableException.class)
                 .hasMessage("cannot send snapshot to peer 2: it has been removed or closed");
 
-        expectDropped(DropReason.CLOSED);
+        assertDropped(DropReason.CLOSED);
     }
 
     @Test
-    void shouldReportFailureWhenTheMessageIsAboveTheLimit() {
+    void shouldReportFailureWhenMessageExceedsLimit() {
         Message large = SNAPSHOT.toBuilder()
                 .setContext(ByteString.copyFrom(new byte[1 << 10]))
                 .build();
@@ -138,21 +138,21 @@ class PeerSnapshotTest {
                 .hasMessage("cannot send snapshot to peer 2: message of " + large.getSerializedSize()
                         + " bytes (excluding data) exceeds the limit of 1024");
 
-        expectDropped(DropReason.TOO_LARGE);
+        assertDropped(DropReason.TOO_LARGE);
     }
 
     @Test
-    void shouldReportFailureWhenTooManyAreUnderWay() {
+    void shouldReportFailureWhenTooManySnapshotsAreInFlight() {
         SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, SnapshotDelivery.MAX_PER_GROUP - 1, 0);
 
         assertThatThrownBy(() -> SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, SnapshotDelivery.MAX_PER_GROUP, 0))
                 .isInstanceOf(PeerUnreachableException.class)
                 .hasMessage("cannot send snapshot to peer 2: limit of 8 concurrent snapshots reached");
 
-        expectDropped(DropReason.QUEUE_FULL);
+        assertDropped(DropReason.QUEUE_FULL);
     }
 
-    private void expectDropped(DropReason reason) {
+    private void assertDropped(DropReason reason) {
         bench.settle();
         assertThat(bench.raft.snapshots()).containsExactly(FAILURE);
         assertThat(bench.status(Lane.PIPELINE).dropped()).isEqualTo(Map.of(reason, 1L));
@@ -161,7 +161,7 @@ class PeerSnapshotTest {
     }
 
     @Test
-    void shouldReportFailureOnceWhenItEndsAfterThePeerWasRemoved() {
+    void shouldReportFailureOnceWhenTransferFailsAfterRemoval() {
         SnapshotDelivery delivery = SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, 0, 0);
         bench.peer.close();
 
@@ -173,7 +173,7 @@ class PeerSnapshotTest {
     }
 
     @Test
-    void shouldCountWhatComes() {
+    void shouldCountInboundSnapshots() {
         bench.peer.inbox().acceptPost(SNAPSHOT);
         new SnapshotReceipt(bench.peer, 0, 1, 1).taken(5000);
         bench.peer.inbox().acceptPost(SNAPSHOT);
@@ -185,7 +185,7 @@ class PeerSnapshotTest {
     }
 
     @Test
-    void shouldTakeNoneWhenPaused() {
+    void shouldRejectInboundSnapshotWhenPaused() {
         bench.peer.setPaused(true);
 
         assertThatThrownBy(() -> bench.peer.inbox().acceptPost(SNAPSHOT))

@@ -50,7 +50,7 @@ class PipelineTest {
     private final Pipeline pipeline = pipeline(poster);
 
     @Test
-    void shouldStartAPostOnTheSendersThreadWhenNoneIsUnderWay() {
+    void shouldPostOnSenderThreadWhenIdle() {
         offer(heartbeat(1));
 
         assertThat(poster.posts()).hasSize(1);
@@ -60,18 +60,18 @@ class PipelineTest {
 
     @Test
     void shouldKeepFourInFlightAndQueueSixtyFour() {
-        int taken = 0;
-        while (offer(heartbeat(taken))) {
-            taken++;
+        int accepted = 0;
+        while (offer(heartbeat(accepted))) {
+            accepted++;
         }
 
         assertThat(poster.posts()).hasSize(IN_FLIGHT);
-        assertThat(taken).isEqualTo(IN_FLIGHT + QUEUED);
+        assertThat(accepted).isEqualTo(IN_FLIGHT + QUEUED);
         assertThat(pipeline.status().queuedMessages()).isEqualTo(QUEUED);
     }
 
     @Test
-    void shouldStartTheNextInOrderWhenAPostEnds() {
+    void shouldStartQueuedPostsInOrderWhenPostsComplete() {
         for (int i = 0; i < 7; i++) {
             offer(heartbeat(i));
         }
@@ -133,7 +133,7 @@ class PipelineTest {
     }
 
     @Test
-    void shouldPostUrgentMessagesFirstWhenEntriesAndASnapshotWait() {
+    void shouldPostUrgentMessagesBeforeSnapshotsAndEntries() {
         List.of(app(1), app(2), app(3), heartbeat(1), TestMessages.snapshot(1), app(4), heartbeat(2))
                 .forEach(this::offer);
 
@@ -146,23 +146,23 @@ class PipelineTest {
     }
 
     @Test
-    void shouldCountWhatThePeerTookAsDelivered() {
+    void shouldCountAcceptedPostAsDelivered() {
         offer(heartbeat(1));
 
         poster.outcome(0).delivered();
 
-        assertAccount(1, 1, 0);
+        assertCounts(1, 1, 0);
         assertThat(stats.posted).containsExactly(heartbeat(1));
         assertThat(stats.postsFailed).isEmpty();
     }
 
     @Test
-    void shouldCountWhatThePeerRefusedAsDropped() {
+    void shouldCountRejectedPostAsDropped() {
         offer(heartbeat(1));
 
         poster.outcome(0).refused(new PeerUnreachableException("500"));
 
-        assertAccount(1, 0, 0);
+        assertCounts(1, 0, 0);
         assertThat(drops()).containsExactly(DropReason.REFUSED);
         assertThat(stats.postsFailed).containsExactly(heartbeat(1));
         fixture.executor.runAll();
@@ -170,25 +170,25 @@ class PipelineTest {
     }
 
     @Test
-    void shouldCountAPostWithoutAResponseInDoubt() {
+    void shouldCountPostAsInDoubtWhenResponseIsLost() {
         offer(heartbeat(1));
 
         poster.outcome(0).failed(new IOException("connection reset"));
 
-        assertAccount(1, 0, 1);
+        assertCounts(1, 0, 1);
         assertThat(fixture.metrics.count("inDoubt", Lane.PIPELINE)).isEqualTo(1);
         assertThat(drops()).isEmpty();
         assertThat(stats.postsFailed).containsExactly(heartbeat(1));
     }
 
     @Test
-    void shouldDropAPostThatNeverLeft() {
+    void shouldCountPostAsDroppedWhenConnectFails() {
         poster.disconnected();
         offer(heartbeat(1));
 
         poster.outcome(0).failed(new ConnectException("connection refused"));
 
-        assertAccount(0, 0, 0);
+        assertCounts(0, 0, 0);
         assertThat(fixture.metrics.count("sent", Lane.PIPELINE, MessageType.MsgHeartbeat))
                 .isZero();
         assertThat(fixture.metrics.count("inDoubt", Lane.PIPELINE)).isZero();
@@ -197,7 +197,7 @@ class PipelineTest {
     }
 
     @Test
-    void shouldTellThatThisMemberWasRemovedWhenThePeerSaysSo() {
+    void shouldReportRemovalWhenRejectedAsRemoved() {
         offer(heartbeat(1));
         RemovedMemberException removed =
                 new RemovedMemberException(MemberId.parse("2"), "member 1 has been removed, says peer 2");
@@ -210,7 +210,7 @@ class PipelineTest {
     }
 
     @Test
-    void shouldPostToTheNextUrlWhenOneFails() {
+    void shouldTryNextUrlWhenPostFails() {
         offer(heartbeat(1));
         poster.outcome(0).failed(new IOException("connection refused"));
         offer(heartbeat(2));
@@ -223,7 +223,7 @@ class PipelineTest {
     }
 
     @Test
-    void shouldDropWhatIsQueuedWhenClosed() {
+    void shouldDropQueuedMessagesWhenClosed() {
         for (int i = 0; i < 7; i++) {
             offer(heartbeat(i));
         }
@@ -234,11 +234,11 @@ class PipelineTest {
         assertThat(drops()).containsExactly(DropReason.CLOSED, DropReason.CLOSED, DropReason.CLOSED);
         assertThat(pipeline.status().queuedMessages()).isZero();
         poster.outcome(0).delivered();
-        assertAccount(4, 1, 0);
+        assertCounts(4, 1, 0);
     }
 
     @Test
-    void shouldDropAMessageWhenItComesAfterClose() {
+    void shouldDropMessageWhenOfferedAfterClose() {
         pipeline.close();
 
         offer(heartbeat(1));
@@ -248,7 +248,7 @@ class PipelineTest {
     }
 
     @Test
-    void shouldNotDeepenTheStackWhenEachPostEndsAtOnce() {
+    void shouldNotRecurseWhenPostsCompleteSynchronously() {
         offer(heartbeat(0));
         offer(heartbeat(1));
         offer(heartbeat(2));
@@ -271,16 +271,16 @@ class PipelineTest {
 
     @Test
     @Timeout(60)
-    void shouldPostEachMessageOnceAndNeverMoreThanFourAtATimeWhenManyThreadsSend() throws Exception {
+    void shouldPostEachMessageOnceWithinLimitWhenSendersRace() throws Exception {
         int senders = 3;
         int messages = 20_000;
         ExecutorService threads = Executors.newCachedThreadPool();
         ExecutorService network = Executors.newFixedThreadPool(2);
         AtomicInteger inFlight = new AtomicInteger();
-        AtomicInteger mostInFlight = new AtomicInteger();
+        AtomicInteger maxInFlight = new AtomicInteger();
         AtomicInteger posts = new AtomicInteger();
         Pipeline raced = pipeline((url, message, outcome) -> {
-            mostInFlight.accumulateAndGet(inFlight.incrementAndGet(), Math::max);
+            maxInFlight.accumulateAndGet(inFlight.incrementAndGet(), Math::max);
             int number = posts.incrementAndGet();
             outcome.begun();
             Runnable end = () -> {
@@ -312,12 +312,12 @@ class PipelineTest {
             task.get();
         }
 
-        await().until(() -> account().delivered() == accepted.get());
+        await().until(() -> counts().delivered() == accepted.get());
         threads.shutdownNow();
         network.shutdownNow();
         assertThat(posts.get()).isEqualTo(accepted.get());
         assertThat(raced.status().queuedMessages()).isZero();
-        assertThat(mostInFlight.get()).isLessThanOrEqualTo(IN_FLIGHT);
+        assertThat(maxInFlight.get()).isLessThanOrEqualTo(IN_FLIGHT);
         assertThat(fixture.metrics.count("sent", Lane.PIPELINE, MessageType.MsgHeartbeat))
                 .isEqualTo(accepted.get());
     }
@@ -331,7 +331,7 @@ class PipelineTest {
         return pipeline.offer(new QueuedMessage(Envelope.of(message)));
     }
 
-    private LaneStatus account() {
+    private LaneStatus counts() {
         return stats.counts(Lane.PIPELINE);
     }
 
@@ -339,9 +339,9 @@ class PipelineTest {
         return stats.drops.stream().map(RecordingStats.Drop::reason).toList();
     }
 
-    private void assertAccount(long sent, long delivered, long inDoubt) {
-        assertThat(account().sent()).as("sent").isEqualTo(sent);
-        assertThat(account().delivered()).as("delivered").isEqualTo(delivered);
-        assertThat(account().inDoubt()).as("in doubt").isEqualTo(inDoubt);
+    private void assertCounts(long sent, long delivered, long inDoubt) {
+        assertThat(counts().sent()).as("sent").isEqualTo(sent);
+        assertThat(counts().delivered()).as("delivered").isEqualTo(delivered);
+        assertThat(counts().inDoubt()).as("in doubt").isEqualTo(inDoubt);
     }
 }

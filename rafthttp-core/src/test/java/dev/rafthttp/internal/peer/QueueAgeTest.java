@@ -19,24 +19,24 @@ class QueueAgeTest {
         queue.offer(new QueuedMessage(Envelope.of(app(1))));
     }
 
-    private void take(int messages) {
+    private void dequeue(int messages) {
         for (int i = 0; i < messages; i++) {
             queue.poll(0, true, null);
         }
     }
 
     @Test
-    void shouldBeZeroWhenNothingWaits() {
+    void shouldBeZeroWhenQueueIsEmpty() {
         assertThat(age.at(5)).isZero();
         offer();
-        take(1);
+        dequeue(1);
 
         assertThat(age.at(100)).isZero();
         assertThat(age.at(200)).isZero();
     }
 
     @Test
-    void shouldGrowWhileTheSameMessageWaits() {
+    void shouldGrowWhileOldestMessageIsQueued() {
         offer();
         assertThat(age.at(100)).isZero();
         offer();
@@ -46,31 +46,31 @@ class QueueAgeTest {
     }
 
     @Test
-    void shouldNotGrowWhenMessagesLeaveAndOthersCome() {
+    void shouldNotGrowWhenQueueKeepsDraining() {
         offer();
         for (int now = 100; now < 1_000; now += 100) {
             assertThat(age.at(now)).isZero();
             offer();
-            take(1);
+            dequeue(1);
         }
     }
 
     @Test
-    void shouldCountFromTheLookAtWhichTheOldestMessageWaitedFirst() {
+    void shouldMeasureFromSampleThatFirstSawOldestMessage() {
         offer();
         offer();
         age.at(100);
         offer();
-        take(1);
+        dequeue(1);
         assertThat(age.at(200)).isEqualTo(100);
-        take(1);
+        dequeue(1);
 
         assertThat(age.at(300)).isZero();
         assertThat(age.at(400)).isEqualTo(100);
     }
 
     @Test
-    void shouldCountUrgentMessagesToo() {
+    void shouldIncludeUrgentMessages() {
         queue.offer(new QueuedMessage(Envelope.of(heartbeat(1))));
         age.at(100);
 

@@ -29,15 +29,15 @@ import org.junit.jupiter.params.provider.CsvSource;
 class QuietStreamTest {
     private static final Extensions QUIET = new Extensions(true, true, false, Optional.empty(), Optional.empty());
 
-    private TransportConfig config = PeerFixture.config(QuietStreamTest::usual);
-    private PeerBench bench = new PeerBench(QuietStreamTest::usual, false);
-    private final List<Loop> loops = new ArrayList<>();
+    private TransportConfig config = PeerFixture.config(QuietStreamTest::defaults);
+    private PeerBench bench = new PeerBench(QuietStreamTest::defaults, false);
+    private final List<Loopback> loops = new ArrayList<>();
     private boolean isSilent;
 
     @ParameterizedTest
     @CsvSource({"MSGAPP, 5", "MESSAGE, 20"})
-    void shouldHaveOneAcknowledgementPerLinkHeartbeatAndFewOnMsgAppWhenIdle(StreamType type, int inTenSeconds) {
-        Loop loop = start(type);
+    void shouldAckEachLinkHeartbeatWhenIdle(StreamType type, int inTenSeconds) {
+        Loopback loop = start(type);
         pass(10_000);
 
         assertThat(loop.receiver.linkHeartbeats()).isEqualTo(inTenSeconds);
@@ -46,17 +46,17 @@ class QuietStreamTest {
     }
 
     @Test
-    void shouldKeepToTwoSecondsWhenItsOwnTimeoutsWouldAllowMore() {
+    void shouldCapLinkHeartbeatIntervalAtTwoSeconds() {
         configure(builder -> builder.streamTimeout(Duration.ofMinutes(1)).linkHeartbeatInterval(Duration.ofSeconds(1)));
-        Loop loop = start(StreamType.MSGAPP);
+        Loopback loop = start(StreamType.MSGAPP);
         pass(10_000);
 
         assertThat(loop.receiver.linkHeartbeats()).isEqualTo(5);
     }
 
     @Test
-    void shouldLetLinkHeartbeatsAndAcknowledgementsRideWhenOnlyRaftsHeartbeatsFlow() {
-        Loop loop = start(StreamType.MESSAGE);
+    void shouldPiggybackLinkHeartbeatsOnRaftHeartbeats() {
+        Loopback loop = start(StreamType.MESSAGE);
         for (int i = 0; i < 100; i++) {
             pass(50);
             send(TestMessages.heartbeat(i));
@@ -70,8 +70,8 @@ class QuietStreamTest {
     }
 
     @Test
-    void shouldWriteALinkHeartbeatAtTheNextTickWhenNoMessageComesToRideWith() {
-        Loop loop = start(StreamType.MESSAGE);
+    void shouldWriteLinkHeartbeatOnNextTickWhenNoMessageIsSent() {
+        Loopback loop = start(StreamType.MESSAGE);
         pass(450);
         send(TestMessages.heartbeat(1));
 
@@ -83,7 +83,7 @@ class QuietStreamTest {
 
     @ParameterizedTest
     @CsvSource({"MESSAGE, 7, 0", "MESSAGE, 8, 8", "MSGAPP, 1, 1"})
-    void shouldAcknowledgeSoonOnlyWhenEntriesOrManyMessagesHaveCome(StreamType type, int count, int acknowledged) {
+    void shouldAckEarlyOnlyForEntriesOrManyMessages(StreamType type, int count, int acknowledged) {
         start(type);
         for (int i = 0; i < count; i++) {
             send(type == StreamType.MSGAPP ? TestMessages.app(i) : TestMessages.heartbeat(i));
@@ -104,11 +104,11 @@ class QuietStreamTest {
         "MESSAGE, 100, 750",
         "MESSAGE, 2500, 750"
     })
-    void shouldReportNothingWhenItsOnlyStreamIsIdleOrIsNotRead(StreamType type, long heartbeatMillis, long ackMillis) {
-        configure(builder -> usual(builder)
+    void shouldNotReportUnreachableWhenStreamIsIdleOrBackpressured(StreamType type, long heartbeatMillis, long ackMillis) {
+        configure(builder -> defaults(builder)
                 .linkHeartbeatInterval(Duration.ofMillis(heartbeatMillis))
                 .acknowledgements(Duration.ofMillis(100), Duration.ofMillis(ackMillis)));
-        Loop loop = start(type);
+        Loopback loop = start(type);
         pass(20_000);
         assertHealthy();
 
@@ -121,7 +121,7 @@ class QuietStreamTest {
     }
 
     @Test
-    void shouldReportThePeerAsEarlyAsEverWhenBothStreamsFallSilent() {
+    void shouldNotDelayUnreachableReportWhenBothStreamsAreSilent() {
         start(StreamType.MSGAPP, StreamType.MESSAGE);
         pass(3_000);
         isSilent = true;
@@ -132,7 +132,7 @@ class QuietStreamTest {
         assertThat(bench.raft.unreachable()).containsExactly(PeerBench.ID);
     }
 
-    private static TestConfig usual(TestConfig builder) {
+    private static TestConfig defaults(TestConfig builder) {
         return builder.streamTimeout(Duration.ofSeconds(5));
     }
 
@@ -141,10 +141,10 @@ class QuietStreamTest {
         bench = new PeerBench(changes, false);
     }
 
-    private Loop start(StreamType... types) {
+    private Loopback start(StreamType... types) {
         bench.peer.start();
         for (StreamType type : types) {
-            loops.add(new Loop(type));
+            loops.add(new Loopback(type));
         }
         return loops.get(0);
     }
@@ -157,7 +157,7 @@ class QuietStreamTest {
     private void pass(long millis) {
         for (long left = millis; left > 0; left -= 10) {
             bench.pass(10);
-            loops.forEach(Loop::carry);
+            loops.forEach(Loopback::transfer);
         }
     }
 
@@ -167,13 +167,13 @@ class QuietStreamTest {
     }
 
     /** Feeds an outbound stream into an inbound stream. */
-    private final class Loop {
+    private final class Loopback {
         final ScriptedSink sink = new ScriptedSink();
         final StreamReceiver receiver;
         int acks;
         private int read;
 
-        Loop(StreamType type) {
+        Loopback(StreamType type) {
             // Encode as the remote member, because the frames are read back as inbound.
             FrameEncoder encoder = type == StreamType.MSGAPP
                     ? new MsgAppV2Encoder(TestMessages.REMOTE, TestMessages.LOCAL, FrameLimits.DEFAULT)
@@ -192,7 +192,7 @@ class QuietStreamTest {
             receiver.acknowledgeTo(output, config).start();
         }
 
-        void carry() {
+        void transfer() {
             byte[] all = sink.bytes();
             if (read < all.length) {
                 ByteBuffer in = ByteBuffer.wrap(all).position(read);

@@ -33,14 +33,14 @@ class RequestHistoryTest {
     }
 
     @Test
-    void shouldDetectRepeatWhenResponseIsForgotten() {
+    void shouldDetectRepeatWhenResponseIsEvicted() {
         LongStream.rangeClosed(0, RequestHistory.MAX_RESPONSES).forEach(sequence -> receive("a", sequence));
 
         assertThat(receive("a", 0)).isEqualTo("unknown");
     }
 
     @Test
-    void shouldAcceptExactlyTheUnseenNumbersWithinTheWindow() {
+    void shouldAcceptOnlyUnseenSequenceNumbersWithinWindow() {
         SplittableRandom random = new SplittableRandom(Seed.or(1));
         Set<Long> seen = new HashSet<>();
         long highest = 0;

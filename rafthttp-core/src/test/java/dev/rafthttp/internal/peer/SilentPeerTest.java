@@ -29,17 +29,17 @@ class SilentPeerTest {
         bench.peer.attach(StreamType.MESSAGE, sink, false);
         StreamReceiver receiver =
                 bench.peer.inbound(StreamType.MESSAGE).accept(new ScriptedInbound(closed::add), Duration.ofSeconds(5));
-        hear(bench, receiver);
+        receiveHeartbeat(bench, receiver);
         return receiver;
     }
 
-    private static void hear(PeerBench bench, StreamReceiver receiver) {
+    private static void receiveHeartbeat(PeerBench bench, StreamReceiver receiver) {
         assertThat(receiver.receive(PeerBench.frames(heartbeat(1)))).isTrue();
         bench.settle();
     }
 
     @Test
-    void shouldReportAndDeactivateBeforeItClosesWhenAPushStreamIsSilent() {
+    void shouldReportUnreachableBeforeClosingSilentPushStream() {
         PeerBench bench = started(Dialect.PUSH);
         bench.attach(StreamType.MESSAGE, sink);
         bench.pass(1400);
@@ -59,7 +59,7 @@ class SilentPeerTest {
     }
 
     @Test
-    void shouldBeActiveAgainAndLoseNothingWhenASilentPeerAcknowledges() {
+    void shouldReactivateWithoutLossWhenAcksResume() {
         PeerBench bench = started(Dialect.PUSH);
         OutboundStream stream = bench.attach(StreamType.MESSAGE, sink);
         bench.send(heartbeat(1));
@@ -71,7 +71,7 @@ class SilentPeerTest {
         assertThat(bench.peer.activeSince()).isPresent();
         assertThat(bench.status(Lane.MESSAGE).delivered()).isOne();
         bench.pass(1600);
-        assertThat(bench.raft.unreachable()).as("a report for each silence").hasSize(2);
+        assertThat(bench.raft.unreachable()).as("one report per silent period").hasSize(2);
     }
 
     @Test
@@ -90,7 +90,7 @@ class SilentPeerTest {
     }
 
     @Test
-    void shouldReportAndDeactivateWhenAPeerOfEtcdsDialectIsFrozen() {
+    void shouldReportAndDeactivateWhenEtcdPeerIsFrozen() {
         PeerBench bench = started(Dialect.ETCD);
         pull(bench);
         bench.pass(1800);
@@ -110,13 +110,13 @@ class SilentPeerTest {
         assertThat(bench.status(Lane.MESSAGE).attached()).isTrue();
         assertThat(bench.peer.activeSince()).isEmpty();
 
-        hear(bench, bench.accept(StreamType.MESSAGE));
+        receiveHeartbeat(bench, bench.accept(StreamType.MESSAGE));
         bench.pass(100);
         assertThat(bench.peer.activeSince()).isPresent();
     }
 
     @Test
-    void shouldKeepAStalledPullStreamForTwelveReadTimeoutsWhenThePeerIsHeard() {
+    void shouldExtendWriteTimeoutWhilePeerIsStillSending() {
         PeerBench bench = started(Dialect.ETCD);
         StreamReceiver receiver = pull(bench);
         sink.completeWhenTold();
@@ -124,7 +124,7 @@ class SilentPeerTest {
 
         for (int second = 0; second < 59; second++) {
             bench.pass(1000);
-            hear(bench, receiver);
+            receiveHeartbeat(bench, receiver);
         }
         assertThat(sink.closeCause()).isNull();
         assertThat(bench.raft.unreachable()).isEmpty();
@@ -134,7 +134,7 @@ class SilentPeerTest {
     }
 
     @Test
-    void shouldCutAStalledPullStreamAfterOneReadTimeoutWhenThePeerIsNotHeard() {
+    void shouldCloseStalledPullStreamAfterReadTimeoutWhenPeerIsSilent() {
         PeerBench bench = started(Dialect.ETCD);
         pull(bench);
         sink.completeWhenTold();

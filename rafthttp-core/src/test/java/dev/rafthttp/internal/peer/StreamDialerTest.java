@@ -165,7 +165,7 @@ class StreamDialerTest {
     }
 
     @Test
-    void shouldKeepMessagesAndReportNothingWhenBatchesFollowADialWithoutResponse() {
+    void shouldFallBackToBatchesWithoutLossWhenDialTimesOut() {
         bench.send(heartbeat(1));
 
         fallBack();
@@ -176,7 +176,7 @@ class StreamDialerTest {
     }
 
     @Test
-    void shouldFailOnceWithTheCauseOfTheStreamWhenThePeerKnowsNoBatches() {
+    void shouldReportStreamFailureOnceWhenBatchesAreUnsupported() {
         bench.pass(1000);
 
         refuse(404, Map.of(Protocol.CLUSTER_ID, List.of("c1")));
@@ -188,7 +188,7 @@ class StreamDialerTest {
     }
 
     @Test
-    void shouldNotGoOnWithBatchesWhenTheDialWasAbandoned() {
+    void shouldNotFallBackToBatchesWhenDialIsAbandoned() {
         bench.peer.mailbox().execute(() -> dialer.abandon(RESET));
 
         awaitRedial();
@@ -197,7 +197,7 @@ class StreamDialerTest {
     }
 
     @Test
-    void shouldWarnOnceAndReturnToAStreamWhenALaterTrialPasses() {
+    void shouldWarnOnceAndReturnToStreamWhenTrialSucceeds() {
         Dial batches = fallBack();
         endTrial(Passage.BLOCKED);
         for (long pause : new long[] {15_000, 30_000, 60_000, 120_000, 240_000, 240_000}) {
@@ -221,7 +221,7 @@ class StreamDialerTest {
     }
 
     @Test
-    void shouldTryAStreamAtOnceWhenADialGotNoResponseAgainAfterADirectStream() {
+    void shouldRetryStreamImmediatelyWhenDialTimesOutAfterDirectStream() {
         fallBack();
         endTrial(Passage.CLEAR);
         accept(false).listener.lost();
@@ -234,7 +234,7 @@ class StreamDialerTest {
     }
 
     @Test
-    void shouldChangeToBatchesWhenAProxyDelaysTheStream() {
+    void shouldSwitchToBatchesWhenProxyDelaysStream() {
         Dial stream = accept(true);
 
         endTrial(Passage.DELAYED);
@@ -246,7 +246,7 @@ class StreamDialerTest {
 
     @ParameterizedTest
     @CsvSource({"502, false, true", "503, true, true", "404, true, false", "404, false, false", "501, false, false"})
-    void shouldDialAStreamNextOnlyWhenThePeerMayNotKnowBatches(int status, boolean isFromMember, boolean staysBatched) {
+    void shouldRedialAsStreamOnlyWhenBatchesMayBeUnsupported(int status, boolean isFromMember, boolean staysBatched) {
         fallBack().listener.lost();
         awaitRedial();
         assertThat(last().isBatched).isTrue();
@@ -258,7 +258,7 @@ class StreamDialerTest {
     }
 
     @Test
-    void shouldNeitherTryNorRenewWhenTheStreamIsDirect() {
+    void shouldSkipTrialAndRenewalWhenStreamIsDirect() {
         accept(false);
 
         bench.pass(60_000);
@@ -268,7 +268,7 @@ class StreamDialerTest {
     }
 
     @Test
-    void shouldRenewAStreamBeforeItsMaximumAgeWhenItPassesAProxy() {
+    void shouldRenewProxiedStreamBeforeMaxAge() {
         Dial stream = accept(true);
         endTrial(Passage.CLEAR);
         bench.pass(19_900);
@@ -282,7 +282,7 @@ class StreamDialerTest {
 
     @ParameterizedTest
     @CsvSource({"10200, true", "13000, false"})
-    void shouldRenewEarlierOnlyWhenTwoStreamsWereLostAtTheSameAge(long secondAge, boolean isRenewed) {
+    void shouldRenewEarlierOnlyWhenTwoStreamsFailAtSameAge(long secondAge, boolean isRenewed) {
         for (long age : new long[] {10_000, secondAge}) {
             Dial stream = accept(true);
             bench.pass(age);
@@ -317,7 +317,7 @@ class StreamDialerTest {
     }
 
     @Test
-    void shouldReturnToTheConfiguredAgeWhenTwoLossesWereChance() {
+    void shouldRestoreConfiguredAgeWhenLossesWereCoincidental() {
         assertThat(agesBehindProxy(2_000, Duration.ofSeconds(4))).containsExactly(2_000L, 2_000L);
 
         List<Long> ages = agesBehindProxy(Long.MAX_VALUE, Duration.ofMinutes(7));
@@ -327,14 +327,14 @@ class StreamDialerTest {
     }
 
     @Test
-    void shouldLoseStreamsEverMoreRarelyWhenTheLimitOfAProxyStays() {
+    void shouldLoseStreamsLessOftenWhenProxyLimitPersists() {
         List<Long> ages = agesBehindProxy(10_000, Duration.ofMinutes(30));
 
         assertThat(ages).filteredOn(age -> age == 10_000).hasSize(4);
     }
 
     @Test
-    void shouldWaitLongerForTheNextDialWhenThePeerHasEndedAStreamProperly() {
+    void shouldExtendDialTimeoutAfterGracefulStreamEnd() {
         accept(true);
         endTrial(Passage.DELAYED);
 

@@ -34,7 +34,7 @@ class StreamEventsTest {
     private final Peer peer = peer();
 
     private Peer peer() {
-        PeerEnvironment usual = fixture.environment();
+        PeerEnvironment defaults = fixture.environment();
         PeerListener listener = new PeerListener() {
             @Override
             public void streamOpened(StreamType type, Direction direction) {
@@ -59,7 +59,7 @@ class StreamEventsTest {
             }
         };
         PeerEnvironment environment = new PeerEnvironment(
-                usual.config(),
+                defaults.config(),
                 fixture.raft,
                 fixture.scheduler,
                 fixture.executor,
@@ -74,7 +74,7 @@ class StreamEventsTest {
     }
 
     @Test
-    void shouldNotReadAStreamBeforeTheCouplerAllowsIt() {
+    void shouldNotReadStreamUntilCouplerAllows() {
         readable = new CompletableFuture<>();
         InboundStream connection = new InboundStream() {
             @Override
@@ -99,7 +99,7 @@ class StreamEventsTest {
     }
 
     @Test
-    void shouldTellThatAStreamIsOpenBeforeThatItIsOver() {
+    void shouldNotifyOpenedBeforeClosed() {
         StreamReceiver receiver = accept();
         receiver.receive(PeerBench.frames(heartbeat(1)));
         receiver.begin();
@@ -109,7 +109,7 @@ class StreamEventsTest {
     }
 
     @Test
-    void shouldTellTheEndAfterTheBeginningWhenAnotherThreadClosesTheStreamMeanwhile() {
+    void shouldNotifyOpenedBeforeClosedWhenClosedConcurrently() {
         StreamReceiver receiver = accept();
         whileOpening = () -> {
             Thread other = new Thread(() -> receiver.close(CUT));
@@ -129,7 +129,7 @@ class StreamEventsTest {
     }
 
     @Test
-    void shouldNotTellTheBeginningWhenTheStreamIsOver() {
+    void shouldNotNotifyOpenedWhenStreamIsAlreadyClosed() {
         StreamReceiver receiver = accept();
         receiver.close(CUT);
 

@@ -29,7 +29,7 @@ class StreamReceiverTest {
     private final PeerBench bench = new PeerBench();
 
     @Test
-    void shouldTakeNoMoreWhileRaftHasAMessageThatItHasNotTaken() {
+    void shouldPauseReadingUnderBackpressure() {
         holdRaftOn("MsgHeartbeat 2");
         TestReader reader = new TestReader(bench, StreamType.MESSAGE);
 
@@ -45,7 +45,7 @@ class StreamReceiverTest {
     }
 
     @Test
-    void shouldTakeNoMoreWhenItIsOfferedMoreWhileRaftHasAMessage() {
+    void shouldNotConsumeInputUnderBackpressure() {
         holdRaftOn("MsgHeartbeat 1");
         StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
         ByteBuffer frames = frames(heartbeat(1), heartbeat(2));
@@ -60,7 +60,7 @@ class StreamReceiverTest {
     }
 
     @Test
-    void shouldGoOnAtOnceWhenRaftHasTakenTheMessageBeforeAnybodyWaits() {
+    void shouldResumeWhenBackpressureEndsImmediately() {
         bench.raft.backpressure().holdWhen(message -> true);
         TestReader reader = new TestReader(bench, StreamType.MESSAGE);
         bench.raft.onProcess(message -> {
@@ -76,7 +76,7 @@ class StreamReceiverTest {
     }
 
     @Test
-    void shouldGoOnAndCountWhenRaftFailsToTakeTheMessageThatItHeld() {
+    void shouldContinueAndCountWhenCallbackStageFails() {
         holdRaftOn("MsgHeartbeat 1");
         TestReader reader = new TestReader(bench, StreamType.MESSAGE);
         reader.read(frames(heartbeat(1), heartbeat(2)));
@@ -90,7 +90,7 @@ class StreamReceiverTest {
     }
 
     @Test
-    void shouldEndTheStreamWhenRaftFailsByAFatalErrorToTakeTheMessageThatItHeld() {
+    void shouldCloseStreamWhenCallbackFailsWithError() {
         holdRaftOn("MsgHeartbeat 1");
         TestReader reader = new TestReader(bench, StreamType.MESSAGE);
         reader.read(frames(heartbeat(1), heartbeat(2)));
@@ -106,7 +106,7 @@ class StreamReceiverTest {
     }
 
     @Test
-    void shouldCloseAStreamWhenNoByteComesForTooLong() {
+    void shouldCloseStreamWhenIdleTimeoutExpires() {
         List<String> closed = new ArrayList<>();
         bench.peer.start();
         StreamReceiver receiver = bench.accept(StreamType.MESSAGE, cause -> closed.add(cause.getMessage()));
@@ -121,7 +121,7 @@ class StreamReceiverTest {
     }
 
     @Test
-    void shouldNotTakeAStreamForSilentWhenRaftHoldsItUp() {
+    void shouldSuspendIdleTimeoutUnderBackpressure() {
         holdRaftOn("MsgHeartbeat 1");
         bench.peer.start();
         TestReader reader = new TestReader(bench, StreamType.MESSAGE).read(frames(heartbeat(1)));
@@ -142,7 +142,7 @@ class StreamReceiverTest {
     }
 
     @Test
-    void shouldGiveAnotherLanesMessagesToRaftWhenRaftHoldsOneUp() {
+    void shouldDeliverOnOtherLaneWhenOneLaneIsBlocked() {
         holdRaftOn("MsgApp 1");
         TestReader msgApps = new TestReader(bench, StreamType.MSGAPP).read(msgAppFrames(app(1)));
 
@@ -153,7 +153,7 @@ class StreamReceiverTest {
     }
 
     @Test
-    void shouldHoldUpNothingWhenRaftHoldsAProposal() {
+    void shouldNotBlockStreamWhenProposalIsPending() {
         holdRaftOn("MsgProp 1");
         TestReader reader = new TestReader(bench, StreamType.MESSAGE);
 
@@ -168,7 +168,7 @@ class StreamReceiverTest {
     }
 
     @Test
-    void shouldNotReorderTheLaneWhenAStreamIsReplacedWhileRaftHasAMessageOfIt() {
+    void shouldPreserveOrderWhenStreamIsReplacedUnderBackpressure() {
         holdRaftOn("MsgHeartbeat 1");
         TestReader older = new TestReader(bench, StreamType.MESSAGE).read(frames(heartbeat(1), heartbeat(2)));
 
@@ -184,7 +184,7 @@ class StreamReceiverTest {
     }
 
     @Test
-    void shouldLetGoOfAReaderThatWaitsWhenItsStreamIsReplacedToo() {
+    void shouldFailWaitingReaderWhenStreamIsReplacedAgain() {
         holdRaftOn("MsgHeartbeat 1");
         new TestReader(bench, StreamType.MESSAGE).read(frames(heartbeat(1)));
         TestReader older = new TestReader(bench, StreamType.MESSAGE).read(frames(heartbeat(2)));
@@ -199,7 +199,7 @@ class StreamReceiverTest {
     }
 
     @Test
-    void shouldLetGoOfReadersThatWaitWhenThePeerIsClosed() {
+    void shouldFailWaitingReadersWhenPeerIsClosed() {
         holdRaftOn("MsgHeartbeat 1");
         TestReader older = new TestReader(bench, StreamType.MESSAGE).read(frames(heartbeat(1)));
         TestReader newer = new TestReader(bench, StreamType.MESSAGE).read(frames(heartbeat(2)));
@@ -211,7 +211,7 @@ class StreamReceiverTest {
     }
 
     @Test
-    void shouldGiveUpTheLaneWhenRaftThrowsAFatalError() {
+    void shouldReleaseLaneWhenCallbackThrowsError() {
         bench.raft.onProcess(message -> {
             if (message.getCommit() == 1) {
                 throw new InternalError("broken Raft");
@@ -226,7 +226,7 @@ class StreamReceiverTest {
     }
 
     @Test
-    void shouldGiveRaftEachMessageOnceAsItWasWhenItsBytesComeOneByOne() {
+    void shouldDeliverMessagesIntactWhenFedByteByByte() {
         StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
         ByteBuffer all = frames(heartbeat(1), app(2, 300), heartbeat(3));
 
@@ -240,7 +240,7 @@ class StreamReceiverTest {
     }
 
     @Test
-    void shouldCountLinkHeartbeatsAndKeepThemFromRaft() {
+    void shouldCountButNotDeliverLinkHeartbeats() {
         FrameBuffer buffer = new FrameBuffer();
         new MessageEncoder().encodeLinkHeartbeat(buffer);
         ByteBuffer linkHeartbeat = Objects.requireNonNull(buffer.next());
@@ -254,7 +254,7 @@ class StreamReceiverTest {
     }
 
     @Test
-    void shouldRefuseLinkHeartbeatsThatComeWithoutEnd() {
+    void shouldRejectLinkHeartbeatFlood() {
         StreamReceiver receiver = bench.accept(StreamType.MSGAPP);
 
         assertThatThrownBy(() -> receiver.receive(ByteBuffer.allocate(20_000)))
@@ -264,7 +264,7 @@ class StreamReceiverTest {
     }
 
     @Test
-    void shouldTakeAnyNumberOfLinkHeartbeatsWhenTheyComeOverTime() {
+    void shouldAcceptLinkHeartbeatsWithinRateLimit() {
         StreamReceiver receiver = bench.accept(StreamType.MSGAPP);
         for (int i = 1; i <= 3; i++) {
             receiver.receive(ByteBuffer.allocate(10_000));
@@ -274,7 +274,7 @@ class StreamReceiverTest {
     }
 
     @Test
-    void shouldRefuseBytesThatAreNoFrameAndCountThem() {
+    void shouldRejectAndCountCorruptFrame() {
         StreamReceiver receiver = bench.accept(StreamType.MSGAPP);
 
         assertThatThrownBy(() -> receiver.receive(ByteBuffer.wrap(new byte[] {77})))
@@ -285,7 +285,7 @@ class StreamReceiverTest {
     }
 
     @Test
-    void shouldRefuseAFrameAboveTheLimitAndCountIt() {
+    void shouldRejectAndCountOversizedFrame() {
         StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
 
         assertThatThrownBy(() -> receiver.receive(
@@ -296,7 +296,7 @@ class StreamReceiverTest {
     }
 
     @Test
-    void shouldRefuseAnEndWithinAFrame() {
+    void shouldRejectEndOfStreamInsideFrame() {
         StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
         ByteBuffer frame = frames(heartbeat(1));
         receiver.receive(frame.slice(0, frame.remaining() - 1));
@@ -310,7 +310,7 @@ class StreamReceiverTest {
     }
 
     @Test
-    void shouldAcceptAnEndBetweenFrames() {
+    void shouldAcceptEndOfStreamAtFrameBoundary() {
         StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
         receiver.receive(frames(heartbeat(1)));
 

@@ -22,7 +22,7 @@ class StreamWriterAccountTest {
     private final ScriptedSink sink = new ScriptedSink();
 
     @Test
-    void shouldCountInDoubtWhatWasSentAndNotAcknowledgedWhenTheStreamBreaks() {
+    void shouldCountUnacknowledgedMessagesInDoubtWhenStreamFails() {
         OutboundStream stream = bench.attach(sink);
         for (int i = 1; i <= 5; i++) {
             bench.send(heartbeat(i));
@@ -31,14 +31,14 @@ class StreamWriterAccountTest {
 
         stream.close(RESET);
 
-        assertAccount(5, 3, 2);
+        assertCounts(5, 3, 2);
         assertThat(bench.fixture.metrics.count("inDoubt", Lane.MESSAGE)).isEqualTo(2);
         assertThat(bench.fixture.metrics.count("sent", Lane.MESSAGE, MessageType.MsgHeartbeat))
                 .isEqualTo(5);
     }
 
     @Test
-    void shouldCountNothingInDoubtWhenAllWasAcknowledged() {
+    void shouldCountNothingInDoubtWhenAllMessagesAreAcknowledged() {
         OutboundStream stream = bench.attach(sink);
         bench.send(heartbeat(1));
         bench.send(heartbeat(2));
@@ -48,20 +48,20 @@ class StreamWriterAccountTest {
 
         stream.close(RESET);
 
-        assertAccount(2, 2, 0);
+        assertCounts(2, 2, 0);
     }
 
     @Test
-    void shouldCountInDoubtAMessageWhoseWriteFails() {
+    void shouldCountMessageInDoubtWhenWriteFails() {
         bench.attach(sink.failAtOnce());
 
         bench.send(heartbeat(1));
 
-        assertAccount(1, 0, 1);
+        assertCounts(1, 0, 1);
     }
 
     @Test
-    void shouldBeginTheAccountOfEachStreamAnewWhenOneReplacesAnother() {
+    void shouldRestartAckCountWhenStreamIsReplaced() {
         OutboundStream old = bench.attach(sink);
         bench.send(heartbeat(1));
         bench.send(heartbeat(2));
@@ -71,12 +71,12 @@ class StreamWriterAccountTest {
 
         stream.acknowledged(new Acknowledgement(1, 0, 0));
 
-        assertAccount(3, 2, 1);
+        assertCounts(3, 2, 1);
         assertThat(bench.writer.isAttached()).isTrue();
     }
 
     @Test
-    void shouldIgnoreAnAcknowledgementWhenTheStreamHasEnded() {
+    void shouldIgnoreAckWhenStreamIsClosed() {
         OutboundStream stream = bench.attach(sink);
         bench.send(heartbeat(1));
         stream.close(RESET);
@@ -84,11 +84,11 @@ class StreamWriterAccountTest {
         stream.acknowledged(new Acknowledgement(1, 0, 0));
         stream.acknowledged(new Acknowledgement(7, 0, 0));
 
-        assertAccount(1, 0, 1);
+        assertCounts(1, 0, 1);
     }
 
     @Test
-    void shouldEndTheStreamWhenMoreIsAcknowledgedThanWasSent() {
+    void shouldCloseStreamWhenAckExceedsSentCount() {
         OutboundStream stream = bench.attach(sink);
         bench.send(heartbeat(1));
 
@@ -96,11 +96,11 @@ class StreamWriterAccountTest {
 
         assertThat(sink.closeCause())
                 .hasMessage("impossible acknowledgement of 2 messages: 1 were sent, and 0 acknowledged before");
-        assertAccount(1, 0, 1);
+        assertCounts(1, 0, 1);
     }
 
     @Test
-    void shouldEndTheStreamWhenLessIsAcknowledgedThanBefore() {
+    void shouldCloseStreamWhenAckCountDecreases() {
         OutboundStream stream = bench.attach(sink);
         bench.send(heartbeat(1));
         bench.send(heartbeat(2));
@@ -110,11 +110,11 @@ class StreamWriterAccountTest {
 
         assertThat(sink.closeCause())
                 .hasMessage("impossible acknowledgement of 1 messages: 2 were sent, and 2 acknowledged before");
-        assertAccount(2, 2, 0);
+        assertCounts(2, 2, 0);
     }
 
     @Test
-    void shouldEndTheStreamWhenTheAcknowledgementIsAboveEverySignedNumber() {
+    void shouldCloseStreamWhenAckOverflowsSignedLong() {
         OutboundStream stream = bench.attach(sink);
         bench.send(heartbeat(1));
 
@@ -127,19 +127,19 @@ class StreamWriterAccountTest {
     }
 
     @Test
-    void shouldCountOnlyAsSentWhatWasWrittenWhenTheDialectAcknowledgesNothing() {
+    void shouldCountOnlyAsSentWhenDialectHasNoAcks() {
         OutboundStream stream = bench.attach(sink, false);
         bench.send(heartbeat(1));
         bench.send(heartbeat(2));
-        assertAccount(2, 0, 0);
+        assertCounts(2, 0, 0);
 
         stream.close(RESET);
 
-        assertAccount(2, 0, 0);
+        assertCounts(2, 0, 0);
     }
 
     @Test
-    void shouldCountInDoubtTheBatchWhoseWriteFailsWhenTheDialectAcknowledgesNothing() {
+    void shouldCountFailedBatchInDoubtWhenDialectHasNoAcks() {
         bench.attach(sink.completeWhenTold(), false);
         bench.send(heartbeat(1));
         bench.send(heartbeat(2));
@@ -148,12 +148,12 @@ class StreamWriterAccountTest {
 
         sink.fail(new IOException("broken pipe"));
 
-        assertAccount(3, 0, 2);
+        assertCounts(3, 0, 2);
         assertThat(bench.fixture.metrics.count("inDoubt", Lane.MESSAGE)).isEqualTo(2);
     }
 
     @Test
-    void shouldMeasureTheRoundTripOfALinkHeartbeat() {
+    void shouldMeasureLinkHeartbeatRoundTrip() {
         OutboundStream stream = bench.attach(sink);
         writeLinkHeartbeat();
         bench.fixture.scheduler.advance(Duration.ofMillis(7));
@@ -178,7 +178,7 @@ class StreamWriterAccountTest {
     }
 
     @Test
-    void shouldMeasureEachLinkHeartbeatWhenTheRoundTripTakesLongerThanTheInterval() {
+    void shouldMeasureEachLinkHeartbeatWhenRoundTripExceedsInterval() {
         OutboundStream stream = bench.attach(sink);
         writeLinkHeartbeat();
         writeLinkHeartbeat();
@@ -191,7 +191,7 @@ class StreamWriterAccountTest {
     }
 
     @Test
-    void shouldMeasureTheRoundTripOfAMessageWhenMessagesFlow() {
+    void shouldMeasureRoundTripWhileMessagesAreSent() {
         OutboundStream stream = bench.attach(sink);
         bench.send(heartbeat(1));
         bench.fixture.scheduler.advance(Duration.ofMillis(500));
@@ -209,7 +209,7 @@ class StreamWriterAccountTest {
     }
 
     @Test
-    void shouldMeasureExactlyAndNotBeSlowWhenThePeerHasRefusedAMessage() {
+    void shouldKeepRoundTripsAccurateWhenPeerRejectsMessage() {
         OutboundStream stream = bench.attach(sink);
 
         for (int round = 1; round <= 60; round++) {
@@ -226,7 +226,7 @@ class StreamWriterAccountTest {
     }
 
     @Test
-    void shouldRelyOnProbesWhenTheNextStreamsAcknowledgementsCountNoLinkHeartbeats() {
+    void shouldUseProbesWhenAcksOmitLinkHeartbeatCount() {
         OutboundStream full = bench.attach(sink);
         writeLinkHeartbeat();
         full.acknowledged(new Acknowledgement(0, 0, 1));
@@ -244,7 +244,7 @@ class StreamWriterAccountTest {
 
     @ParameterizedTest
     @CsvSource({"1, 3, 1", "3, 1, 1", "1, 0, 1", "1, -1, 1", "1, 1, 2", "1, 1, 0", "1, 1, -1"})
-    void shouldEndTheStreamWhenAFullAcknowledgementIsImpossible(long delivered, long refused, long linkHeartbeats) {
+    void shouldCloseStreamWhenFullAckIsInconsistent(long delivered, long refused, long linkHeartbeats) {
         OutboundStream stream = bench.attach(sink);
         for (int i = 1; i <= 3; i++) {
             bench.send(heartbeat(i));
@@ -266,7 +266,7 @@ class StreamWriterAccountTest {
         assertThat(sink.writes()).hasSize(before + 1);
     }
 
-    private void assertAccount(long sent, long delivered, long inDoubt) {
+    private void assertCounts(long sent, long delivered, long inDoubt) {
         assertThat(bench.account().sent()).as("sent").isEqualTo(sent);
         assertThat(bench.account().delivered()).as("delivered").isEqualTo(delivered);
         assertThat(bench.account().inDoubt()).as("in doubt").isEqualTo(inDoubt);

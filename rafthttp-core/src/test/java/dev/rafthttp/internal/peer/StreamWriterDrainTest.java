@@ -24,7 +24,7 @@ class StreamWriterDrainTest {
     private final ScriptedSink sink = new ScriptedSink();
 
     @Test
-    void shouldWriteOnTheSendersThreadWhenTheLaneIsIdle() {
+    void shouldWriteOnSenderThreadWhenLaneIsIdle() {
         bench.attach(sink);
 
         bench.offer(heartbeat(1));
@@ -34,7 +34,7 @@ class StreamWriterDrainTest {
     }
 
     @Test
-    void shouldGatherABatchForTheExecutorWhenTheLaneWroteAMomentAgo() {
+    void shouldBatchOnExecutorWhenLaneWroteRecently() {
         bench.attach(sink);
         bench.offer(heartbeat(1));
         bench.fixture.scheduler.advance(49_999);
@@ -50,7 +50,7 @@ class StreamWriterDrainTest {
     }
 
     @Test
-    void shouldWriteOnTheSendersThreadAgainWhenTheLaneHasRested() {
+    void shouldWriteOnSenderThreadAgainAfterIdlePeriod() {
         bench.attach(sink);
         bench.offer(heartbeat(1));
         bench.fixture.scheduler.advance(50_000);
@@ -62,7 +62,7 @@ class StreamWriterDrainTest {
     }
 
     @Test
-    void shouldOnlyQueueWhenAWriteIsUnderWay() {
+    void shouldQueueMessagesWhileWriteIsInFlight() {
         bench.attach(sink.completeWhenTold());
         bench.send(heartbeat(1));
 
@@ -75,7 +75,7 @@ class StreamWriterDrainTest {
     }
 
     @Test
-    void shouldWriteOneBatchOfAllThatQueuedWhenTheWriteCompletes() {
+    void shouldWriteQueuedMessagesAsOneBatchWhenWriteCompletes() {
         bench.attach(sink.completeWhenTold());
         bench.send(heartbeat(1));
         bench.send(heartbeat(2));
@@ -90,7 +90,7 @@ class StreamWriterDrainTest {
     }
 
     @Test
-    void shouldLeaveABacklogToTheExecutorWhenAWriteCompletes() {
+    void shouldHandBacklogToExecutorWhenWriteCompletes() {
         bench.attach(sink.completeWhenTold());
         List<Message> backlog = backlogOfBatches(10);
 
@@ -102,7 +102,7 @@ class StreamWriterDrainTest {
     }
 
     @Test
-    void shouldWriteFourBatchesAtTheMostWhenTheSenderDrainsABacklog() {
+    void shouldWriteAtMostFourBatchesOnSenderThread() {
         List<Message> backlog = backlogOfBatches(10);
 
         bench.writer.attach(sink, new MessageEncoder(), true);
@@ -113,7 +113,7 @@ class StreamWriterDrainTest {
     }
 
     @Test
-    void shouldLoseNothingWhenTheExecutorTakesOverFromTheSender() {
+    void shouldLoseNothingWhenExecutorTakesOverDrain() {
         List<Message> backlog = backlogOfBatches(10);
         bench.writer.attach(sink, new MessageEncoder(), true);
 
@@ -125,7 +125,7 @@ class StreamWriterDrainTest {
     }
 
     @Test
-    void shouldWriteFourBatchesAtTheMostOnTheThreadThatEndsAStreamWithAWriteUnderWay() {
+    void shouldWriteAtMostFourBatchesWhenReplacingBusyStream() {
         bench.attach(sink.completeWhenTold());
         bench.send(heartbeat(1));
         List<Message> backlog = backlogOfBatches(10);
@@ -140,7 +140,7 @@ class StreamWriterDrainTest {
     }
 
     @Test
-    void shouldWriteALargeMessageInPiecesWhenItIsLargerThanAPiece() {
+    void shouldSplitLargeMessageAcrossWrites() {
         bench.attach(sink);
 
         bench.offer(proposal(1, 1 << 20));
@@ -151,7 +151,7 @@ class StreamWriterDrainTest {
     }
 
     @Test
-    void shouldWriteUrgentBeforeBulkWhenBothWait() {
+    void shouldWriteUrgentMessagesBeforeBulk() {
         bench.attach(sink.completeWhenTold());
         bench.send(app(0));
         bench.send(proposal(1));
@@ -165,7 +165,7 @@ class StreamWriterDrainTest {
     }
 
     @Test
-    void shouldPutAnUrgentMessageIntoTheNextBatchWhenBulkOfManyBatchesWaits() {
+    void shouldPutUrgentMessageInNextBatchWhenBulkIsBacklogged() {
         bench.attach(sink.completeWhenTold());
         List<Message> backlog = backlogOfBatches(10);
         bench.send(heartbeat(1));
@@ -178,7 +178,7 @@ class StreamWriterDrainTest {
     }
 
     @Test
-    void shouldWriteALinkHeartbeatWhenTheStreamWasSilentForTheInterval() {
+    void shouldWriteLinkHeartbeatWhenIdleForInterval() {
         bench.attach(sink);
         bench.send(heartbeat(1));
 
@@ -195,7 +195,7 @@ class StreamWriterDrainTest {
     }
 
     @Test
-    void shouldAlsoWriteALinkHeartbeatPerIntervalWhenMessagesFlow() {
+    void shouldWriteLinkHeartbeatsWhileMessagesAreSent() {
         bench.attach(sink);
 
         for (int i = 1; i <= 14; i++) {
@@ -209,7 +209,7 @@ class StreamWriterDrainTest {
     }
 
     @Test
-    void shouldWriteADueLinkHeartbeatWhenTheWriteUnderWayHasEnded() {
+    void shouldDeferLinkHeartbeatUntilWriteCompletes() {
         bench.attach(sink.completeWhenTold(), false);
         bench.send(heartbeat(1));
 

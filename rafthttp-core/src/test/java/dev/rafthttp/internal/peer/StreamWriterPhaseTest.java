@@ -27,7 +27,7 @@ class StreamWriterPhaseTest {
     private final ScriptedSink newer = new ScriptedSink();
 
     @Test
-    void shouldKeepMessagesWhenTheFirstDialIsUnderWay() {
+    void shouldQueueMessagesDuringFirstDial() {
         bench.offer(heartbeat(1));
         bench.offer(heartbeat(2));
         assertThat(bench.writer.isUsable()).isTrue();
@@ -39,7 +39,7 @@ class StreamWriterPhaseTest {
     }
 
     @Test
-    void shouldDropWhatItKeptWhenTheDialFails() {
+    void shouldDropQueuedMessagesWhenDialFails() {
         bench.offer(app(1));
         bench.offer(heartbeat(1));
 
@@ -54,7 +54,7 @@ class StreamWriterPhaseTest {
     }
 
     @Test
-    void shouldDropAMessageAtOnceWhenTheLaneIsDetached() {
+    void shouldDropMessageWhenLaneIsDetached() {
         bench.writer.dialFailed();
 
         bench.offer(heartbeat(1));
@@ -63,7 +63,7 @@ class StreamWriterPhaseTest {
     }
 
     @Test
-    void shouldTakeMessagesAgainWhenAStreamIsAttachedToADetachedLane() {
+    void shouldAcceptMessagesWhenLaneIsReattached() {
         bench.writer.dialFailed();
         bench.attach(sink);
         assertThat(bench.writer.isUsable()).isTrue();
@@ -104,7 +104,7 @@ class StreamWriterPhaseTest {
     }
 
     @Test
-    void shouldDropTheKeptMessagesWhenALostStreamCannotBeOpenedAgain() {
+    void shouldDropQueuedMessagesWhenRedialFails() {
         OutboundStream stream = bench.attach(sink);
         stream.close(RESET);
         bench.offer(heartbeat(1));
@@ -116,7 +116,7 @@ class StreamWriterPhaseTest {
     }
 
     @Test
-    void shouldCloseTheSinkAndDetachWhenAWriteFails() {
+    void shouldCloseSinkAndDetachWhenWriteFails() {
         bench.attach(sink.failAtOnce());
 
         bench.offer(heartbeat(1));
@@ -127,7 +127,7 @@ class StreamWriterPhaseTest {
     }
 
     @Test
-    void shouldCloseTheOlderStreamBeforeTheNewerWritesWhenReplaced() {
+    void shouldCloseOldStreamBeforeWritingToReplacement() {
         bench.attach(sink.completeWhenTold());
         bench.offer(heartbeat(1));
         bench.offer(heartbeat(2));
@@ -143,8 +143,8 @@ class StreamWriterPhaseTest {
     }
 
     @Test
-    void shouldCloseAStreamThatWasNeverAttachedWhenANewerComesFirst() {
-        giveTheLaneToTheExecutor();
+    void shouldClosePendingStreamWhenReplaced() {
+        scheduleDrainOnExecutor();
         bench.writer.attach(newer, new MessageEncoder(), true);
         ScriptedSink newest = new ScriptedSink();
 
@@ -158,8 +158,8 @@ class StreamWriterPhaseTest {
     }
 
     @Test
-    void shouldNotCloseTheStreamItAttachesWhenTheLaneAdoptsItMeanwhile() {
-        giveTheLaneToTheExecutor();
+    void shouldKeepNewStreamWhenAdoptedDuringAttach() {
+        scheduleDrainOnExecutor();
         newer.onClose(bench.fixture.executor::runAll);
         bench.writer.attach(newer, new MessageEncoder(), true);
         ScriptedSink newest = new ScriptedSink();
@@ -171,10 +171,10 @@ class StreamWriterPhaseTest {
     }
 
     @Test
-    void shouldWriteNothingToAStreamWhenItWasClosedBeforeItWasAttached() {
-        giveTheLaneToTheExecutor();
-        OutboundStream stillborn = bench.writer.attach(newer, new MessageEncoder(), true);
-        stillborn.close(RESET);
+    void shouldNotWriteWhenStreamClosesBeforeAttach() {
+        scheduleDrainOnExecutor();
+        OutboundStream closedEarly = bench.writer.attach(newer, new MessageEncoder(), true);
+        closedEarly.close(RESET);
 
         bench.fixture.executor.runAll();
         bench.send(heartbeat(3));
@@ -188,7 +188,7 @@ class StreamWriterPhaseTest {
     }
 
     @Test
-    void shouldDropWhatIsQueuedAndCloseTheStreamWhenClosed() {
+    void shouldDropQueueAndCloseStreamWhenClosed() {
         bench.attach(sink.completeWhenTold());
         bench.offer(heartbeat(1));
         bench.offer(heartbeat(2));
@@ -203,7 +203,7 @@ class StreamWriterPhaseTest {
     }
 
     @Test
-    void shouldDropMessagesAsClosedWhenTheyComeAfterClose() {
+    void shouldDropMessageWhenOfferedAfterClose() {
         bench.writer.close(REMOVED);
 
         bench.offer(heartbeat(1));
@@ -212,7 +212,7 @@ class StreamWriterPhaseTest {
     }
 
     @Test
-    void shouldChangeNothingWhenClosedAgain() {
+    void shouldIgnoreSecondClose() {
         bench.attach(sink);
         bench.writer.close(REMOVED);
 
@@ -223,7 +223,7 @@ class StreamWriterPhaseTest {
     }
 
     @Test
-    void shouldCloseAStreamWhenItIsAttachedAfterClose() {
+    void shouldCloseStreamWhenAttachedAfterClose() {
         bench.writer.close(REMOVED);
 
         bench.attach(sink);
@@ -234,8 +234,8 @@ class StreamWriterPhaseTest {
     }
 
     @Test
-    void shouldCloseAStreamThatWaitsToBeAttachedWhenClosed() {
-        giveTheLaneToTheExecutor();
+    void shouldClosePendingStreamWhenClosed() {
+        scheduleDrainOnExecutor();
         bench.writer.attach(newer, new MessageEncoder(), true);
 
         bench.writer.close(REMOVED);
@@ -247,7 +247,7 @@ class StreamWriterPhaseTest {
     }
 
     @Test
-    void shouldCutTheStreamWhenNothingIsAcknowledgedForTheTimeout() {
+    void shouldCloseStreamWhenAckTimeoutExpires() {
         bench.attach(sink);
 
         bench.fixture.scheduler.advance(Duration.ofMillis(1498));
@@ -261,7 +261,7 @@ class StreamWriterPhaseTest {
     }
 
     @Test
-    void shouldCutTheStreamWhenAWriteHangsForTheTimeout() {
+    void shouldCloseStreamWhenWriteTimesOut() {
         bench.attach(sink.completeWhenTold());
         bench.offer(heartbeat(1));
 
@@ -274,7 +274,7 @@ class StreamWriterPhaseTest {
     }
 
     @Test
-    void shouldKeepTheStreamWhenAcknowledgementsGoOn() {
+    void shouldKeepStreamWhileAcksArrive() {
         OutboundStream stream = bench.attach(sink);
 
         for (int i = 0; i < 20; i++) {
@@ -287,7 +287,7 @@ class StreamWriterPhaseTest {
     }
 
     @Test
-    void shouldNotCutTheStreamForItsSilenceWhenItsDialectAcknowledgesNothing() {
+    void shouldNotApplyAckTimeoutWhenDialectHasNoAcks() {
         bench.attach(sink, false);
 
         for (int i = 0; i < 120; i++) {
@@ -300,7 +300,7 @@ class StreamWriterPhaseTest {
     }
 
     @Test
-    void shouldEndTheStreamAndNotThrowWhenItsEncoderFails() {
+    void shouldCloseStreamWithoutThrowingWhenEncoderFails() {
         FrameEncoder failing = new FrameEncoder() {
             @Override
             public void encode(Message message, FrameBuffer out) {
@@ -324,7 +324,7 @@ class StreamWriterPhaseTest {
     }
 
     /** Attaches a stream and leaves a drain of {@code heartbeat(2)} pending on the executor. */
-    private void giveTheLaneToTheExecutor() {
+    private void scheduleDrainOnExecutor() {
         bench.attach(sink);
         bench.offer(heartbeat(1));
         bench.offer(heartbeat(2));
@@ -332,7 +332,7 @@ class StreamWriterPhaseTest {
     }
 
     @Test
-    void shouldEndTheBodyWhenAllIsWrittenAndKeepTheRestWhenAStreamIsFinished() {
+    void shouldEndBodyAfterPendingWriteAndKeepQueueWhenFinished() {
         OutboundStream stream = bench.attach(sink.completeWhenTold());
         bench.offer(heartbeat(1));
         bench.offer(heartbeat(2));
@@ -357,7 +357,7 @@ class StreamWriterPhaseTest {
     }
 
     @Test
-    void shouldCloseAFinishedStreamWhenItsOtherEndIsSilent() {
+    void shouldCloseFinishedStreamWhenAckTimeoutExpires() {
         OutboundStream stream = bench.attach(sink);
         bench.send(heartbeat(1));
         stream.finish();
@@ -371,7 +371,7 @@ class StreamWriterPhaseTest {
     }
 
     @Test
-    void shouldLoseTheStreamWhenItsResponseEndsAndItIsNotFinished() {
+    void shouldDetachWhenResponseEndsUnexpectedly() {
         bench.attach(sink).responseEnded(RESET);
 
         assertThat(sink.closeCause()).isSameAs(RESET);
@@ -379,7 +379,7 @@ class StreamWriterPhaseTest {
     }
 
     @Test
-    void shouldKeepMessagesForThePeersNextDialWhenItsStreamIsFinished() {
+    void shouldKeepQueueForNextDialWhenPullStreamIsFinished() {
         WriterBench pulled = new WriterBench(builder -> builder, false);
         pulled.attach(sink.completeWhenTold(), false);
         pulled.offer(heartbeat(1));
@@ -399,7 +399,7 @@ class StreamWriterPhaseTest {
     }
 
     @Test
-    void shouldDetachWhenThePeerDoesNotDialAFinishedStreamAgain() {
+    void shouldDetachWhenPeerDoesNotRedialFinishedStream() {
         WriterBench pulled = new WriterBench(builder -> builder.dialTimeout(Duration.ofSeconds(3)), false);
         pulled.attach(sink, false);
         pulled.writer.finish();

@@ -31,7 +31,7 @@ class StreamWriterPullTest {
     }
 
     @Test
-    void shouldTakeNoMessageWhenThePeerHasNotDialled() {
+    void shouldDropMessagesUntilPeerDials() {
         assertThat(bench.writer.isUsable()).isFalse();
 
         bench.offer(heartbeat(1));
@@ -40,7 +40,7 @@ class StreamWriterPullTest {
     }
 
     @Test
-    void shouldWriteWhenThePeerHasDialled() {
+    void shouldWriteAfterPeerDials() {
         bench.attach(sink, false);
 
         bench.send(heartbeat(1));
@@ -51,7 +51,7 @@ class StreamWriterPullTest {
     }
 
     @Test
-    void shouldDropWhatIsQueuedAndTakeNoMoreWhenTheStreamIsLost() {
+    void shouldDropQueueAndBecomeUnusableWhenStreamIsLost() {
         OutboundStream stream = bench.attach(sink.completeWhenTold(), false);
         bench.send(heartbeat(1));
         bench.offer(app(1));
@@ -64,7 +64,7 @@ class StreamWriterPullTest {
     }
 
     @Test
-    void shouldBreakEverySilenceThreeTimesAReadTimeoutWhenIdle() {
+    void shouldWriteThreeLinkHeartbeatsPerReadTimeoutWhenIdle() {
         bench.attach(sink, false);
 
         tickFor(READ_TIMEOUT.multipliedBy(10));
@@ -83,7 +83,7 @@ class StreamWriterPullTest {
     }
 
     @Test
-    void shouldEndTheStreamWhenAWriteIsUnderWayForAReadTimeout() {
+    void shouldCloseStreamWhenWriteExceedsReadTimeout() {
         bench.attach(sink.completeWhenTold(), false);
         bench.send(heartbeat(1));
 
@@ -96,7 +96,7 @@ class StreamWriterPullTest {
     }
 
     @Test
-    void shouldNotEndTheStreamWhenEachWriteIsQuickEnough() {
+    void shouldKeepStreamWhenEachWriteCompletesInTime() {
         bench.attach(sink.completeWhenTold(), false);
         bench.send(heartbeat(1));
 
@@ -110,7 +110,7 @@ class StreamWriterPullTest {
     }
 
     @Test
-    void shouldCloseTheOlderStreamFirstWhenThePeerDialsAgain() {
+    void shouldCloseOldStreamWhenPeerRedials() {
         ScriptedSink newer = new ScriptedSink();
         bench.attach(sink, false);
 
@@ -123,7 +123,7 @@ class StreamWriterPullTest {
     }
 
     @Test
-    void shouldEndTheStreamWhenToldToDetach() {
+    void shouldCloseStreamWhenDetached() {
         bench.attach(sink, false);
 
         bench.writer.detach(RESET);
@@ -133,7 +133,7 @@ class StreamWriterPullTest {
     }
 
     @Test
-    void shouldDoNothingWhenToldToDetachAndNoStreamIsAttached() {
+    void shouldIgnoreDetachWhenNoStreamIsAttached() {
         bench.writer.detach(RESET);
 
         assertThat(bench.events).isEmpty();

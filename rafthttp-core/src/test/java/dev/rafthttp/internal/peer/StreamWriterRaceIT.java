@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Timeout;
 @Tag("simulation")
 class StreamWriterRaceIT {
     private static final int ROUNDS = 5_000;
-    private static final int PATIENCE_SECONDS = 20;
+    private static final int TIMEOUT_SECONDS = 20;
 
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final SystemScheduler scheduler = new SystemScheduler("race-scheduler");
@@ -51,13 +51,13 @@ class StreamWriterRaceIT {
     }
 
     @Test
-    void shouldKeepExactlyOneStreamWhenTwoAreAttachedAtOnce() throws Exception {
+    void shouldKeepOneStreamWhenTwoAttachConcurrently() throws Exception {
         StreamWriter writer = writer();
         Message message = TestMessages.heartbeat(1);
         for (int i = 0; i < ROUNDS; i++) {
             ScriptedSink one = new ScriptedSink();
             ScriptedSink two = new ScriptedSink();
-            atOnce(
+            race(
                     () -> writer.attach(one, new MessageEncoder(), true),
                     () -> writer.attach(two, new MessageEncoder(), true));
             writer.offer(new QueuedMessage(Envelope.of(message)));
@@ -72,11 +72,11 @@ class StreamWriterRaceIT {
     }
 
     @Test
-    void shouldLeaveNoStreamOpenWhenClosedWhileOneIsAttached() throws Exception {
+    void shouldCloseStreamWhenAttachRacesWithClose() throws Exception {
         for (int i = 0; i < ROUNDS; i++) {
             StreamWriter writer = writer();
             ScriptedSink sink = new ScriptedSink();
-            atOnce(
+            race(
                     () -> writer.attach(sink, new MessageEncoder(), true),
                     () -> writer.close(new PeerUnreachableException("removed")));
 
@@ -86,14 +86,14 @@ class StreamWriterRaceIT {
     }
 
     /** Runs two actions concurrently, with a start offset that varies per round. */
-    private void atOnce(Runnable one, Runnable two) throws Exception {
+    private void race(Runnable one, Runnable two) throws Exception {
         CyclicBarrier start = new CyclicBarrier(2);
         int gap = round.getAndIncrement() % 64 - 32;
         List<Future<?>> both = new ArrayList<>();
         both.add(threads.submit(() -> runAfter(start, Math.max(0, gap), one)));
         both.add(threads.submit(() -> runAfter(start, Math.max(0, -gap), two)));
         for (Future<?> each : both) {
-            each.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+            each.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         }
     }
 

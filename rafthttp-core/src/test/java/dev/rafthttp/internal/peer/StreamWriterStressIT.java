@@ -60,8 +60,8 @@ import org.slf4j.event.Level;
 @Timeout(120)
 class StreamWriterStressIT {
     private static final int SENDERS = 4;
-    private static final int MESSAGES_A_SENDER = 50_000;
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final int MESSAGES_PER_SENDER = 50_000;
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final ExecutorService network = Executors.newFixedThreadPool(2);
@@ -80,7 +80,7 @@ class StreamWriterStressIT {
 
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(longs = {11, 12, 13, 14})
-    void shouldAccountForEveryMessageOnceWhenStreamsComeAndGo(long seed) throws Exception {
+    void shouldAccountForEveryMessageWhenStreamsFailRandomly(long seed) throws Exception {
         SplittableRandom seeds = new SplittableRandom(seed);
         AtomicInteger senders = new AtomicInteger(SENDERS);
         List<Future<?>> tasks = new ArrayList<>();
@@ -88,7 +88,7 @@ class StreamWriterStressIT {
             int number = sender;
             SplittableRandom random = seeds.split();
             tasks.add(threads.submit(() -> {
-                for (int i = 0; i < MESSAGES_A_SENDER; i++) {
+                for (int i = 0; i < MESSAGES_PER_SENDER; i++) {
                     send(number, i, random);
                 }
                 senders.decrementAndGet();
@@ -98,7 +98,7 @@ class StreamWriterStressIT {
             SplittableRandom random = seeds.split();
             tasks.add(threads.submit(() -> {
                 while (senders.get() > 0) {
-                    disturb(random);
+                    injectFault(random);
                 }
             }));
         }
@@ -107,27 +107,27 @@ class StreamWriterStressIT {
         }
 
         attach(new RandomSink(seeds.split(), 0));
-        await().atMost(PATIENCE).until(() -> writer.status().queuedMessages() == 0);
-        writer.close(new PeerUnreachableException("the test is over"));
-        await().atMost(PATIENCE).until(() -> !writer.isUsable() && isSettled());
+        await().atMost(TIMEOUT).until(() -> writer.status().queuedMessages() == 0);
+        writer.close(new PeerUnreachableException("test finished"));
+        await().atMost(TIMEOUT).until(() -> !writer.isUsable() && isSettled());
 
-        stats.assertEveryMessageAccountedFor(SENDERS * MESSAGES_A_SENDER);
-        assertThat(stats.count(Fate.WRITTEN)).as("messages written").isPositive();
+        stats.assertEveryMessageAccountedFor(SENDERS * MESSAGES_PER_SENDER);
+        assertThat(stats.count(Outcome.WRITTEN)).as("messages written").isPositive();
         assertThat(writer.status().queuedBytes()).as("bytes queued").isZero();
     }
 
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(longs = {21, 22})
-    void shouldWriteAllWithoutAnotherSignalWhenSendersPause(long seed) throws Exception {
+    void shouldDrainQueueWithoutExtraSignalWhenSendersPause(long seed) throws Exception {
         SplittableRandom seeds = new SplittableRandom(seed);
         attach(new RandomSink(seeds.split(), 0));
         int[] next = new int[SENDERS];
-        while (next[0] < MESSAGES_A_SENDER) {
+        while (next[0] < MESSAGES_PER_SENDER) {
             List<Future<?>> burst = new ArrayList<>();
             for (int sender = 0; sender < SENDERS; sender++) {
                 int number = sender;
                 int first = next[sender];
-                int last = Math.min(MESSAGES_A_SENDER, first + 1 + seeds.nextInt(200));
+                int last = Math.min(MESSAGES_PER_SENDER, first + 1 + seeds.nextInt(200));
                 next[sender] = last;
                 SplittableRandom random = seeds.split();
                 burst.add(threads.submit(() -> {
@@ -140,9 +140,9 @@ class StreamWriterStressIT {
                 sender.get();
             }
             int sent = Arrays.stream(next).sum();
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .pollInterval(Duration.ofNanos(50_000))
-                    .until(() -> stats.count(Fate.WRITTEN) == sent);
+                    .until(() -> stats.count(Outcome.WRITTEN) == sent);
         }
 
         assertThat(stats.violations).isEmpty();
@@ -163,13 +163,13 @@ class StreamWriterStressIT {
         }
         Message built = message.build();
         if (!writer.offer(new QueuedMessage(Envelope.of(built)))) {
-            stats.settle(built, Fate.REJECTED);
+            stats.settle(built, Outcome.REJECTED);
             Thread.yield();
         }
         writer.flush();
     }
 
-    private void disturb(SplittableRandom random) {
+    private void injectFault(SplittableRandom random) {
         switch (random.nextInt(8)) {
             case 0, 1, 2 -> attach(new RandomSink(random.split(), 200));
             case 3 -> {
@@ -202,11 +202,11 @@ class StreamWriterStressIT {
     }
 
     private boolean isSettled() {
-        LaneStatus account = writer.status();
-        return account.sent() == account.delivered() + account.inDoubt();
+        LaneStatus status = writer.status();
+        return status.sent() == status.delivered() + status.inDoubt();
     }
 
-    private enum Fate {
+    private enum Outcome {
         UNKNOWN,
         WRITTEN,
         DROPPED,
@@ -215,8 +215,8 @@ class StreamWriterStressIT {
 
     /** Records each message's outcome and any invariant violations. */
     private static final class CountingStats extends PeerStats {
-        private final AtomicIntegerArray fates = new AtomicIntegerArray(SENDERS * MESSAGES_A_SENDER);
-        private final AtomicIntegerArray counts = new AtomicIntegerArray(Fate.values().length);
+        private final AtomicIntegerArray outcomes = new AtomicIntegerArray(SENDERS * MESSAGES_PER_SENDER);
+        private final AtomicIntegerArray counts = new AtomicIntegerArray(Outcome.values().length);
         private final Queue<String> violations = new ConcurrentLinkedQueue<>();
         private volatile @Nullable RandomSink lastSink;
 
@@ -237,38 +237,38 @@ class StreamWriterStressIT {
             }
         }
 
-        void settle(Message message, Fate fate) {
-            int id = (int) (message.getTerm() * MESSAGES_A_SENDER + message.getIndex());
-            if (fates.compareAndSet(id, Fate.UNKNOWN.ordinal(), fate.ordinal())) {
-                counts.incrementAndGet(fate.ordinal());
+        void settle(Message message, Outcome outcome) {
+            int id = (int) (message.getTerm() * MESSAGES_PER_SENDER + message.getIndex());
+            if (outcomes.compareAndSet(id, Outcome.UNKNOWN.ordinal(), outcome.ordinal())) {
+                counts.incrementAndGet(outcome.ordinal());
             } else {
-                violations.add(TestMessages.label(message) + " of sender " + message.getTerm() + " is " + fate
-                        + " and was " + Fate.values()[fates.get(id)]);
+                violations.add(TestMessages.label(message) + " of sender " + message.getTerm() + " is " + outcome
+                        + " and was " + Outcome.values()[outcomes.get(id)]);
             }
         }
 
         synchronized void written(Message message) {
-            settle(message, Fate.WRITTEN);
+            settle(message, Outcome.WRITTEN);
             int[] last = lastWritten[(int) message.getTerm()];
             int messageClass = message.getType() == MessageType.MsgHeartbeat ? 0 : 1;
             int number = (int) message.getIndex();
             if (number <= last[messageClass]) {
-                violations.add(TestMessages.label(message) + " of sender " + message.getTerm() + " came after "
+                violations.add(TestMessages.label(message) + " of sender " + message.getTerm() + " was written after "
                         + last[messageClass]);
             }
             last[messageClass] = number;
         }
 
-        int count(Fate fate) {
-            return counts.get(fate.ordinal());
+        int count(Outcome outcome) {
+            return counts.get(outcome.ordinal());
         }
 
         void assertEveryMessageAccountedFor(int messages) {
             assertThat(violations).isEmpty();
-            long known = count(Fate.WRITTEN) + count(Fate.DROPPED) + count(Fate.REJECTED);
+            long known = count(Outcome.WRITTEN) + count(Outcome.DROPPED) + count(Outcome.REJECTED);
             assertThat(messages - known)
-                    .as("messages of unknown fate are those encoded for a write that failed")
-                    .isEqualTo(status(Lane.MESSAGE, false, 0, 0, 0).sent() - count(Fate.WRITTEN));
+                    .as("messages lost in failed writes")
+                    .isEqualTo(status(Lane.MESSAGE, false, 0, 0, 0).sent() - count(Outcome.WRITTEN));
         }
 
         @Override
@@ -288,7 +288,7 @@ class StreamWriterStressIT {
 
         @Override
         public void dropped(Lane lane, long group, Message message, DropReason reason) {
-            settle(message, Fate.DROPPED);
+            settle(message, Outcome.DROPPED);
         }
     }
 
@@ -304,7 +304,7 @@ class StreamWriterStressIT {
         private long delivered;
 
         // Guarded by this.
-        private @Nullable WriteCompletion underWay;
+        private @Nullable WriteCompletion inFlight;
         private @Nullable ByteBuffer piece;
         private @Nullable Throwable closeCause;
 
@@ -321,12 +321,12 @@ class StreamWriterStressIT {
         public void write(ByteBuffer bytes, WriteCompletion completion) {
             Throwable failure;
             synchronized (this) {
-                if (underWay != null) {
-                    stats.violations.add("two writes at a time");
+                if (inFlight != null) {
+                    stats.violations.add("overlapping writes");
                 }
                 failure = closeCause;
                 if (failure == null) {
-                    underWay = completion;
+                    inFlight = completion;
                     piece = bytes;
                 }
             }
@@ -348,8 +348,8 @@ class StreamWriterStressIT {
                 if (piece != null) {
                     decoder.decode(piece, this);
                 }
-                completion = underWay;
-                underWay = null;
+                completion = inFlight;
+                inFlight = null;
                 piece = null;
             }
             if (completion != null) {
@@ -364,8 +364,8 @@ class StreamWriterStressIT {
         private void fail(Throwable cause) {
             WriteCompletion completion;
             synchronized (this) {
-                completion = underWay;
-                underWay = null;
+                completion = inFlight;
+                inFlight = null;
                 piece = null;
             }
             if (completion != null) {

@@ -9,10 +9,10 @@ import org.jspecify.annotations.Nullable;
  * thread-safe.
  */
 final class TestReader implements InboundStream {
-    private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
+    private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
 
     private final StreamReceiver receiver;
-    private ByteBuffer left = NOTHING;
+    private ByteBuffer unread = EMPTY;
     private boolean reading;
     private boolean waiting;
     private boolean resumed;
@@ -30,9 +30,9 @@ final class TestReader implements InboundStream {
     /** Offers newly received bytes to the receiver. */
     TestReader read(ByteBuffer arrived) {
         if (waiting) {
-            throw new IllegalStateException("nothing is read while Raft has a message that it has not taken");
+            throw new IllegalStateException("cannot read while paused by backpressure");
         }
-        left = arrived;
+        unread = arrived;
         offer();
         return this;
     }
@@ -42,7 +42,7 @@ final class TestReader implements InboundStream {
         try {
             do {
                 resumed = false;
-                waiting = !receiver.receive(left);
+                waiting = !receiver.receive(unread);
             } while (waiting && resumed);
         } catch (RuntimeException | Error e) {
             waiting = false;

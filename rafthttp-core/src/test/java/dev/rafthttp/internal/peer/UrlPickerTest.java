@@ -16,13 +16,13 @@ class UrlPickerTest {
     private final UrlPicker picker = new UrlPicker(List.of(A, B, C));
 
     @Test
-    void shouldPickTheSameUrlUntilItFails() {
+    void shouldKeepPickingSameUrlUntilFailure() {
         assertThat(picker.pick()).isEqualTo(A);
         assertThat(picker.pick()).isEqualTo(A);
     }
 
     @Test
-    void shouldPickTheNextInTurnWhenTheUrlFails() {
+    void shouldRotateWhenUrlFails() {
         picker.unreachable(A);
         assertThat(picker.pick()).isEqualTo(B);
         picker.unreachable(B);
@@ -32,7 +32,7 @@ class UrlPickerTest {
     }
 
     @Test
-    void shouldTurnOnceWhenSeveralDialsOfOneUrlFail() {
+    void shouldRotateOnceWhenSameUrlFailsTwice() {
         picker.unreachable(A);
         picker.unreachable(A);
 
@@ -40,7 +40,7 @@ class UrlPickerTest {
     }
 
     @Test
-    void shouldReachTheThirdUrlWhenTheFirstTwoAreTheSame() {
+    void shouldReachThirdUrlWhenFirstTwoAreDuplicates() {
         UrlPicker repeated = new UrlPicker(List.of(A, A, B));
 
         repeated.unreachable(A);
@@ -50,7 +50,7 @@ class UrlPickerTest {
     }
 
     @Test
-    void shouldPickTheFirstOfTheNewUrlsWhenUpdated() {
+    void shouldPickFirstUrlAfterUpdate() {
         picker.unreachable(A);
 
         picker.update(List.of(C, A));
@@ -91,7 +91,7 @@ class UrlPickerTest {
     }
 
     @Test
-    void shouldKeepTheUrlsWhenAnUpdateIsRefused() {
+    void shouldKeepUrlsWhenUpdateIsInvalid() {
         assertThatThrownBy(() -> picker.update(List.of()))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage("a peer needs at least one URL");

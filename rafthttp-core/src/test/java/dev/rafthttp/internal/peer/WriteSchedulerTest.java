@@ -34,7 +34,7 @@ class WriteSchedulerTest {
     private final List<Integer> drained = new ArrayList<>();
 
     @Test
-    void shouldLetASenderWriteToAFewLanesInARowWhenNothingWasWrittenBefore() {
+    void shouldAllowLimitedInlineWritesWhenIdle() {
         for (int lane = 0; lane < WriteScheduler.SENDERS_WRITES; lane++) {
             assertThat(writeScheduler.letSenderWrite(NOW + lane)).isTrue();
         }
@@ -44,7 +44,7 @@ class WriteSchedulerTest {
     }
 
     @Test
-    void shouldLetNoSenderWriteAgainWhileOthersWrite() {
+    void shouldDenyInlineWritesWhileBusy() {
         exhaust();
 
         long later = NOW;
@@ -56,7 +56,7 @@ class WriteSchedulerTest {
     }
 
     @Test
-    void shouldLetASenderWriteAgainWhenNothingWasWrittenForAWhile() {
+    void shouldAllowInlineWritesAgainAfterIdlePeriod() {
         exhaust();
         writeScheduler.wrote(NOW + 7);
 
@@ -67,7 +67,7 @@ class WriteSchedulerTest {
     }
 
     @Test
-    void shouldGatherBatchesWhenASenderGoesRoundManyPeers() {
+    void shouldBatchWritesWhenSenderFansOutToManyPeers() {
         PeerFixture fixture = new PeerFixture();
         PeerEnvironment environment = fixture.environment();
         List<Peer> peers = new ArrayList<>();
@@ -99,7 +99,7 @@ class WriteSchedulerTest {
     }
 
     @Test
-    void shouldWakeNoMoreThreadsThanItMay() {
+    void shouldLimitDrainThreads() {
         for (int i = 0; i < 10; i++) {
             int lane = i;
             writeScheduler.executeBulk(() -> drained.add(lane));
@@ -111,7 +111,7 @@ class WriteSchedulerTest {
     }
 
     @Test
-    void shouldDrainMessageLanesBeforeMsgAppLanesButStarveNone() {
+    void shouldPrioritizeMessageLanesWithoutStarvingMsgAppLanes() {
         int msgAppLane = -1;
         writeScheduler.executeBulk(() -> drained.add(msgAppLane));
         for (int i = 0; i <= WriteScheduler.URGENT_IN_A_ROW; i++) {
@@ -128,7 +128,7 @@ class WriteSchedulerTest {
     }
 
     @Test
-    void shouldGoOnWhenADrainFails() {
+    void shouldContinueWhenDrainThrows() {
         writeScheduler.executeBulk(() -> {
             throw new IllegalStateException("broken");
         });
@@ -142,7 +142,7 @@ class WriteSchedulerTest {
     }
 
     @Test
-    void shouldForgetNoLaneWhenManySendersHandOverAtOnce() {
+    void shouldRunEveryDrainWhenSubmittedConcurrently() {
         int senders = 4;
         int each = 50_000;
         ExecutorService threads = Executors.newCachedThreadPool();
@@ -170,7 +170,7 @@ class WriteSchedulerTest {
     }
 
     @Test
-    void shouldLetNoSenderWriteAfterAPauseWhileManyLanesWait() {
+    void shouldDenyInlineWritesWhileManyDrainsAreQueued() {
         for (int lane = 0; lane <= WriteScheduler.SENDERS_WRITES; lane++) {
             assertThat(writeScheduler.letSenderWrite(NOW + lane * SECOND)).isTrue();
             writeScheduler.executeBulk(() -> {});

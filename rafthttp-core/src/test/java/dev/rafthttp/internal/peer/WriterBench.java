@@ -47,13 +47,13 @@ public final class WriterBench {
         this(
                 changes,
                 dialled,
-                around -> new RecordingStats(around.raft, around.metrics, around.scheduler, Runnable::run));
+                env -> new RecordingStats(env.raft, env.metrics, env.scheduler, Runnable::run));
     }
 
     /** Creates a harness with custom stats. */
     public WriterBench(
-            UnaryOperator<TestConfig> changes, boolean dialled, Function<PeerFixture, RecordingStats> statsOf) {
-        stats = statsOf.apply(fixture);
+            UnaryOperator<TestConfig> changes, boolean dialled, Function<PeerFixture, RecordingStats> statsFactory) {
+        stats = statsFactory.apply(fixture);
         events = stats.events;
         drops = stats.drops;
         PeerEnvironment environment = fixture.environment(changes);
@@ -113,7 +113,7 @@ public final class WriterBench {
         assertThat(written.stream().map(TestMessages::label))
                 .containsExactlyElementsOf(
                         expected.stream().map(TestMessages::label).toList());
-        assertThat(written.equals(expected)).as("every value as given").isTrue();
+        assertThat(written.equals(expected)).as("all fields equal").isTrue();
     }
 
     public static void assertWritten(ScriptedSink sink, Message... expected) {
