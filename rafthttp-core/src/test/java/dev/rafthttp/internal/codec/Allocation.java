@@ -3,7 +3,7 @@ package dev.rafthttp.internal.codec;
 import com.sun.management.ThreadMXBean;
 import java.lang.management.ManagementFactory;
 
-/** Counts the bytes that this thread allocates. Neither the clock nor the garbage collector changes this number. */
+/** Measures the bytes allocated by the current thread, independently of timing and garbage collection. */
 final class Allocation {
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 

@@ -17,14 +17,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * The errors of a decoder for bytes that are not frames. It gets each case in one piece, and then one byte at a time.
- */
+/** Tests decoder errors for invalid input, fed both all at once and byte by byte. */
 class BadInputTest {
     private static final int LIMIT = 1000;
     private static final FrameLimits LIMITS = new FrameLimits(LIMIT);
 
-    /** A valid frame of 10 bytes on a message stream, and then the wrong bytes. */
+    /** A valid 10-byte message frame that precedes the invalid input. */
     private static final String GOOD_MESSAGE = "0000000000000002" + "2007";
 
     private final RecordingSink sink = new RecordingSink();
@@ -103,7 +101,9 @@ class BadInputTest {
                         + " 1000 bytes");
     }
 
-    /** An AppEntries frame can cost more than its message; what the sender may send the receiver must take. */
+    /**
+     * An AppEntries frame can be larger than its message. The encoder must not emit a frame that the decoder rejects.
+     */
     @Test
     void shouldGoWholeWhenTheMessageIsWithinTheLimitButAppEntriesIsNot() {
         Message.Builder message =
@@ -140,7 +140,7 @@ class BadInputTest {
         }
     }
 
-    /** Bodies that are not a Message, and the offset at which the parser notices it. */
+    /** Each case is an invalid body and the offset at which the parser detects the error. */
     @ParameterizedTest
     @CsvSource({
         "00, 1, field number zero",
@@ -165,7 +165,7 @@ class BadInputTest {
         String body = spaced.replace(" ", "");
         String length = HexFormat.of().toHexDigits((long) body.length() / 2);
         for (boolean byteByByte : new boolean[] {false, true}) {
-            // What follows must not be taken for the rest of the body.
+            // The trailing bytes must not be parsed as part of the body.
             String frame = length + body + "00".repeat(20);
             long messageOffset = (long) GOOD_MESSAGE.length() / 2 + Long.BYTES + at;
             assertThatThrownBy(() -> decode(new MessageDecoder(LIMITS), GOOD_MESSAGE + frame, byteByByte))
@@ -239,7 +239,7 @@ class BadInputTest {
         return HexFormat.of().formatHex(bytes.toByteArray());
     }
 
-    /** Versions of protobuf notice this at different bytes. */
+    /** The offset is not asserted because it varies between protobuf versions. */
     @Test
     void shouldRefuseANumberOfElevenBytes() {
         String frame = HexFormat.of().toHexDigits(12L) + "10" + "ff".repeat(10) + "01";

@@ -30,7 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a {@link BlockEncoder} has written, on its way through a network that cuts and damages it. */
+/** Decodes {@link BlockEncoder} output that has been fragmented or corrupted. */
 class BlockDecoderTest {
     private static final long SEED = Seed.or(40);
     private static final int FLIPS = 10_000;
@@ -205,7 +205,7 @@ class BlockDecoderTest {
         compression = compressed ? Optional.of(deflate) : Optional.empty();
     }
 
-    /** After how many flips, each in a stream of its own, a message was delivered that had not been sent. */
+    /** Flips one random bit per trial and returns the number of trials that delivered an altered message. */
     private int flipsThatAlter(List<Message> sent, byte[] stream) {
         int altering = 0;
         for (int i = 0; i < FLIPS; i++) {
@@ -215,7 +215,7 @@ class BlockDecoderTest {
             try {
                 decode(damaged);
             } catch (CorruptFrameException | FrameTooLargeException noticed) {
-                // What was delivered before it counts all the same.
+                // Messages delivered before the error are still checked.
             }
             if (!received.equals(sent.subList(0, Math.min(received.size(), sent.size())))) {
                 altering++;
@@ -240,7 +240,7 @@ class BlockDecoderTest {
         return message.build();
     }
 
-    /** With compression, every third block is plain all the same. */
+    /** Encodes messages as blocks. Every third block is left uncompressed. */
     private List<byte[]> blocks(List<Message> messages, int perBatch) {
         return blocks(messages, perBatch, 3);
     }
@@ -304,7 +304,7 @@ class BlockDecoderTest {
         }
     }
 
-    /** As a reader does: again after a pause or a yield, also if no byte is left. */
+    /** Decodes like a real reader, calling again after each pause even if the input is exhausted. */
     private void feed(BlockDecoder decoder, ByteBuffer in) {
         do {
             isPaused = false;

@@ -15,17 +15,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What steady replication allocates: nothing at the sender, and at the receiver the messages. */
+/** Verifies that steady-state replication allocates nothing when encoding, and only the messages when decoding. */
 class CodecAllocationTest {
     private static final long LEADER = 0x8e9e05c52164694dL;
     private static final long FOLLOWER = 3;
     private static final int ENTRIES = 20_000;
     private static final int DATA_BYTES = 128;
 
-    /** What a read brings. */
+    /** Size of one socket read. */
     private static final int INPUT_BYTES = 32 << 10;
 
-    /** Only compiled code avoids some of the objects, and on a busy machine the compiler comes late. */
+    /** Some allocations disappear only after JIT compilation, which can be late on a busy machine. */
     private static final int WARM_UPS = 200;
 
     private static final FrameSink IGNORE = new FrameSink() {
@@ -60,17 +60,16 @@ class CodecAllocationTest {
 
         long allocated = Allocation.of(() -> encode(messages, new MessageEncoder(), batch, buffer));
 
-        // protobuf-java 3.25 makes an iterator over the unknown fields of the message and of its entry, though there
-        // are none.
+        // protobuf-java 3.25 allocates an unknown-field iterator for the message and its entry, even if there are none.
         assertIsNextToNothing(allocated - 64L * messages.size());
     }
 
-    /** The second array that a batch may need, once; nothing that grows with messages or batches. */
+    /** Allows for one extra batch array, but no allocation per message or batch. */
     private static void assertIsNextToNothing(long allocated) {
         assertThat(allocated).isLessThan(2L * FrameBuffer.ARRAY_BYTES);
     }
 
-    /** The measure is what the same messages cost when they are built from builders that exist already. */
+    /** The baseline is the cost of building the same messages with reused builders. */
     @ParameterizedTest
     @ValueSource(ints = {1, 64})
     void shouldAllocateOnlyTheMessagesWhenDecodingAppEntries(int entries) {
@@ -91,7 +90,7 @@ class CodecAllocationTest {
                         IGNORE);
             }
         };
-        // The entry that a read cuts costs a protobuf stream and an array of its own.
+        // An entry that spans two reads needs its own protobuf stream and array.
         long reads = stream.length / INPUT_BYTES + 1L;
         long most = least + reads * 512;
         long allocated = Allocation.of(decoding);
@@ -146,7 +145,7 @@ class CodecAllocationTest {
         return messages;
     }
 
-    /** Builds a message from new objects, and does nothing else. */
+    /** Copies a message with the minimum possible allocation. */
     private static final class Rebuilder {
         private final Message.Builder message = Message.newBuilder();
         private final Entry.Builder entry = Entry.newBuilder();

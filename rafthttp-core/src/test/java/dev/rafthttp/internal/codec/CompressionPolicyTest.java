@@ -5,14 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** A stream at full speed, whose compressor and network take given times. */
+/** Simulates a saturated stream with configurable compressor and network speeds. */
 class CompressionPolicyTest {
     private static final int PIECE = 64 << 10;
 
     private long now = -TimeUnit.SECONDS.toNanos(1);
     private final CompressionPolicy policy = new CompressionPolicy(now);
 
-    /** What is left of a piece. */
+    /** Compressed size divided by original size. */
     private double ratio = 0.1;
 
     private double compressorMegabytes = 300;

@@ -12,10 +12,7 @@ import java.util.TreeSet;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * Cuts the captures at any byte, as a network could. Each message must come out when its last byte arrives, and not
- * before.
- */
+/** Splits captured streams at arbitrary offsets. Each message must be delivered exactly when its last byte arrives. */
 class CutStreamTest {
     private static final String STREAMS = "dev.rafthttp.internal.codec.GoldenCapture#streams";
     private static final String SHORT_STREAMS = "dev.rafthttp.internal.codec.GoldenCapture#shortStreams";
@@ -33,12 +30,12 @@ class CutStreamTest {
         }
     }
 
-    /** Each byte of the capture is the place of a cut in one of the runs. */
+    /** Splits at regular intervals, shifting the offset so that the runs together cover every position. */
     @ParameterizedTest
     @MethodSource(STREAMS)
     void shouldDeliverTheSameWhenCutByAComb(GoldenCapture capture) {
         List<Frame> whole = decode(capture, new TreeSet<>());
-        // The 3 MiB capture is nearly all data: fewer runs, whose teeth meet every kind of byte all the same.
+        // The 3 MiB capture is mostly entry data, so a sample of the positions is sufficient.
         int distance = capture.bytes().length > 1 << 20 ? 65_521 : 211;
         int step = capture.bytes().length > 1 << 20 ? 509 : 1;
 
@@ -92,7 +89,7 @@ class CutStreamTest {
             decoder.decode(ByteBuffer.wrap(capture.bytes(), fed - 1, 1), sink);
             boolean isEnd = ends.contains(fed);
             delivered += isEnd ? 1 : 0;
-            // No AssertJ for each of three million bytes.
+            // AssertJ is too slow for three million assertions.
             if (sink.frames().size() != delivered || decoder.isAtFrameBoundary() != isEnd || decoder.offset() != fed) {
                 fail(
                         "after %d bytes: %d frames, not %d; at a boundary: %s; offset %d",

@@ -19,11 +19,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Damages streams in every way: what comes out is a documented error or messages, and those before the damage are
- * right.
+ * Corrupts streams randomly. The decoder must either succeed or throw a documented exception, and must deliver all
+ * earlier frames intact.
  *
- * <p>A frame has no checksum, so damage may well give another valid frame. The transport below is there to prevent
- * that.
+ * <p>Frames have no checksum, so corruption can produce another valid frame. Lower layers detect that case.
  */
 @Tag("simulation")
 class DamagedStreamIT {
@@ -78,7 +77,7 @@ class DamagedStreamIT {
         }
         byte[] bytes = stream.toByteArray();
         if (bytes.length > 64 << 10) {
-            return; // Large data says nothing new here, and would take the time of many small streams.
+            return; // Large streams are slow and add no coverage.
         }
         RecordingSink whole = new RecordingSink();
         newDecoder.get().decode(stream.asReadOnlyByteBuffer(), whole);
@@ -124,14 +123,14 @@ class DamagedStreamIT {
         }
     }
 
-    /** Does one kind of damage; returns where its first byte is. */
+    /** Applies one random corruption and returns its offset. */
     private static int damage(byte[] bytes, SplittableRandom random) {
         int at = random.nextInt(bytes.length);
         switch (random.nextInt(4)) {
             case 0 -> bytes[at] ^= (byte) (1 << random.nextInt(Byte.SIZE));
             case 1 -> bytes[at] = (byte) random.nextInt();
             case 2 -> {
-                // Some bytes are removed, and the rest moves up.
+                // Delete a few bytes by shifting the rest.
                 int length = Math.min(1 + random.nextInt(20), bytes.length - at);
                 System.arraycopy(bytes, at + length, bytes, at, bytes.length - at - length);
             }

@@ -15,18 +15,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Decoders take memory for bytes that have arrived, not for bytes that are announced. */
+/** Verifies that decoders allocate in proportion to the bytes received, not the declared length. */
 class DecoderMemoryTest {
-    /** Limits that do not depend on this JVM's heap. */
+    /** Fixed limits, independent of the heap size. */
     private static final FrameLimits LIMITS = new FrameLimits(512 << 20);
 
     private static final int ANNOUNCED = 500 << 20;
     private static final int FRAME_HEADER = Long.BYTES;
 
-    /** The 64 KiB that a body is given at once, and space for classes that are loaded on the way. */
+    /** Covers the initial 64 KiB body buffer and allocations from class loading. */
     private static final long LITTLE = 1 << 20;
 
-    /** Bytes that announce a frame of 500 MiB, or the highest number of entries. */
+    /** Length prefix of a 500 MiB frame. */
     private static final String BODY = HexFormat.of().toHexDigits((long) ANNOUNCED);
 
     private static final String ENTRIES =
@@ -65,7 +65,7 @@ class DecoderMemoryTest {
         assertThat(allocated).isLessThan(LITTLE);
     }
 
-    /** Doubling allocates twice what has arrived for the last array, and as much again for all before it. */
+    /** With doubling, the last array is up to twice the received size, and the earlier arrays add the same again. */
     @Test
     void shouldAllocateInProportionWhenLargeMessageArrivesInPieces() {
         int arrived = 16 << 20;
@@ -83,7 +83,7 @@ class DecoderMemoryTest {
         assertThat(allocated).isBetween((long) arrived, 4L * arrived + LITTLE);
     }
 
-    /** After the first, a body of the same size takes one array, which its message then lives in. */
+    /** A second body of the same size needs a single array, which the message then aliases. */
     @Test
     void shouldAllocateABodyOnceWhenAsLargeAOneCameBefore() {
         ByteString data = ByteString.copyFrom(new byte[1 << 20]);
@@ -101,8 +101,7 @@ class DecoderMemoryTest {
 
     @Test
     void shouldNotKeepMoreThanArrivedWhenLargeBodiesHaveBeenDelivered() throws Exception {
-        // 64 MiB of heap for 100 streams, each in the middle of a body of 500 MiB, and one that carries 6 MiB over and
-        // over.
+        // A 64 MiB heap must fit 100 streams with partial 500 MiB bodies, plus one that repeatedly delivers 6 MiB.
         String output = Jvm.main(List.of("-Xmx64m"), SmallHeap.class, List.of()).check();
 
         assertThat(output).contains("100 streams waiting, 50 messages of 6291456 bytes delivered");
@@ -138,7 +137,7 @@ class DecoderMemoryTest {
         return new MsgAppV2Decoder(2, 1, LIMITS);
     }
 
-    /** The program of a JVM whose heap is only a little larger than what arrives. */
+    /** Runs in a JVM whose heap is only slightly larger than the received data. */
     static final class SmallHeap {
         private static final int STREAMS = 100;
         private static final int ARRIVED_BYTES = 100 << 10;
@@ -160,7 +159,7 @@ class DecoderMemoryTest {
             int delivered = 0;
             for (int i = 0; i < MESSAGES; i++) {
                 decoder.decode(ByteBuffer.allocate(FRAME_HEADER).putLong(0, MESSAGE_BYTES), sink);
-                // One unknown field: key, length, and zeros to the end.
+                // One unknown field: tag and length, followed by zeros.
                 decoder.decode(ByteBuffer.wrap(HexFormat.of().parseHex("7a" + "fbffff02")), sink);
                 for (int left = MESSAGE_BYTES - 5; left > 0; left -= piece.length) {
                     decoder.decode(ByteBuffer.wrap(piece, 0, Math.min(piece.length, left)), sink);

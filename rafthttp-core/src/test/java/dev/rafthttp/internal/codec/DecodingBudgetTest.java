@@ -17,20 +17,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Decoders count the memory that a message will need before they decode it, and all decoders together stay within one
- * budget.
- */
+/** Verifies that decoders reserve a message's heap size before decoding it and enforce the limit. */
 class DecodingBudgetTest {
     private static final int MIB = 1 << 20;
     private static final FrameLimits LIMITS = new FrameLimits(8 * MIB);
 
     private final RecordingSink sink = new RecordingSink();
 
-    /**
-     * Entries that need more than ten times their bytes when they are decoded: empty ones, and ones with an unknown
-     * field.
-     */
+    /** Empty entries and entries with an unknown field expand more than tenfold when decoded. */
     @ParameterizedTest
     @ValueSource(strings = {"", "a00601"})
     void shouldStopBeforeTheEntriesOfAFrameBecomeMoreThanTheLimit(String entry) {
@@ -47,7 +41,7 @@ class DecodingBudgetTest {
                 .hasMessageContaining("limit of " + LIMITS.maxDecodedBytes() + " bytes"));
 
         assertThat(sink.frames()).isEmpty();
-        // With the buffers, arrays that were too small, and builders.
+        // Includes buffers, discarded arrays and builders.
         assertThat(allocated).isLessThan(100L * MIB);
     }
 
@@ -117,7 +111,7 @@ class DecodingBudgetTest {
         assertThat(denying.allowsLongSteps).isTrue();
     }
 
-    /** Denies each request the first time. */
+    /** Denies each request on the first attempt. */
     private final class DenyingSink implements FrameDecoder.FrameSink {
         private long reserved;
         private boolean allowsLongSteps;

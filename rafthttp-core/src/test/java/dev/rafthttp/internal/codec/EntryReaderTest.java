@@ -17,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Every entry is read as protobuf reads it, or left to protobuf. */
+/** Verifies that the fast path either agrees with protobuf or falls back to it. */
 class EntryReaderTest {
     private static final int BEFORE = 3;
     private static final int AFTER = 11;
@@ -53,20 +53,20 @@ class EntryReaderTest {
     @ParameterizedTest(name = "{0}")
     @ValueSource(
             strings = {
-                "1001 0800", // the type after the term
-                "1001 1001", // the term twice
-                "2201 61 2201 61", // the data twice
-                "2201 61 1801", // the index after the data
-                "0803", // a type that is not known
-                "08 8080808010", // a type that is 0 in 32 bits only
-                "2801", // a field that is not known
-                "0a00", // the type as bytes
-                "10", // no term
-                "10 80", // half a term
-                "10 ffffffffffffffffffff01", // a term of 11 bytes
-                "2202 61", // data of 2 bytes, of which one is there
-                "2201 6162", // data of 1 byte, and one more
-                "22 ffffffffffffffffff01", // data of -1 bytes
+                "1001 0800", // type after term
+                "1001 1001", // duplicate term
+                "2201 61 2201 61", // duplicate data
+                "2201 61 1801", // index after data
+                "0803", // unknown type
+                "08 8080808010", // type that truncates to 0 in 32 bits
+                "2801", // unknown field
+                "0a00", // type with the wrong wire type
+                "10", // missing term value
+                "10 80", // truncated term
+                "10 ffffffffffffffffffff01", // 11-byte term
+                "2202 61", // truncated data
+                "2201 6162", // trailing byte after data
+                "22 ffffffffffffffffff01", // negative data length
                 "00"
             })
     void shouldLeaveToProtobufWhatIsWrittenInAnotherWay(String hex) {
@@ -127,7 +127,7 @@ class EntryReaderTest {
         return entry.build();
     }
 
-    /** Half of them. */
+    /** Flips one bit with a probability of 50%. */
     private static byte[] damaged(SplittableRandom random, byte[] bytes) {
         if (bytes.length > 0 && random.nextBoolean()) {
             bytes[random.nextInt(bytes.length)] ^= (byte) (1 << random.nextInt(Byte.SIZE));

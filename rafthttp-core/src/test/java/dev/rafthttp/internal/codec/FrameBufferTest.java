@@ -205,7 +205,7 @@ class FrameBufferTest {
 
     private void writeAll() {
         while (buffer.next() != null) {
-            // Taken, and so written.
+            // Discard the buffer, as if it had been written.
         }
         buffer.clear();
     }

@@ -19,17 +19,17 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What holds for the decoder of a stream, whatever bytes arrive:
+ * Checks a stream decoder's invariants for arbitrary input:
  *
  * <ul>
- *   <li>it fails as documented, or not at all;
- *   <li>it delivers the same, and fails the same, wherever the bytes are cut;
- *   <li>under tighter limits it delivers the same up to where they end the stream;
- *      <li>what it delivers can be encoded, and is then decoded to an equal message.
+ *   <li>It throws only documented exceptions.
+ *   <li>Its output and errors do not depend on how the input is split.
+ *   <li>With tighter limits, it delivers a prefix of the same output.
+ *   <li>Every delivered message survives an encode and decode round trip.
  * </ul>
  */
 final class FuzzedStream {
-    /** Four times what {@link MessageSize} says of the worst input, which is decoded four times. */
+    /** Four times the worst-case {@link MessageSize} estimate, because each input is decoded four times. */
     static final int ALLOCATED_PER_BYTE = 2_000;
 
     private static final FrameLimits WIDE = new FrameLimits(1 << 20);
@@ -39,10 +39,10 @@ final class FuzzedStream {
     private final Function<FrameLimits, FrameDecoder> newDecoder;
     private final Supplier<FrameEncoder> newEncoder;
 
-    /** Used again for every input, as a stream's writer does for every batch. */
+    /** Reused across inputs, as a stream writer reuses it across batches. */
     private final FrameBuffer buffer = new FrameBuffer();
 
-    /** How an input ended. */
+    /** The result of decoding one input. */
     private record Outcome(List<Frame> frames, @Nullable RaftTransportException error, boolean isAtBoundary) {
 
         boolean isLike(Outcome other) {
@@ -96,7 +96,7 @@ final class FuzzedStream {
         return new Outcome(sink.frames(), error, isAtBoundary);
     }
 
-    /** Some messages are held, as while Raft has no capacity: then the rest of the piece is given again. */
+    /** Simulates backpressure by pausing after some messages and then offering the remaining input again. */
     private static void decodeInPieces(byte[] input, FrameDecoder decoder, RecordingSink sink) {
         FrameSink holding = new FrameSink() {
             @Override
@@ -115,7 +115,7 @@ final class FuzzedStream {
             while (in.hasRemaining()) {
                 decoder.decode(in, holding);
             }
-            // A message that still refers to it comes out wrong.
+            // Overwrite the input to expose messages that still alias it.
             Arrays.fill(piece, (byte) 0xA5);
         }
     }

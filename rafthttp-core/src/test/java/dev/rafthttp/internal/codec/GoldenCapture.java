@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** One file of bytes that etcd wrote, and the JSON of what etcd was given to write; for the tests of the codecs. */
+/** Bytes captured from etcd, together with a JSON description of the messages that it encoded. */
 final class GoldenCapture {
     private final String name;
     private final byte[] bytes;
@@ -24,22 +24,22 @@ final class GoldenCapture {
         this.json = json;
     }
 
-    /** The captures of streams that etcd 3.4 wrote. */
+    /** Returns the stream captures from etcd 3.4. */
     static Stream<GoldenCapture> streams() {
         return GoldenStream.names(GoldenStream.FOLDERS.get(0)).map(GoldenCapture::load);
     }
 
-    /** The captures of streams that each version of etcd wrote. */
+    /** Returns the stream captures from all etcd versions. */
     static Stream<GoldenCapture> streamsOfAllVersions() {
         return ofAllVersions(GoldenStream::names);
     }
 
-    /** The captures of {@code POST /raft}. */
+    /** Returns the captures of {@code POST /raft}. */
     static Stream<GoldenCapture> posts() {
         return ofAllVersions(folder -> Stream.of(folder + "/raft"));
     }
 
-    /** The captures of {@code POST /raft/snapshot}. */
+    /** Returns the captures of {@code POST /raft/snapshot}. */
     static Stream<GoldenCapture> snapshots() {
         return ofAllVersions(folder -> Stream.of(folder + "/raft-snapshot"));
     }
@@ -48,12 +48,12 @@ final class GoldenCapture {
         return GoldenStream.FOLDERS.stream().flatMap(names).map(GoldenCapture::load);
     }
 
-    /** The smaller {@link #streams}, for tests whose work grows with the square of the size. */
+    /** Returns the small {@link #streams}, for tests with quadratic cost. */
     static Stream<GoldenCapture> shortStreams() {
         return streams().filter(capture -> capture.bytes.length < 4096);
     }
 
-    /** @param name {@code folder/name} */
+    /** Loads a capture, given as {@code directory/name}. */
     static GoldenCapture load(String name) {
         String text = new String(GoldenStream.read(name + ".json"), StandardCharsets.UTF_8);
         return new GoldenCapture(
@@ -70,21 +70,21 @@ final class GoldenCapture {
         return Long.parseUnsignedLong(json.get(end).getAsString());
     }
 
-    /** As the member that wrote the capture had it. */
+    /** Returns an encoder configured like the capture's sender. */
     FrameEncoder newEncoder() {
         return isMsgAppV2()
                 ? new MsgAppV2Encoder(id("local"), id("remote"), FrameLimits.DEFAULT)
                 : new MessageEncoder();
     }
 
-    /** As the member that read the capture had it. */
+    /** Returns a decoder configured like the capture's receiver. */
     FrameDecoder newDecoder() {
         return isMsgAppV2()
                 ? new MsgAppV2Decoder(id("remote"), id("local"), FrameLimits.DEFAULT)
                 : new MessageDecoder(FrameLimits.DEFAULT);
     }
 
-    /** The end of each frame, found without the decoder under test. */
+    /** Returns the end offset of each frame, computed independently of the decoder under test. */
     List<Integer> frameEnds() {
         ByteBuffer in = ByteBuffer.wrap(bytes);
         List<Integer> ends = new ArrayList<>();
@@ -112,24 +112,23 @@ final class GoldenCapture {
         return name;
     }
 
-    /** The whole description. */
     JsonObject json() {
         return json;
     }
 
-    /** What etcd was given to write on a stream, in the form of {@link GoldenJson}. */
+    /** Returns the messages of a stream capture in {@link GoldenJson} format. */
     JsonArray messages() {
         JsonArray messages = new JsonArray();
         json.getAsJsonArray("messages").forEach(each -> messages.add(GoldenJson.completed(each.getAsJsonObject())));
         return messages;
     }
 
-    /** What etcd was given to post, in the same form. */
+    /** Returns the message of a post capture in {@link GoldenJson} format. */
     JsonObject message() {
         return GoldenJson.completed(json.getAsJsonObject("message"));
     }
 
-    /** Whether our link heartbeats are those of this version; later versions write fewer fields. */
+    /** Returns whether this etcd version encodes link heartbeats as we do. Later versions write fewer fields. */
     boolean hasOurLinkHeartbeats() {
         return name.startsWith(GoldenStream.FOLDERS.get(0) + "/");
     }

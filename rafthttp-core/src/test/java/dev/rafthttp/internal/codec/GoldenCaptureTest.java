@@ -11,7 +11,7 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Holds the codecs to what etcd wrote. */
+/** Verifies the codecs against bytes captured from etcd. */
 class GoldenCaptureTest {
 
     @ParameterizedTest

@@ -16,14 +16,14 @@ import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
 
-/** Writes a message in the form of the captures' JSON. Captures differ in what they say of absent fields. */
+/** Converts messages to the captures' JSON format and normalizes absent fields, which differ between etcd versions. */
 final class GoldenJson {
-    /** Data above this is given by length and hash. */
+    /** Larger data is represented by its length and hash. */
     private static final int LARGE_BYTES = 64 << 10;
 
     private GoldenJson() {}
 
-    /** Adds to a message of a capture what the JSON of its version of etcd leaves out. */
+    /** Fills in the fields that the capture's etcd version omits. */
     static JsonObject completed(JsonObject captured) {
         JsonObject json = captured.deepCopy();
         if (!json.has("vote")) {

@@ -30,7 +30,7 @@ class GroupCodecTest {
 
     private final FrameBuffer buffer = new FrameBuffer();
 
-    /** Counts the messages, and keeps them by group if it is asked to. */
+    /** Counts delivered messages. */
     private static class Sink implements FrameDecoder.FrameSink {
         private int count;
 

@@ -16,11 +16,11 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ArgumentsSource;
 
-/** Gives anything to the decoders of both streams with groups. They deliver the same, and fail the same, wherever the bytes are cut. */
+/** Fuzzes the group decoder on both stream types. Output and errors must not depend on how the input is split. */
 public class GroupDecoderFuzzTest {
     private static final FrameLimits LIMITS = new FrameLimits(1 << 20);
 
-    /** For Jazzer, which {@code .ci/fuzz} runs. */
+    /** Jazzer entry point, run by {@code .ci/fuzz}. */
     public static void fuzzerTestOneInput(byte[] input) {
         Cost.check(input, 2 * FuzzedStream.ALLOCATED_PER_BYTE, bytes -> {
             for (boolean isMsgApp : List.of(true, false)) {

@@ -5,11 +5,11 @@ import dev.rafthttp.testkit.FuzzCorpus;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ArgumentsSource;
 
-/** Gives anything to the decoder of message streams. */
+/** Fuzzes the message stream decoder. */
 public class MessageDecoderFuzzTest {
     private static final FuzzedStream STREAM = new FuzzedStream(MessageDecoder::new, MessageEncoder::new);
 
-    /** For Jazzer, which {@code .ci/fuzz} runs. */
+    /** Jazzer entry point, run by {@code .ci/fuzz}. */
     public static void fuzzerTestOneInput(byte[] input) {
         Cost.check(input, FuzzedStream.ALLOCATED_PER_BYTE, STREAM::check);
     }

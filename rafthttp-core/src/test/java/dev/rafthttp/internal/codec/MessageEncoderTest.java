@@ -27,7 +27,6 @@ class MessageEncoderTest {
         assertThat(Wire.drain(buffer)).isEqualTo(ByteString.fromHex("0000000000000000"));
     }
 
-    /** As the capture of etcd has it, byte for byte. */
     @Test
     void shouldWriteWhatEtcdWritesWhenLinkHeartbeat() {
         GoldenCapture capture = GoldenCapture.load("golden/message-link-heartbeats");

@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MessageSizeTest {
     private static final int COUNT = 20_000;
 
-    /** Bytes that need many times as much memory when they are decoded. No message has fields 100 and above. */
+    /** Inputs that expand greatly when decoded. Field numbers from 100 up are unknown in every message. */
     static Stream<Arguments> amplifiers() throws IOException {
         return Stream.of(
                 Arguments.of("empty entries", repeated("3a00")),
@@ -82,7 +82,7 @@ class MessageSizeTest {
             }
         }
         out.flush();
-        // A voter takes two bytes where it stands alone, so that the state is parsed and not built.
+        // The unpacked case is re-serialized by protobuf, at two bytes per voter.
         SnapshotMetadata metadata = SnapshotMetadata.newBuilder()
                 .setConfState(ConfState.parseFrom(state.toByteString()))
                 .build();
@@ -93,7 +93,7 @@ class MessageSizeTest {
         return isPacked ? packed(state.toByteString()) : whole;
     }
 
-    /** Message.snapshot.metadata.conf_state, written by hand, since protobuf itself does not pack in proto2. */
+    /** Wraps raw bytes as Message.snapshot.metadata.conf_state, because protobuf does not pack proto2 fields itself. */
     private static ByteString packed(ByteString state) throws IOException {
         return field(9, field(2, field(1, state)));
     }
@@ -125,7 +125,7 @@ class MessageSizeTest {
 
         long held = heldBy(encoded);
         for (int again = 0; (held > estimate || held * 8 < estimate) && again < 9; again++) {
-            // Other threads of the test runner allocate and release too.
+            // Retry, because other test runner threads disturb the measurement.
             held = heldBy(encoded);
         }
         assertThat(estimate).as(what).isBetween(held, held * 8);
@@ -139,7 +139,7 @@ class MessageSizeTest {
                 .isLessThanOrEqualTo(MessageSize.maxHeapBytes(MessageSize.of(decoded)));
     }
 
-    /** The heap that a decoded message needs after a garbage collection. */
+    /** Measures the heap retained by a decoded message. */
     private static long heldBy(ByteString encoded) throws IOException {
         long before = used();
         Message[] messages = new Message[8];
@@ -235,7 +235,10 @@ class MessageSizeTest {
         }
     }
 
-    /** Where protobuf reads a message, the estimate is of all of it: another part in front makes it larger. */
+    /**
+     * Asserts that the estimate covers all of a parsable message: appending an entry must increase it by that entry's
+     * cost.
+     */
     private static void assertAllRead(ByteString bytes, long estimate) {
         try {
             Message.parseFrom(bytes);
@@ -274,7 +277,7 @@ class MessageSizeTest {
         Message message = sink.messages().get(0);
         ByteString kept = isEntry ? message.getEntries(0).getData() : message.getContext();
         assertThat(kept).isEqualTo(last);
-        // The buffer shares the array of the bytes.
+        // The buffer's capacity reveals the size of the backing array.
         assertThat(kept.asReadOnlyByteBuffer().capacity()).isLessThan(100);
     }
 }

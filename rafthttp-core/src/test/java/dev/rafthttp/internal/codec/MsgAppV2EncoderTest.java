@@ -31,7 +31,6 @@ class MsgAppV2EncoderTest {
     private final MsgAppV2Encoder encoder = new MsgAppV2Encoder(LEADER, FOLLOWER, FrameLimits.DEFAULT);
     private final MsgAppV2Decoder decoder = new MsgAppV2Decoder(FOLLOWER, LEADER, FrameLimits.DEFAULT);
 
-    /** Leads both ends to term 7 and index 10. */
     @BeforeEach
     void leadToTermSevenAndIndexTen() {
         assertThat(frameTypeOf(msgApp(7, 9).setLogTerm(6).addEntries(entry(7, 10))))
@@ -172,7 +171,7 @@ class MsgAppV2EncoderTest {
         assertThat(frameTypeOf(msgApp(7, 10))).isEqualTo(MsgAppV2Frame.APP_ENTRIES);
     }
 
-    /** Encodes a message, checks that it is decoded to an equal one, and returns the kind of its frame. */
+    /** Asserts that a message survives a round trip and returns its frame type. */
     private int frameTypeOf(Message.Builder builder) {
         Message message = builder.build();
         encoder.encode(message, buffer);

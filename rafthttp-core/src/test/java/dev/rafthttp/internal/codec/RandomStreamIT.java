@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Drives encoder and decoder against each other: over a million messages in all. */
+/** Round-trips more than a million random messages through the encoders and decoders. */
 @Tag("simulation")
 class RandomStreamIT {
     private static final int MESSAGES = 260_000;
@@ -54,7 +54,7 @@ class RandomStreamIT {
         assertThat(stream.exact).as("messages sent whole").isGreaterThan(MESSAGES / 20);
     }
 
-    /** One stream from an encoder to a decoder, which checks every message at its end. */
+    /** Connects an encoder to a decoder and verifies every decoded message. */
     private static final class Stream {
         private final long seed;
         private final SplittableRandom random;
@@ -64,7 +64,7 @@ class RandomStreamIT {
         private final FrameBuffer buffer = new FrameBuffer();
         private final RecordingSink sink = new RecordingSink();
 
-        /** Null is a link heartbeat. */
+        /** A null element represents a link heartbeat. */
         private final List<@Nullable Message> sent = new ArrayList<>();
 
         private int appEntries;
@@ -101,7 +101,8 @@ class RandomStreamIT {
                 sent.add(null);
             }
             encoder.encode(message, buffer);
-            // WIRE: on the message stream such a message means a link heartbeat, whatever else it says.
+            // WIRE: on the message stream, an unaddressed MsgHeartbeat is a link heartbeat regardless of its other
+            // fields.
             boolean isLinkHeartbeat = encoder instanceof MessageEncoder && MessageEncoder.isLinkHeartbeat(message);
             sent.add(isLinkHeartbeat ? null : message);
         }

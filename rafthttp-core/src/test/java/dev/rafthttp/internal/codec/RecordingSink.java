@@ -5,18 +5,14 @@ import dev.rafthttp.raftpb.Message;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Keeps what a decoder delivers, in order. */
+/** Records decoded frames in order. */
 final class RecordingSink implements FrameSink {
-    /** Stands for a link heartbeat among the frames. */
+    /** Placeholder for a link heartbeat. */
     private static final Frame LINK_HEARTBEAT = new Frame(Message.getDefaultInstance(), 0);
 
     private final List<Frame> frames = new ArrayList<>();
 
-    /**
-     * One delivery.
-     *
-     * @param bytes what the decoder said that the frame took
-     */
+    /** A decoded message and its encoded frame size. */
     record Frame(Message message, int bytes) {
 
         boolean isLinkHeartbeat() {

@@ -7,8 +7,8 @@ import java.util.Arrays;
 import java.util.SplittableRandom;
 
 /**
- * Feeds a decoder as a hostile network would: in slices of any size, in buffers of every kind, each of which is
- * overwritten as soon as the decoder has returned, so that a message that still refers to it comes out wrong.
+ * Feeds a decoder randomly sized slices in heap, direct and read-only buffers. Each buffer is overwritten after the
+ * call, to expose messages that still alias it.
  */
 final class SlicedInput {
     private static final int LARGEST_SLICE = 64 << 10;
@@ -33,7 +33,7 @@ final class SlicedInput {
         }
     }
 
-    /** Sizes of slices: a few are tiny, and most are like those that a socket brings. */
+    /** Returns a slice size: occasionally tiny, but usually typical of a socket read. */
     private int sliceSize() {
         return switch (random.nextInt(16)) {
             case 0 -> 1 + random.nextInt(8);

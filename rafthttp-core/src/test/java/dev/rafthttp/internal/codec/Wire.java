@@ -3,11 +3,11 @@ package dev.rafthttp.internal.codec;
 import com.google.protobuf.ByteString;
 import java.nio.ByteBuffer;
 
-/** Takes bytes out of a {@link FrameBuffer} as a stream's writer does. */
+/** Reads a {@link FrameBuffer} the way a stream writer does. */
 final class Wire {
     private Wire() {}
 
-    /** All that was put, which the buffer then forgets. */
+    /** Returns the buffer's content and clears it. */
     static ByteString drain(FrameBuffer buffer) {
         ByteString bytes = ByteString.EMPTY;
         for (ByteBuffer piece = buffer.next(); piece != null; piece = buffer.next()) {

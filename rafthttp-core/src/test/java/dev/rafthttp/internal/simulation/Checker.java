@@ -23,26 +23,34 @@ import java.util.function.LongPredicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Makes every message, and checks each that arrives: it is unaltered, at its addressee, in order, and there for the first time. */
+/**
+ * Creates all simulated messages and verifies that each delivery is intact, correctly addressed, in order and not a
+ * duplicate.
+ */
 final class Checker {
 
     static final ByteString DATA = randomBytes(200 << 10);
 
-    /** The threads that send. Only the messages of one thread have an order. */
+    /** The sending threads. Ordering is guaranteed only within one thread. */
     enum Sender {
         RAFT,
-        /** Sends while another thread is in the middle of something. */
+        /** Sends in the middle of another thread's step. */
         CONCURRENT,
         RELAY
     }
 
     /**
-     * @param lane the lane that its link has chosen
-     * @param missing how many of its copies have not arrived. Only a heartbeat of a group has more than one
+     * A sent message.
+     *
+     * @param lane the lane selected by the link
+     * @param missing the number of undelivered copies; only group heartbeats have more than one
      */
     private record Sent(Message message, long group, Link link, Sender sender, Lane lane, AtomicInteger missing) {}
 
-    /** Messages that stay in order. MsgApp and MsgProp are both bulk, but proposals wait in a queue of their own at the receiver. In a group, all of a lane do. */
+    /**
+     * Identifies a sequence of messages that must be delivered in order. Ungrouped messages are also keyed by type,
+     * because the receiver queues proposals separately. Grouped messages are ordered across the whole lane.
+     */
     private record Order(
             Link link,
             long group,
@@ -52,7 +60,7 @@ final class Checker {
 
     private final World world;
 
-    /** By their numbers, which they carry as {@code commit}. */
+    /** Indexed by message number, which is stored in the {@code commit} field. */
     private final List<Sent> sent = new ArrayList<>();
 
     private final Map<Order, Integer> last = new HashMap<>();
@@ -65,7 +73,7 @@ final class Checker {
         this.world = world;
     }
 
-    /** The first half can be compressed, and the second cannot. */
+    /** Returns data whose first half is compressible and whose second half is not. */
     private static ByteString randomBytes(int size) {
         byte[] bytes = new byte[size];
         new SplittableRandom(1).nextBytes(bytes);
@@ -75,12 +83,12 @@ final class Checker {
         return ByteString.copyFrom(bytes);
     }
 
-    /** @param maxBytes of its entry's data */
+    /** Creates an ungrouped message with fewer than {@code maxBytes} bytes of entry data. */
     Message newMessage(Link link, Sender sender, int maxBytes) {
         return newMessage(link, Envelope.NO_GROUP, sender, maxBytes);
     }
 
-    /** A message of a group, and the same heartbeat several times. */
+    /** Creates a group message. A heartbeat may be returned twice. */
     List<Envelope> newEnvelopes(Link link, long group, int maxBytes) {
         Message message = newMessage(link, group, Sender.RAFT, maxBytes);
         int copies = message.getType() == MessageType.MsgHeartbeat ? 1 + world.random.nextInt(2) : 1;
@@ -101,7 +109,7 @@ final class Checker {
             case 0, 1 -> message.setType(MessageType.MsgHeartbeat);
             case 2 -> message.setType(MessageType.MsgProp).addEntries(entry);
             default -> {
-                // Mostly one after the other, which takes the compact frame.
+                // Indexes are usually consecutive, which selects the compact frame.
                 long index = nextIndex.merge(List.of(link, group), world.chance(8) ? 5L : 1L, Long::sum);
                 message.setType(MessageType.MsgApp)
                         .setLogTerm(1)
@@ -115,7 +123,7 @@ final class Checker {
         return built;
     }
 
-    /** The number that the next message gets. */
+    /** Returns the number of the next message. */
     int nextNumber() {
         return sent.size();
     }
@@ -147,7 +155,7 @@ final class Checker {
         }
     }
 
-    /** A compact frame does not say which fields were set to their defaults. */
+    /** Sets default values explicitly, because compact frames do not preserve field presence. */
     private static Message withDefaults(Message message) {
         return message.toBuilder()
                 .setLogTerm(message.getLogTerm())
@@ -158,12 +166,12 @@ final class Checker {
                 .build();
     }
 
-    /** Requires that all messages from a number on have arrived. */
+    /** Requires that all messages numbered {@code from} or higher were delivered. */
     void requireArrived(int from) {
         requireArrived(from, group -> true);
     }
 
-    /** The same for some groups. */
+    /** Like {@link #requireArrived(int)}, but only for the matching groups. */
     void requireArrived(int from, LongPredicate groups) {
         IntStream.range(from, sent.size())
                 .filter(number -> sent.get(number).missing.get() > 0 && groups.test(sent.get(number).group))
@@ -179,12 +187,12 @@ final class Checker {
                 + given.link.owner.id + " to " + given.link.to;
     }
 
-    /** How many messages of a sender a receiver has acknowledged, and then dropped and counted itself. */
+    /** Returns the counter of messages that the receiver acknowledged but then dropped from its backlog. */
     AtomicInteger droppedFromBacklog(MemberId sender, MemberId receiver) {
         return droppedFromBacklogs.computeIfAbsent(List.of(sender, receiver), any -> new AtomicInteger());
     }
 
-    /** A link has to be checked after this step. */
+    /** Marks a link for checking after the current step. */
     void changed(Link link) {
         changed.add(link);
     }
@@ -196,7 +204,7 @@ final class Checker {
         }
     }
 
-    /** Notes that a case has occurred, so that a test can tell that the simulation reaches it. */
+    /** Records a scenario, so that tests can assert that the simulation covers it. */
     void saw(String what) {
         seen.add(what);
     }

@@ -18,10 +18,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The snapshot folder of one process, in memory. Its methods throw {@link UncheckedIOException}. */
+/** One process's in-memory snapshot directory. Methods throw {@link UncheckedIOException}. */
 final class Disk {
 
-    /** Less than some snapshots. */
+    /** Too small for the larger snapshots. */
     private static final long SMALL_QUOTA = 160 << 10;
 
     final FileSnapshotStore store;
@@ -57,7 +57,7 @@ final class Disk {
         });
     }
 
-    /** A copy of the files as they are now, as a kill leaves them; or a power cut, which shortens or damages them. */
+    /** Returns a copy of the disk as a crash would leave it. A power cut also truncates or corrupts files. */
     Disk afterCrash(boolean isPowerCut) {
         Disk next = new Disk(world);
         for (Path file : files()) {
@@ -72,7 +72,7 @@ final class Disk {
         return next;
     }
 
-    /** Opens data that takes space until it is closed. */
+    /** Opens an unlinked file with the given data. It occupies disk space until closed, which exposes leaks. */
     FileChannel open(ByteString data) {
         return unchecked(() -> {
             Path file = Files.write(root.resolve("data"), data.toByteArray());
@@ -82,7 +82,7 @@ final class Disk {
         });
     }
 
-    /** Reads stored snapshot data, and deletes it. */
+    /** Reads and deletes a stored snapshot. */
     ByteString claim(SnapshotMetadata metadata) {
         return unchecked(() -> {
             byte[] bytes = Files.readAllBytes(store.path(new Key(0, metadata.getTerm(), metadata.getIndex())));
@@ -91,7 +91,7 @@ final class Disk {
         });
     }
 
-    /** Returns how many bytes were still in use, also by files that are deleted and open. */
+    /** Closes the disk and returns the bytes still in use, including deleted files that are still open. */
     long close() {
         return unchecked(() -> {
             FileStore space = Files.getFileStore(root);

@@ -27,7 +27,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** One real {@link Peer}, from when it is added until it is removed, and the account of everything that was sent through it. */
+/** Wraps one real {@link Peer} for its lifetime and accounts for every message sent through it. */
 final class Link implements PeerListener {
 
     final Member owner;
@@ -38,7 +38,7 @@ final class Link implements PeerListener {
     private final World world;
     private final Checker checker;
 
-    /** Messages that the peer has been given. */
+    /** Number of messages passed to the peer. */
     private long offered;
 
     private long snapshotsUnderWay;
@@ -48,14 +48,17 @@ final class Link implements PeerListener {
     private boolean waitsForSpace;
     long lostStreams;
 
-    /** Posts that the receiver's Raft has taken. */
+    /** Number of posts accepted by the receiver's Raft. */
     long acceptedPosts;
 
     private long arrived;
     private boolean hasDoubts;
     private boolean hasGroups;
 
-    /** Without proposals, which a receiver confirms while they still wait for its Raft, and without snapshots. */
+    /**
+     * Messages neither delivered nor dropped. Excludes snapshots, and proposals, which are acknowledged while still
+     * queued.
+     */
     private long unexplained;
 
     Link(World world, Network network, Checker checker, Member owner, MemberId to, Dialect dialect) {
@@ -85,7 +88,7 @@ final class Link implements PeerListener {
                 .whenComplete((done, failure) -> snapshotsUnderWay--);
     }
 
-    /** Sends a message, or queues it for the next flush. */
+    /** Queues a message and optionally flushes it. */
     void send(Message message, boolean flush) {
         offered(message);
         if (flush) {
@@ -104,7 +107,7 @@ final class Link implements PeerListener {
         envelopes.forEach(peer::flush);
     }
 
-    /** As a relay sends: one message at a time, which waits while the queue is full. */
+    /** Sends like a relay: one message at a time, waiting while the queue is full. */
     void sendWithBackpressure(Supplier<Message> next) {
         if (!waitsForSpace) {
             waitsForSpace = true;
@@ -120,7 +123,7 @@ final class Link implements PeerListener {
         checker.changed(this);
     }
 
-    /** The receiver's Raft has been given a message. */
+    /** Records that a message was delivered to the receiver's Raft. */
     void arrived(Message message) {
         arrived++;
         unexplained -= countOf(message.getType());
@@ -134,7 +137,10 @@ final class Link implements PeerListener {
         hasDoubts = false;
     }
 
-    /** In etcd's dialect, a message that is half written when its stream is renewed is in doubt. Nothing else may be without a fault. */
+    /**
+     * Returns whether loss is allowed without a fault. This happens only in etcd's dialect, where renewing a stream
+     * leaves a partially written message in doubt.
+     */
     boolean mayHaveLost() {
         return hasDoubts && peer.dialect() == Dialect.ETCD;
     }
@@ -201,7 +207,9 @@ final class Link implements PeerListener {
         owner.interleave();
     }
 
-    /** What holds after every step: each message is in exactly one place, and no queue is above its bounds. */
+    /**
+     * Checks the per-step invariants: every message is counted exactly once, and all queues are within their limits.
+     */
     void check() {
         Map<Lane, LaneStatus> lanes = peer.status().lanes();
         long accounted = dropped - refusedPosts;
@@ -221,14 +229,14 @@ final class Link implements PeerListener {
         }
         long posts = Objects.requireNonNull(lanes.get(Lane.PIPELINE)).inFlight();
         require(posts <= owner.config.capacities().pipelineInFlight(), "too many posts are in flight");
-        // A post that has left the queue counts as sent only when it has a connection.
+        // A dequeued post is not counted as sent until it has a connection.
         require(
                 accounted <= offered && offered - accounted <= posts + snapshotsUnderWay,
                 "offered is not queued + sent + dropped");
         require(openStreams >= 0 && openStreams <= 2, "listeners have not been told of each stream once");
     }
 
-    /** Whether all streams are open, and no message or snapshot waits. */
+    /** Returns whether all streams are open and no messages or snapshots are pending. */
     boolean isIdle() {
         return Stream.of(StreamType.values())
                         .allMatch(type ->
@@ -237,7 +245,7 @@ final class Link implements PeerListener {
                 && peer.status().snapshots().isEmpty();
     }
 
-    /** What holds when the link is closed and everything has ended. */
+    /** Checks the final invariants after the link is closed and all work has finished. */
     void checkClosed() {
         check();
         long sent = 0;
@@ -263,7 +271,7 @@ final class Link implements PeerListener {
         require(
                 acceptedPosts <= posts.delivered() + posts.inDoubt(),
                 "more posts arrived than are delivered or in doubt");
-        // etcd's dialect confirms nothing, so what is lost on its streams is not counted.
+        // etcd's dialect has no acknowledgements, so losses on its streams are not counted.
         if (peer.dialect() == Dialect.PUSH) {
             require(arrived <= settled - refusedPosts, "more messages arrived than are delivered or in doubt");
             require(sent == settled, "sent is not delivered + refused + in doubt");

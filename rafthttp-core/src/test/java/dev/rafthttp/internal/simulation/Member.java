@@ -33,10 +33,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/** One process of a member, from its start until it ends: its links, and a Raft node that is slow at times. */
+/** One incarnation of a member: its links and a simulated Raft node that is occasionally slow. */
 final class Member implements RaftCallback {
 
-    /** The group whose Raft takes nothing while {@link #stall} is incomplete. */
+    /** The group that accepts no messages until {@link #stall} completes. */
     static final long STALLED_GROUP = 1;
 
     final MemberId id;
@@ -48,27 +48,27 @@ final class Member implements RaftCallback {
 
     CompletableFuture<Void> stall = CompletableFuture.completedFuture(null);
 
-    /** Stands for the files of TLS. */
+    /** Generation of the simulated TLS files. */
     int certificates;
 
-    /** When Raft was told that a peer is unreachable. */
+    /** Times of the unreachable reports. */
     final List<Long> unreachable = new ArrayList<>();
 
     /** The peers that were reported as unreachable. */
     final Set<MemberId> unreachablePeers = new TreeSet<>();
 
-    /** The groups that were told of drops. */
+    /** Groups that received a drop report. */
     final Set<Long> droppedGroups = new TreeSet<>();
 
     final SnapshotScheduler snapshotScheduler;
 
-    /** Null if it takes none. */
+    /** Null if this member does not support uploads. */
     @Nullable Uploads uploads;
 
-    /** Until it is completed, Raft takes no snapshot. */
+    /** Raft accepts no snapshots until this future completes. */
     CompletableFuture<Void> snapshotStall = CompletableFuture.completedFuture(null);
 
-    /** The requests of uploads that have no response yet. */
+    /** Number of upload requests awaiting a response. */
     int heldRequests;
 
     private final World world;
@@ -99,7 +99,7 @@ final class Member implements RaftCallback {
         this.snapshotScheduler = new SnapshotScheduler(config, host);
     }
 
-    /** Only the members of histories with snapshots have a disk. */
+    /** Attaches a disk. Used only in runs with snapshots. */
     void mount(Disk mounted, boolean takesUploads) {
         disk = mounted;
         uploads = takesUploads ? startUploads() : null;
@@ -168,21 +168,24 @@ final class Member implements RaftCallback {
         }
     }
 
-    /** Raft takes its time with messages, for so long; or, as without a leader, only with proposals. */
+    /**
+     * Delays message processing for the given time. In half of the cases only proposals are delayed, as without a
+     * leader.
+     */
     void slowDown(long nanos) {
         slowUntil = world.now() + nanos;
         holdsOnlyProposals = world.chance(2);
     }
 
-    /** Whether other threads send at the points of {@link #interleave}. */
+    /** Enables or disables concurrent sends in {@link #interleave}. */
     void setInterleaving(boolean on) {
         interleaves = on;
     }
 
-    /** A point in the middle of a step at which another thread may send. */
+    /** Occasionally sends a message in the middle of a step, simulating another thread. */
     void interleave() {
         if (interleaves && !links.isEmpty() && world.chance(12)) {
-            // One such thread, whose messages have an order.
+            // Prevent nesting, so that the concurrent messages form one ordered sequence.
             interleaves = false;
             Link link = world.anyOf(links());
             link.send(checker.newMessage(link, Checker.Sender.CONCURRENT, 100), true);

@@ -44,22 +44,22 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** What the client and server modules do for a peer, without HTTP: it dials streams in both dialects, and posts. */
+/** Replaces the client and server modules without HTTP: dials streams in both dialects and sends posts. */
 final class Network {
 
     private final World world;
     private final Checker checker;
     private final Function<MemberId, Member> members;
 
-    /** The ends of streams that a process knows of. */
+    /** Stream sockets known to their owning process. */
     private final List<Socket> sockets = new ArrayList<>();
 
-    /** What stands before a member. */
+    /** The kind of proxy in front of a member. */
     enum Proxy {
         NONE,
-        /** Lets no push stream pass, as nginx. */
+        /** Buffers requests and therefore blocks push streams, like nginx. */
         BUFFERING,
-        /** Ends each push stream at {@link #PROXY_MAX_AGE}, as Traefik. */
+        /** Resets each push stream after {@link #PROXY_MAX_AGE}, like Traefik. */
         AGING
     }
 
@@ -68,10 +68,10 @@ final class Network {
     private final ReplayingProxy proxy;
     private final Map<MemberId, Proxy> proxies = new HashMap<>();
 
-    /** The streams of batches that are open at their senders. */
+    /** Batch streams that are open on the sending side. */
     private final Set<DialledStream> batches = new HashSet<>();
 
-    /** The posts of batches that began in a partition. Their streams are dead, and do not know it yet. */
+    /** Batch posts started during a partition. Their streams are dead but have not timed out yet. */
     private final List<Socket> silencedPosts = new ArrayList<>();
 
     private long distance;
@@ -80,7 +80,7 @@ final class Network {
     private long partitionEnd;
     private long isolated;
 
-    /** @param members gives the latest process of a member */
+    /** Creates a network that looks up each member's current process in {@code members}. */
     Network(World world, Checker checker, Function<MemberId, Member> members) {
         this.checker = checker;
         this.world = world;
@@ -101,12 +101,12 @@ final class Network {
         return proxies.getOrDefault(member, Proxy.NONE);
     }
 
-    /** Adds to the time in each direction, for new connections. */
+    /** Sets the additional one-way latency of new connections. */
     void setDistance(long nanos) {
         distance = nanos;
     }
 
-    /** Whether every push stream carries groups. Otherwise none does. */
+    /** Sets whether all push streams, or none, use the groups extension. */
     void setHasGroups(boolean has) {
         hasGroups = has;
     }
@@ -115,12 +115,12 @@ final class Network {
         return losesPosts;
     }
 
-    /** Whether the posts of batches and snapshots, or their responses, are lost or damaged now and then. */
+    /** Sets whether batch and snapshot posts and their responses are occasionally lost or corrupted. */
     void setLosesPosts(boolean loses) {
         losesPosts = loses;
     }
 
-    /** How many ends of streams are open, if a stream of batches has two. */
+    /** Returns the number of open stream endpoints, counting two per batch stream. */
     int openEnds() {
         return sockets().size() + 2 * batches.size();
     }
@@ -129,7 +129,7 @@ final class Network {
         return silencedPosts.stream().anyMatch(Socket::isOpen);
     }
 
-    /** Nothing reaches a member or leaves it for some time. Its connections never recover. */
+    /** Partitions a member for the given time. The affected connections never recover. */
     void isolate(Member member, long nanos) {
         isolated = member.id.value();
         partitionEnd = world.now() + nanos;
@@ -145,7 +145,7 @@ final class Network {
         }
     }
 
-    /** @param request runs at the server, unless nobody listens there */
+    /** Opens a connection and runs {@code request} on the server, if the server is running. */
     Socket connect(Member client, MemberId server, Consumer<Socket> request) {
         Socket near = Socket.connect(
                 world,
@@ -164,7 +164,7 @@ final class Network {
         return near;
     }
 
-    /** Passes a finite request that has reached the far end of its connection to the member there. */
+    /** Forwards a non-streaming request from the server-side socket to its member. */
     void pass(Socket far, ReplayingProxy.Exchange exchange) {
         proxy.pass(exchange, far.owner, losesPosts, response -> {
             if (far.isOpen()) {
@@ -254,7 +254,7 @@ final class Network {
         };
     }
 
-    /** Each end may have TLS, since a proxy may terminate it, and some readers do not know {@code full-acks}. */
+    /** Chooses TLS independently for each side, since a proxy may terminate it. Some readers lack {@code full-acks}. */
     private Extensions negotiate(Member writer, Member reader) {
         Extensions offer = Extensions.offer(writer.config, world.chance(3));
         List<String> offered = new ArrayList<>(tokens(offer));
@@ -300,7 +300,7 @@ final class Network {
         private @Nullable Socket socket;
         boolean granted;
 
-        /** Closes what the peer has made of the stream; null until it is open. */
+        /** Closes the peer's side of the stream. Null until the stream is open. */
         private @Nullable Consumer<Throwable> accepted;
 
         Dial(Member client, Peer peer, StreamType type, Listener listener) {
@@ -310,7 +310,7 @@ final class Network {
             this.listener = listener;
         }
 
-        /** At the server, whose peer the client is. */
+        /** Handles the request on the server. {@code sender} is the server's peer object for the client. */
         abstract void serve(Socket far, Peer sender);
 
         Socket near() {
@@ -381,7 +381,7 @@ final class Network {
                 peer.incarnation().set(far.owner.instance);
                 attach(agreed);
             });
-            // A stream that has ended properly leaves its connection open for the last acknowledgement.
+            // After a graceful end, the connection remains open for the final acknowledgement.
             boolean[] released = {false};
             InboundStream connection = new InboundStream() {
                 @Override
@@ -486,7 +486,7 @@ final class Network {
                 silencedPosts.add(near);
             }
             if (losesPosts && world.chance(15)) {
-                // Before or after the batch has arrived.
+                // The reset may occur before or after the batch arrives.
                 world.after(world.random.nextLong(5 * World.MILLIS), near::reset);
             }
             return () -> near.close(new IOException("aborted"));

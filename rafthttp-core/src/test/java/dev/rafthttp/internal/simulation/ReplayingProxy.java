@@ -18,11 +18,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries finite requests to a member. While faults are enabled, it also delays them, repeats them, and responds with a
- * gateway error of its own. The receiving side does what the server module's {@code ReplayGuard} does.
+ * Forwards non-streaming requests to a member. While faults are enabled, it also delays and duplicates requests and
+ * returns gateway errors. The receiving side mirrors the server module's {@code ReplayGuard}.
  */
 final class ReplayingProxy {
-    /** Longer than streams, peers and processes last between faults. */
+    /** Longer than the typical lifetime of a stream, peer or process between faults. */
     private static final long MAX_DELAY = 2 * World.SECONDS;
 
     private final World world;
@@ -30,11 +30,11 @@ final class ReplayingProxy {
     private final Function<MemberId, Member> members;
 
     /**
-     * One request. Responses are tasks that run at its sender.
+     * One request. A response is modeled as a task that runs on the sender.
      *
-     * @param expectedInstance the only process that may accept it; null for any
-     * @param handler handles it at a member, and supplies the response
-     * @param inDoubt handles an error response that does not tell whether the request was accepted
+     * @param expectedInstance the only process allowed to accept the request, or null for any
+     * @param handler handles the request on a member and supplies the response
+     * @param inDoubt handles an error response that leaves the outcome unknown
      */
     record Exchange(
             RequestHistory.RequestId id,
@@ -48,7 +48,7 @@ final class ReplayingProxy {
         this.members = members;
     }
 
-    /** Passes a request to a member, and at most one response back. */
+    /** Forwards a request to a member and returns at most one response. */
     void pass(Exchange exchange, Member server, boolean hasFaults, Consumer<Runnable> respond) {
         if (!hasFaults || !world.chance(8)) {
             serve(exchange, server, respond);
@@ -76,7 +76,7 @@ final class ReplayingProxy {
 
     private void serveLater(Exchange exchange, Member first) {
         world.after(world.random.nextLong(world.chance(2) ? 20 * World.MILLIS : MAX_DELAY), () -> {
-            // The guarantee spans a restart only for requests that name the process.
+            // Duplicates are detected across a restart only if the request names the process.
             Member server = exchange.expectedInstance == null ? first : members.apply(first.id);
             server.host.execute(() -> {
                 if (server.isRunning()) {

@@ -30,24 +30,28 @@ import java.util.stream.IntStream;
 import org.slf4j.LoggerFactory;
 
 /**
- * One history of a cluster, which its seed decides. It has four phases:
+ * One deterministic run of a cluster, generated from a seed. A run has four phases:
  *
  * <ol>
- *   <li>Messages flow while faults happen. {@link Checker} and {@link Link#check} hold after every step, in all phases.
- *   <li>The faults end. Every lane must get a stream again and empty its queue, and no other connection may stay open.
- *   <li>Every message must arrive, sooner than a link heartbeat could push it out, and also while streams are renewed. A
- *       snapshot must arrive, also while other peers stall theirs. A group whose Raft takes nothing must hold up no other.
- *   <li>Everything is closed. Each message must be accounted for, and no memory, compressor, connection, timer or file may be left.
+ *   <li>Send messages while injecting faults. {@link Checker} and {@link Link#check} verify invariants after every
+ *       step, in all phases.
+ *   <li>Stop the faults. Every lane must reconnect and drain its queue, and all other connections must close.
+ *   <li>Send without faults. Every message must arrive before a link heartbeat could flush it, even during stream
+ *       renewal. A stalled peer must not block snapshots to others, and a stalled group must not block other groups.
+ *   <li>Close everything. Every message must be accounted for, and no memory, compressor, connection, timer or file
+ *       may leak.
  * </ol>
  */
 final class Simulation {
 
     private static final long FAULTS_NANOS = 3 * World.SECONDS;
 
-    /** The longest fault, a stream timeout, and dials with the longest patience and pause. */
+    /** Covers the longest fault, a stream timeout, and redials at the maximum timeout and backoff. */
     private static final long RECOVERY_NANOS = 60 * World.SECONDS;
 
-    /** The transport logs an error only for a bug. The simulation that runs on a thread takes it for a violation. */
+    /**
+     * The simulation running on this thread. The transport logs at ERROR only for bugs, so such a line is a violation.
+     */
     private static final ThreadLocal<World> RUNNING = new ThreadLocal<>();
 
     private final World world;
@@ -64,10 +68,10 @@ final class Simulation {
     private boolean hasGroups;
     private final CountedDeflate compression = new CountedDeflate();
 
-    /** By the bits of the two members' IDs. */
+    /** Keyed by a bit mask of the two member IDs. */
     private final Map<Long, Dialect> dialects = new HashMap<>();
 
-    /** What a history has come to: its fingerprint, and the cases that it has reached. */
+    /** The fingerprint of a run and the scenarios that it covered. */
     record Result(long fingerprint, Set<String> seen) {}
 
     private Simulation(long seed) {
@@ -77,12 +81,12 @@ final class Simulation {
         network = new Network(world, checker, this::member);
     }
 
-    /** @throws AssertionError with the seed, if a guarantee is violated */
+    /** Runs the simulation. Throws an {@link AssertionError} that includes the seed if a guarantee is violated. */
     static Result run(long seed) {
         return run(seed, Simulation::run);
     }
 
-    /** Another history: no fault, but a long link that loses packets, and at the end a peer that stops. */
+    /** Runs a scenario with a lossy high-latency link and no other faults, then partitions one member. */
     static Result runOverWan(long seed) {
         return run(seed, Simulation::overWan);
     }
@@ -103,7 +107,7 @@ final class Simulation {
         }
     }
 
-    /** Makes errors in the log violations, until the result is closed. Other lines are logged only for a replay. */
+    /** Treats ERROR lines as violations until the result is closed. Lower levels are logged only during a replay. */
     static AutoCloseable watchLog(boolean isReplay) {
         Logger logger = (Logger) LoggerFactory.getLogger("dev.rafthttp");
         AppenderBase<ILoggingEvent> errors = new AppenderBase<>() {
@@ -136,9 +140,9 @@ final class Simulation {
         hasDefaultTimeouts = true;
         hasCompression = world.chance(4);
         start(3);
-        // The prober is part of the client module.
+        // Fake a probe result, because the prober is in the client module.
         allLinks.forEach(link -> link.peer.stats().probed(new PeerStatus.ProbeStatus(true, roundTrip, 0)));
-        // The first round trips have been measured by then.
+        // Allow time for the first round-trip measurements.
         pass(20 * World.SECONDS);
         allLinks.forEach(link -> link.lostStreams = 0);
         int first = checker.nextNumber();
@@ -146,7 +150,7 @@ final class Simulation {
             Link link = world.anyOf(allLinks);
             link.send(checker.newMessage(link, Checker.Sender.RAFT, 100), true);
             if (second % 10 == 0) {
-                // A segment is lost up to three times, and TCP doubles its timeout each time.
+                // Simulate up to three retransmissions, with TCP's timeout doubling each time.
                 world.anyOf(network.sockets()).stall((roundTrip + 200 * World.MILLIS) * world.anyOf(List.of(1, 3, 7)));
             }
             pass(World.SECONDS);
@@ -176,7 +180,7 @@ final class Simulation {
     }
 
     private void run() {
-        // Only some histories, because the data takes time to hash.
+        // Enable snapshots in only some runs, because hashing their data is slow.
         hasSnapshots = world.chance(3);
         hasCompression = world.chance(4);
         hasQuietStreams = world.chance(3);
@@ -215,11 +219,11 @@ final class Simulation {
                 .concurrentSnapshots(1 + world.random.nextInt(3))
                 .proxiedStreamAge(Network.PROXY_MAX_AGE.minusSeconds(1));
         if (!hasDefaultTimeouts) {
-            // Shorter than the faults.
+            // Use timeouts shorter than the longest faults.
             config.streamTimeout(Duration.ofSeconds(2)).pullStreams(Duration.ofSeconds(2), Duration.ofMillis(100));
         }
         if (hasQuietStreams && !world.chance(4)) {
-            // The shortest with which a member agrees to be quiet.
+            // The shortest timeout that permits the quiet extension.
             config.streamTimeout(Duration.ofSeconds(5));
         }
         if (hasCompression && !world.chance(4)) {
@@ -252,7 +256,7 @@ final class Simulation {
     private void withFaults() {
         members.forEach(member -> member.setInterleaving(true));
         network.setLosesPosts(true);
-        // Traffic and faults gather on few members, so that they meet.
+        // Concentrate traffic and faults on a few members, so that they coincide.
         List<MemberId> busy = List.of(world.anyOf(members).id, world.anyOf(members).id);
         for (int i = 0; i < 60; i++) {
             long time = world.random.nextLong(FAULTS_NANOS);
@@ -284,7 +288,7 @@ final class Simulation {
         return members.get((int) id.value() - 1);
     }
 
-    /** Sends a snapshot, and often aims a fault at one of its ends. */
+    /** Sends a snapshot and often injects a fault at its sender or receiver. */
     private void snapshot(MemberId from, MemberId to) {
         member(from).links().stream().filter(link -> link.to.equals(to)).forEach(snapshots::sendAny);
         world.after(world.random.nextLong(world.chance(2) ? 30 * World.MILLIS : 100 * World.MILLIS), () -> {
@@ -311,7 +315,7 @@ final class Simulation {
 
     private void burst(Link link, int count, int maxBytes) {
         if (hasGroups && !world.chance(4)) {
-            // More groups than the smallest table has slots.
+            // 1000 groups overflow the smallest slot table.
             int groups = world.chance(4) ? 1000 : 3;
             IntStream.range(0, count)
                     .forEach(i -> link.send(checker.newEnvelopes(link, 1L + world.random.nextInt(groups), maxBytes)));
@@ -345,7 +349,7 @@ final class Simulation {
             case 0 -> member.host.suspend(nanos);
             case 1, 2 -> {
                 member.slowDown(nanos);
-                // More than its queue of proposals may hold.
+                // Send enough to overflow the receiver's proposal queue.
                 near.links().stream()
                         .filter(link -> link.to.equals(member.id) && world.chance(4))
                         .forEach(link -> IntStream.range(0, 30)
@@ -362,7 +366,7 @@ final class Simulation {
         switch (world.random.nextInt(7)) {
             case 0 -> socket.stall(nanos);
             case 1 -> socket.silence();
-            // Half open: the other end does not notice.
+            // Half-open connection: the other end does not notice.
             case 2 -> socket.reset();
             case 3, 4 -> {
                 socket.flipBit();
@@ -380,7 +384,7 @@ final class Simulation {
             return;
         }
         if (world.chance(2)) {
-            // The machine is gone, and has closed nothing.
+            // Simulate a machine failure, which leaves connections unclosed.
             network.isolate(member, downNanos);
         }
         Optional<Disk> left = hasSnapshots ? Optional.of(member.disk().afterCrash(world.chance(3))) : Optional.empty();
@@ -475,12 +479,14 @@ final class Simulation {
         checker.requireArrived(first);
     }
 
-    /** A group harms only itself: one stalls, floods and sends messages that are too large, beside two healthy ones. */
+    /**
+     * Verifies group isolation: one group stalls, floods and sends oversized messages while two others stay healthy.
+     */
     private void withMisbehavingGroup() {
         Member sender = world.anyOf(members);
         Link link = world.anyOf(sender.links());
         Member receiver = member(link.to);
-        // The smallest budget cannot hold the largest blocks, whoever fills them.
+        // The smallest budget is too small for the largest blocks, regardless of the group.
         if (link.peer.dialect() != Dialect.PUSH || receiver.received.maxBytes() < 1 << 20) {
             return;
         }
@@ -520,8 +526,8 @@ final class Simulation {
     }
 
     /**
-     * From the member that has sent the others, if it can, so that a slot that was not given back shows. Its other peers
-     * take no snapshot meanwhile, which must not hold this one up.
+     * Verifies that a snapshot completes while the sender's other peers stall theirs. Uses the link that sent the most
+     * snapshots, to expose leaked slots.
      */
     private void snapshotWithoutFaults() {
         List<Link> uploading = members.stream()
@@ -573,7 +579,7 @@ final class Simulation {
         world.failIfViolated();
     }
 
-    /** Only partial files may be left, and these only until a process finds them too old. */
+    /** Verifies that only partial files remain, and that a new process deletes them once they expire. */
     private void expireFiles() {
         pass(3_600 * World.SECONDS);
         for (Member member : allProcesses) {

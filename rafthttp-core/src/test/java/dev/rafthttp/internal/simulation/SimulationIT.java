@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The long run of the simulation: {@code -Dsimulation.seeds=N} histories, from {@code -Drafthttp.seed} on, on all processors. */
+/** Runs {@code -Dsimulation.seeds=N} simulations in parallel, starting at {@code -Drafthttp.seed}. */
 @Tag("simulation")
 class SimulationIT {
 

@@ -10,7 +10,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-/** A few seconds of the simulation. {@code -Drafthttp.seed=N} replays one history, with its log. */
+/** Runs the simulation for a few seconds. {@code -Drafthttp.seed=N} replays one run with debug logging. */
 class SimulationTest {
 
     private static final int SEEDS = 200;

@@ -27,7 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
-/** What the client and server modules do for the snapshots to one peer, with the faults of the network and of proxies. */
+/** Replaces the client and server modules for snapshot requests to one peer, and injects network and proxy faults. */
 final class SnapshotRequests implements SnapshotClient {
 
     private final World world;
@@ -35,7 +35,7 @@ final class SnapshotRequests implements SnapshotClient {
     private final Member client;
     private final MemberId server;
 
-    /** The limit of a proxy on the way. */
+    /** Body size limit of a simulated proxy. */
     private final int maxBodyBytes;
 
     SnapshotRequests(World world, Network network, Member client, MemberId server) {
@@ -72,7 +72,7 @@ final class SnapshotRequests implements SnapshotClient {
             this.outcome = outcome;
             near = network.connect(client, server, far -> pass(far, request));
             near.onClose(cause -> end(() -> outcome.failed(new PeerUnreachableException("no response: " + cause))));
-            // Parts are the most frequent requests, and the others have the most cases.
+            // Fail parts less often: they are the most frequent requests, and the others have more failure modes.
             if (isFault(request instanceof Part ? 40 : 6)) {
                 world.after(world.random.nextLong(5 * World.MILLIS), near::reset);
             }
@@ -98,7 +98,7 @@ final class SnapshotRequests implements SnapshotClient {
             } else if (!isFault(40)) {
                 serve(far, request);
             } else {
-                // The sender is told of a failure, and the request is lost, or arrives after later ones.
+                // The sender sees a failure, while the request is either lost or delivered after later requests.
                 far.close(new IOException("bad gateway"));
                 if (world.chance(2)) {
                     far.owner.host.schedule(() -> serve(far, request), world.random.nextLong(100 * World.MILLIS));
@@ -106,7 +106,7 @@ final class SnapshotRequests implements SnapshotClient {
             }
         }
 
-        /** As late as possible, so that it shows if the sender uses the buffer again too early. */
+        /** Copies the body as late as possible, to expose a sender that reuses its buffer too early. */
         private Part copy(Part part) {
             ByteBuffer body = ByteBuffer.allocate(part.bytes());
             part.body().forEach(piece -> body.put(piece.duplicate()));
@@ -115,7 +115,7 @@ final class SnapshotRequests implements SnapshotClient {
             if (isDamaged) {
                 world.flipBit(body.array());
             }
-            // Some damage escapes the checksum. In a compressed part it would end the upload.
+            // Simulate corruption that the part checksum misses. Skip compressed parts, where it would fail the upload.
             return isDamaged && !part.isCompressed() && world.chance(3)
                     ? Part.of(part.id(), part.offset(), pieces)
                     : new Part(part.id(), part.offset(), part.crc32c(), pieces, part.isCompressed());
@@ -164,7 +164,7 @@ final class SnapshotRequests implements SnapshotClient {
         }
     }
 
-    /** Stands in for etcd's single request, whose code is in the other modules. */
+    /** Stubs etcd's single-request transfer, which is implemented in other modules. */
     @Override
     public SnapshotTransfer post(
             Message message, SourceReader data, SnapshotDelivery delivery, SnapshotScheduler.Share pacing) {

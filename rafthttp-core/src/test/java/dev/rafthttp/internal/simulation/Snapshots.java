@@ -17,20 +17,20 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** Sends snapshots with data, and checks each: Raft gets the right data, at most once, and the sender's Raft exactly one report. */
+/** Sends snapshots and verifies that each is delivered intact at most once and reported to the sender exactly once. */
 final class Snapshots {
 
-    /** Parts of the errors that the histories should reach. */
+    /** Fragments of the error messages that the simulation should cover. */
     private static final List<String> ERRORS =
             List.of("not enough space", "is a stream", "may or may not", "no progress", "was removed", "single post");
 
     private final World world;
     private final Checker checker;
 
-    /** By their numbers, which their messages carry as {@code commit}. */
+    /** Indexed by snapshot number, which is stored in the {@code commit} field. */
     private final List<Content> contents = new ArrayList<>();
 
-    /** For each outcome plus one, and for each report minus one. */
+    /** Number of outcomes minus number of reports. */
     private final Map<Report, Integer> unreported = new HashMap<>();
 
     private int underWay;
@@ -56,7 +56,7 @@ final class Snapshots {
         this.checker = checker;
     }
 
-    /** Few indexes and sizes, so that the receiver often has a part of the same data, or of other data, under an index. */
+    /** Uses few distinct indexes and sizes, so that the receiver often holds a matching or conflicting partial file. */
     private Content newContent(Link link, int bytes) {
         int same = world.chance(3) ? world.random.nextInt(bytes + 1) : bytes;
         ByteString data = Checker.DATA.substring(0, same).concat(Checker.DATA.substring(same + 1, bytes + 1));
@@ -77,7 +77,7 @@ final class Snapshots {
         return content;
     }
 
-    /** Also those of earlier processes of the two members. */
+    /** Returns the snapshots sent between the link's two members, including by earlier processes. */
     private Stream<Content> between(Link link) {
         return contents.stream()
                 .filter(each ->
@@ -88,7 +88,7 @@ final class Snapshots {
         return (int) between(link).count();
     }
 
-    /** Sends a new snapshot, or the last one to that member again. */
+    /** Sends a new snapshot or resends the previous one. */
     void sendAny(Link link) {
         Content content = between(link)
                 .reduce((earlier, later) -> later)
@@ -150,7 +150,7 @@ final class Snapshots {
         world.require(holds, () -> "snapshot number " + content.message.getCommit() + " " + otherwise);
     }
 
-    /** What holds when everything has ended. */
+    /** Checks the final invariants after all work has finished. */
     void checkClosed() {
         world.require(underWay == 0, () -> underWay + " snapshots have no outcome");
         unreported.forEach((report, missing) -> world.require(

@@ -15,18 +15,18 @@ import java.util.Queue;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** One end of a simulated TCP connection: bytes arrive late, in order, and in pieces of any size, and a full window stops writes. */
+/** One end of a simulated TCP connection, with latency, in-order delivery, random segmentation and flow control. */
 final class Socket implements StreamSink, InboundStream {
 
     /** Reads a body. */
     interface Reader {
-        /** As {@link StreamReceiver#receive}. */
+        /** See {@link StreamReceiver#receive}. */
         boolean bytes(ByteBuffer arrived);
 
         void end();
     }
 
-    /** What is on its way to this end: bytes of the body, or anything else, such as headers or a FIN. */
+    /** Data in transit to this end: either body bytes or an event such as headers or a FIN. */
     private record Segment(long due, ByteBuffer bytes, int size, Runnable event) {}
 
     private static final ByteBuffer NO_BYTES = ByteBuffer.allocate(0);
@@ -40,15 +40,15 @@ final class Socket implements StreamSink, InboundStream {
     private long lastDue;
     private boolean open = true;
 
-    /** Nothing leaves this end any more, and nobody is told. */
+    /** If set, outgoing segments are silently discarded. */
     private boolean silenced;
 
-    /** Whether a bit is to be flipped in the next bytes that leave this end, and whether that has happened. */
+    /** Whether to flip a bit in the next outgoing segment. */
     private boolean flipsNext;
 
     private boolean hasFlipped;
 
-    /** Whether what this end writes has checksums. */
+    /** Whether outgoing data is checksummed. */
     boolean hasChecksums;
 
     private boolean otherHasClosed;
@@ -83,7 +83,7 @@ final class Socket implements StreamSink, InboundStream {
         return open;
     }
 
-    /** Whether both ends are open, and everything passes now. */
+    /** Returns whether both ends are open and no fault or backlog affects the connection. */
     boolean isHealthy() {
         return open
                 && other.open
@@ -91,7 +91,7 @@ final class Socket implements StreamSink, InboundStream {
                 && !flipsNext
                 && !hasFlipped
                 && !other.silenced
-                // A large message takes many round trips through a small window.
+                // A large write needs many round trips when the window is small.
                 && !writing.hasRemaining()
                 && Math.max(lastDue, other.lastDue) <= world.now() + latency;
     }
@@ -104,12 +104,12 @@ final class Socket implements StreamSink, InboundStream {
         onClose = closed;
     }
 
-    /** As a server that only writes: it notices the other end's close at its next write. */
+    /** Mimics a write-only server, which notices a remote close only on its next write. */
     void ignoreFin() {
         onFin = () -> otherHasClosed = true;
     }
 
-    /** Sends something other than the body, which the other end handles in its turn. */
+    /** Sends a non-body event, which the other end handles in order with the body. */
     void send(Runnable event) {
         transmit(NO_BYTES, event);
     }
@@ -199,7 +199,7 @@ final class Socket implements StreamSink, InboundStream {
         }
     }
 
-    /** Reads nothing more until {@link #resume}. */
+    /** Stops reading until {@link #resume} is called. */
     void pause() {
         paused = true;
     }
@@ -229,25 +229,25 @@ final class Socket implements StreamSink, InboundStream {
         });
     }
 
-    // Faults.
+    // Fault injection.
 
-    /** What is sent from now on arrives late. */
+    /** Delays subsequent segments until {@code nanos} from now. */
     void stall(long nanos) {
         other.lastDue = Math.max(other.lastDue, world.now() + nanos);
     }
 
-    /** Damages the next bytes, if they have a checksum. */
+    /** Corrupts the next segment if the stream is checksummed. */
     void flipBit() {
         flipsNext = hasChecksums;
     }
 
-    /** Nothing that this end sends arrives any more. Without its ACKs, the other end soon stops too. */
+    /** Discards all further segments from this end. The other end stalls soon after for lack of ACKs. */
     void silence() {
         silenced = true;
         world.after(300 * World.MILLIS, () -> other.silenced = true);
     }
 
-    /** This end gets an RST. What was on its way to it is lost. */
+    /** Simulates receiving an RST, which discards data in transit. */
     void reset() {
         silence();
         close(new IOException("connection reset"));

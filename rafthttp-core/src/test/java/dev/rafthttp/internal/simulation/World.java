@@ -10,14 +10,14 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The time, the chance and the steps of one simulation. Each step is one task, such as a thread would run. */
+/** The clock, random source and event queue of one simulation. Each step runs one task. */
 final class World {
 
     static final long MICROS = 1_000;
     static final long MILLIS = 1_000_000;
     static final long SECONDS = 1_000_000_000;
 
-    /** Just before the overflow, so that whoever compares times, and not their differences, fails. */
+    /** Just below overflow, to catch code that compares timestamps instead of their differences. */
     private static final long FIRST_NANO_TIME = Long.MAX_VALUE - SECONDS;
 
     final SplittableRandom random;
@@ -51,7 +51,7 @@ final class World {
         }
     }
 
-    /** The threads of one process, which may all be suspended. */
+    /** The threads of one process, which can be suspended together. */
     final class Host implements Scheduler, Executor {
         private long suspendedUntil;
 
@@ -73,7 +73,7 @@ final class World {
             return Instant.EPOCH.plusNanos(now);
         }
 
-        /** A thread takes a while to wake up, and now and then waits for a processor. */
+        /** Runs the task after a random wake-up latency, which is occasionally long. */
         @Override
         public void execute(Runnable task) {
             schedule(task, random.nextLong(chance(20) ? 3 * MILLIS : 100 * MICROS));
@@ -108,7 +108,7 @@ final class World {
         return now;
     }
 
-    /** True once in so many times. */
+    /** Returns true with probability {@code 1 / oneIn}. */
     boolean chance(int in) {
         return random.nextInt(in) == 0;
     }
@@ -121,7 +121,7 @@ final class World {
         bytes[random.nextInt(bytes.length)] ^= (byte) (1 << random.nextInt(Byte.SIZE));
     }
 
-    /** Runs a task that belongs to no process. */
+    /** Schedules a task outside any process. */
     void after(long nanos, Runnable task) {
         add(null, nanos, task);
     }
@@ -132,7 +132,7 @@ final class World {
         return step;
     }
 
-    /** Runs the steps of so much time, each followed by a check. */
+    /** Advances the clock by {@code nanos}, running {@code check} after each step. */
     void run(long nanos, Runnable check) {
         long end = now + nanos;
         while (!steps.isEmpty() && steps.element().due <= end) {
@@ -155,12 +155,12 @@ final class World {
         now = end;
     }
 
-    /** Whether any step is still to come. */
+    /** Returns whether any steps are pending. */
     boolean hasSteps() {
         return steps.stream().anyMatch(step -> !step.cancelled);
     }
 
-    /** Keeps the first violation until the end of the step, because the code under test catches what is thrown within it. */
+    /** Records the first violation for the end of the step, because the code under test would catch an exception. */
     void require(boolean holds, Supplier<String> otherwise) {
         if (!holds && violation == null) {
             violation = "at " + now / MICROS + " µs: " + otherwise.get();
@@ -173,12 +173,12 @@ final class World {
         }
     }
 
-    /** Adds to the fingerprint. */
+    /** Mixes a value into the fingerprint. */
     void note(long value) {
         fingerprint = fingerprint * 31 + value;
     }
 
-    /** Equal for two runs only if the same happened at the same times. */
+    /** Returns a hash of all events and their times, for checking determinism. */
     long fingerprint() {
         return fingerprint;
     }

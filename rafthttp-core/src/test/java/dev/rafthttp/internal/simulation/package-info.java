@@ -1,6 +1,6 @@
 /**
- * Three to five members with real links, over a simulated network and clock, on one thread, from a seed; docs/adr/0014.
- * {@link dev.rafthttp.internal.simulation.Simulation} is the place to begin.
+ * Deterministic single-threaded simulation of three to five members, using real peers over a simulated network and
+ * clock. Start with {@link dev.rafthttp.internal.simulation.Simulation}, and see docs/adr/0014.
  */
 @NullMarked
 package dev.rafthttp.internal.simulation;
