@@ -105,7 +105,7 @@ final class TestMember implements RaftCallback, AutoCloseable {
     @Override
     public CompletionStage<Void> process(Envelope envelope) {
         Message message = envelope.message();
-        if (isPost.get() || backpressure.hasNoneFor(message)) {
+        if (isPost.get() || backpressure.wouldHold(message)) {
             isPost.remove();
             return backpressure.take(message);
         }

@@ -38,19 +38,19 @@ class BadInputTest {
         "ffffffffffffffff, 18446744073709551615",
         "ffffffffffffffec, 18446744073709551596",
     })
-    void shouldNameLengthAndLimitWhenMessageIsAnnouncedTooLarge(String length, String inWords) {
+    void shouldReportLengthAndLimitWhenMessageIsTooLarge(String length, String decimal) {
         for (boolean byteByByte : new boolean[] {false, true}) {
             assertThatThrownBy(() -> decode(new MessageDecoder(LIMITS), GOOD_MESSAGE + length, byteByByte))
                     .isInstanceOf(FrameTooLargeException.class)
-                    .hasMessage("message of %s bytes at offset 10 is above the limit of 1000 bytes".formatted(inWords));
+                    .hasMessage("message of %s bytes at offset 10 is above the limit of 1000 bytes".formatted(decimal));
             assertThatThrownBy(() -> decode(newMsgAppV2Decoder(), "0002" + length, byteByByte))
                     .isInstanceOf(FrameTooLargeException.class)
-                    .hasMessage("message of %s bytes at offset 2 is above the limit of 1000 bytes".formatted(inWords));
+                    .hasMessage("message of %s bytes at offset 2 is above the limit of 1000 bytes".formatted(decimal));
         }
     }
 
     @Test
-    void shouldTakeMessageWhenItIsAsLargeAsTheLimit() {
+    void shouldAcceptMessageAtSizeLimit() {
         Message message = messageOf(LIMIT);
         FrameBuffer buffer = new FrameBuffer();
         new MessageEncoder().encode(message, buffer);
@@ -68,11 +68,11 @@ class BadInputTest {
         "8000000000000000, 9223372036854775808",
         "ffffffffffffffff, 18446744073709551615",
     })
-    void shouldNameNumberAndLimitWhenTooManyEntriesAreAnnounced(String count, String inWords) {
+    void shouldReportCountAndLimitWhenEntryCountIsTooLarge(String count, String decimal) {
         for (boolean byteByByte : new boolean[] {false, true}) {
             assertThatThrownBy(() -> decode(newMsgAppV2Decoder(), "0001" + count, byteByByte))
                     .isInstanceOf(FrameTooLargeException.class)
-                    .hasMessage("%s entries at offset 2 are above the limit of 1000 bytes".formatted(inWords));
+                    .hasMessage("%s entries at offset 2 are above the limit of 1000 bytes".formatted(decimal));
         }
     }
 
@@ -82,18 +82,18 @@ class BadInputTest {
         "7fffffffffffffff, 9223372036854775807",
         "ffffffffffffffff, 18446744073709551615"
     })
-    void shouldNameLengthAndLimitWhenEntryIsAnnouncedTooLarge(String length, String inWords) {
+    void shouldReportLengthAndLimitWhenEntryIsTooLarge(String length, String decimal) {
         for (boolean byteByByte : new boolean[] {false, true}) {
             assertThatThrownBy(() -> decode(newMsgAppV2Decoder(), "01" + "0000000000000001" + length, byteByByte))
                     .isInstanceOf(FrameTooLargeException.class)
                     .hasMessage(
                             "entry of %s bytes at offset 9, after 8 bytes of the same frame, is above the limit of 1000 bytes",
-                            inWords);
+                            decimal);
         }
     }
 
     @Test
-    void shouldNameLengthAndLimitWhenEntriesTogetherAreTooLarge() {
+    void shouldReportLengthAndLimitWhenTotalEntrySizeIsTooLarge() {
         String entry = "0000000000000190" + "22" + "8d03" + "00".repeat(397);
         assertThatThrownBy(() -> decode(newMsgAppV2Decoder(), "01" + "0000000000000003" + entry.repeat(3), false))
                 .isInstanceOf(FrameTooLargeException.class)
@@ -105,7 +105,7 @@ class BadInputTest {
      * An AppEntries frame can be larger than its message. The encoder must not emit a frame that the decoder rejects.
      */
     @Test
-    void shouldGoWholeWhenTheMessageIsWithinTheLimitButAppEntriesIsNot() {
+    void shouldUseMsgAppFrameWhenAppEntriesFrameExceedsLimit() {
         Message.Builder message =
                 Message.newBuilder().setType(MessageType.MsgApp).setFrom(1).setTo(2);
         while (message.build().getSerializedSize() <= LIMIT - 4) {
@@ -129,7 +129,7 @@ class BadInputTest {
 
     @ParameterizedTest
     @ValueSource(ints = {3, 0x7F, 0x80, 0xFF})
-    void shouldNameTypeAndOffsetWhenFrameTypeIsUnknown(int type) {
+    void shouldReportTypeAndOffsetWhenFrameTypeIsUnknown(int type) {
         String input = "0000" + HexFormat.of().toHexDigits((byte) type);
         for (boolean byteByByte : new boolean[] {false, true}) {
             assertThatThrownBy(() -> decode(newMsgAppV2Decoder(), input, byteByByte))
@@ -146,22 +146,22 @@ class BadInputTest {
         "00, 1, field number zero",
         "07, 1, wire type 7",
         "0e, 1, wire type 6",
-        "0c, 1, the end of a group that never began",
-        "1001 0c 1001, 3, the end of a group between two fields",
-        "0b, 1, a group that never ends",
-        "ff ff ff ff ff ff ff ff ff ff, 10, a tag without an end",
-        "10, 1, a number that is missing",
-        "10 ff, 2, a number that is cut",
-        "62 05 00, 2, bytes that are cut",
+        "0c, 1, unmatched end-group tag",
+        "1001 0c 1001, 3, end-group tag between fields",
+        "0b, 1, unterminated group",
+        "ff ff ff ff ff ff ff ff ff ff, 10, unterminated tag",
+        "10, 1, missing varint",
+        "10 ff, 2, truncated varint",
+        "62 05 00, 2, truncated bytes",
         "62 ff ff ff ff 07, 6, bytes of 2 GiB",
         "62 ff ff ff ff 0f, 6, bytes of negative length",
-        "3a 02 10, 2, an entry that is cut",
-        "3a 01 10, 3, an entry that ends within a field",
-        "3a 03 22 05 00, 4, an entry's data beyond the entry",
-        "4a 04 12 02 0a 05, 6, a configuration beyond its metadata",
+        "3a 02 10, 2, truncated entry",
+        "3a 01 10, 3, truncated field in entry",
+        "3a 03 22 05 00, 4, data overruns entry",
+        "4a 04 12 02 0a 05, 6, ConfState overruns metadata",
         "72 80 80 80 80 08, 6, a response of negative length",
     })
-    void shouldNameTheOffsetWhenBodyIsNoMessage(String spaced, int at, String what) {
+    void shouldReportOffsetWhenBodyIsMalformed(String spaced, int at, String description) {
         String body = spaced.replace(" ", "");
         String length = HexFormat.of().toHexDigits((long) body.length() / 2);
         for (boolean byteByByte : new boolean[] {false, true}) {
@@ -169,14 +169,14 @@ class BadInputTest {
             String frame = length + body + "00".repeat(20);
             long messageOffset = (long) GOOD_MESSAGE.length() / 2 + Long.BYTES + at;
             assertThatThrownBy(() -> decode(new MessageDecoder(LIMITS), GOOD_MESSAGE + frame, byteByByte))
-                    .as(what)
+                    .as(description)
                     .isInstanceOfSatisfying(
                             CorruptFrameException.class,
                             e -> assertThat(e.offset()).isEqualTo(messageOffset))
                     .hasMessageStartingWith("corrupt frame at offset " + messageOffset + ": ")
                     .hasCauseInstanceOf(InvalidProtocolBufferException.class);
             assertThatThrownBy(() -> decode(newMsgAppV2Decoder(), "00" + "02" + frame, byteByByte))
-                    .as(what)
+                    .as(description)
                     .isInstanceOfSatisfying(
                             CorruptFrameException.class,
                             e -> assertThat(e.offset()).isEqualTo(2 + Long.BYTES + at));
@@ -185,7 +185,7 @@ class BadInputTest {
     }
 
     @Test
-    void shouldNameTheOffsetWhenSecondEntryIsCorrupt() {
+    void shouldReportOffsetWhenSecondEntryIsCorrupt() {
         String good = "0000000000000002" + "1001";
         String bad = "0000000000000003" + "1001" + "10";
         for (boolean byteByByte : new boolean[] {false, true}) {
@@ -198,7 +198,7 @@ class BadInputTest {
     }
 
     @Test
-    void shouldRefuseWhenResponsesAreNestedWithoutEnd() {
+    void shouldRejectDeeplyNestedResponses() {
         Message message = Message.getDefaultInstance();
         for (int depth = 0; depth < 150; depth++) {
             message = Message.newBuilder().addResponses(message).build();
@@ -241,7 +241,7 @@ class BadInputTest {
 
     /** The offset is not asserted because it varies between protobuf versions. */
     @Test
-    void shouldRefuseANumberOfElevenBytes() {
+    void shouldRejectElevenByteVarint() {
         String frame = HexFormat.of().toHexDigits(12L) + "10" + "ff".repeat(10) + "01";
 
         assertThatThrownBy(() -> decode(new MessageDecoder(LIMITS), frame, false))

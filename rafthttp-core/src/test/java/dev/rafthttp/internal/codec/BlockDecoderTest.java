@@ -59,14 +59,14 @@ class BlockDecoderTest {
     };
 
     @AfterEach
-    void checkThatAllIsFreed() {
+    void assertNoLeaks() {
         assertThat(budget.usedBytes()).isZero();
         assertThat(deflate.nativeBytes()).isZero();
     }
 
     @ParameterizedTest
     @CsvSource({"true, false", "false, true", "true, true"})
-    void shouldDeliverTheSameWhereverTheBytesAreCutAndTheSinkPauses(boolean checksums, boolean compressed) {
+    void shouldDeliverSameMessagesWhenInputIsSplitAndSinkPauses(boolean checksums, boolean compressed) {
         use(checksums, compressed);
         List<Message> sent = new ArrayList<>(messages(30, 100));
         sent.add(10, message(0, 300_000));
@@ -91,7 +91,7 @@ class BlockDecoderTest {
     }
 
     @Test
-    void shouldDeliverNothingOfABlockUntilItsLastByteHasCome() {
+    void shouldDeliverNothingUntilBlockIsComplete() {
         byte[] block = join(blocks(messages(3, 10), 3));
         try (BlockDecoder decoder = decoder(budget)) {
             for (int at = 0; at < block.length; at++) {
@@ -105,7 +105,7 @@ class BlockDecoderTest {
 
     @ParameterizedTest
     @CsvSource({"0, 2", "0, 0", "1, 0"})
-    void shouldNoticeWhenABlockIsMissingOrRepeated(int first, int second) {
+    void shouldDetectMissingOrRepeatedBlock(int first, int second) {
         List<Message> sent = messages(3, 10);
         List<byte[]> blocks = blocks(sent, 1);
 
@@ -118,26 +118,26 @@ class BlockDecoderTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void shouldNoticeEachFlippedBitAndDeliverNothingAlteredWhenThereAreChecksums(boolean compressed) {
+    void shouldDetectEveryBitFlipWhenChecksumsAreEnabled(boolean compressed) {
         use(true, compressed);
         List<Message> sent = messages(8, 150);
 
-        assertThat(flipsThatAlter(sent, join(blocks(sent, 2))))
+        assertThat(countUndetectedFlips(sent, join(blocks(sent, 2))))
                 .as(Seed.howToRepeat(SEED))
                 .isZero();
         assertThat(mismatches).as(Seed.howToRepeat(SEED)).isEqualTo(FLIPS);
     }
 
     @Test
-    void shouldDeliverAlteredMessagesWhenThereAreNoChecksums() {
+    void shouldDeliverAlteredMessagesWhenChecksumsAreDisabled() {
         use(false, false);
         List<Message> sent = messages(8, 150);
 
-        assertThat(flipsThatAlter(sent, join(blocks(sent, 2)))).isGreaterThan(FLIPS / 2);
+        assertThat(countUndetectedFlips(sent, join(blocks(sent, 2)))).isGreaterThan(FLIPS / 2);
     }
 
     @Test
-    void shouldYieldBeforeItDecompressesWhenABlockIsLarge() {
+    void shouldYieldBeforeDecompressingLargeBlock() {
         use(true, true);
         ByteBuffer in = ByteBuffer.wrap(join(compressed(List.of(message(0, 100), message(1, 20_000)))));
         try (BlockDecoder decoder = decoder(budget)) {
@@ -150,7 +150,7 @@ class BlockDecoderTest {
     }
 
     @Test
-    void shouldYieldWhenManySmallBlocksDecompressToMuch() {
+    void shouldYieldAfterDecompressingManySmallBlocks() {
         use(true, true);
         ByteBuffer in = ByteBuffer.wrap(join(compressed(messages(20, 15_000))));
         try (BlockDecoder decoder = decoder(budget)) {
@@ -161,7 +161,7 @@ class BlockDecoderTest {
     }
 
     @Test
-    void shouldYieldBeforeItParsesWhenAPlainBlockCompletesALargeMessage() {
+    void shouldYieldBeforeParsingLargeMessage() {
         ByteBuffer in = ByteBuffer.wrap(join(blocks(messages(1, 500_000), 1)));
         try (BlockDecoder decoder = decoder(budget)) {
             decoder.decode(in, onEventLoop());
@@ -171,7 +171,7 @@ class BlockDecoderTest {
     }
 
     @Test
-    void shouldChargeLargeBlockOnlyWhileItIsIncomplete() {
+    void shouldChargeLargeBlockOnlyWhileIncomplete() {
         byte[] stream = join(blocks(messages(1, 100_000), 1));
         try (BlockDecoder decoder = decoder(budget)) {
             feed(decoder, ByteBuffer.wrap(stream, 0, 50_000));
@@ -189,14 +189,14 @@ class BlockDecoderTest {
         "COMPRESSED_SMALL, 16769, expected 1 to 16768",
         "COMPRESSED_SMALL, 1, the stream has no compression"
     })
-    void shouldRefuseABlockWhenItsHeaderIsImpossible(BlockHeader.Kind kind, int length, String why) {
+    void shouldRejectBlockWhenHeaderIsInvalid(BlockHeader.Kind kind, int length, String reason) {
         use(false, false);
         ByteBuffer block = ByteBuffer.allocate(BlockHeader.BYTES + 1);
         BlockHeader.put(block, kind, length);
 
         assertThatThrownBy(() -> decode(block.array()))
                 .isInstanceOf(CorruptFrameException.class)
-                .hasMessageContaining(why);
+                .hasMessageContaining(reason);
         assertThat(mismatches).isZero();
     }
 
@@ -206,22 +206,22 @@ class BlockDecoderTest {
     }
 
     /** Flips one random bit per trial and returns the number of trials that delivered an altered message. */
-    private int flipsThatAlter(List<Message> sent, byte[] stream) {
-        int altering = 0;
+    private int countUndetectedFlips(List<Message> sent, byte[] stream) {
+        int undetected = 0;
         for (int i = 0; i < FLIPS; i++) {
-            byte[] damaged = stream.clone();
-            damaged[random.nextInt(damaged.length)] ^= (byte) (1 << random.nextInt(Byte.SIZE));
+            byte[] corrupted = stream.clone();
+            corrupted[random.nextInt(corrupted.length)] ^= (byte) (1 << random.nextInt(Byte.SIZE));
             received.clear();
             try {
-                decode(damaged);
-            } catch (CorruptFrameException | FrameTooLargeException noticed) {
+                decode(corrupted);
+            } catch (CorruptFrameException | FrameTooLargeException expected) {
                 // Messages delivered before the error are still checked.
             }
             if (!received.equals(sent.subList(0, Math.min(received.size(), sent.size())))) {
-                altering++;
+                undetected++;
             }
         }
-        return altering;
+        return undetected;
     }
 
     private List<Message> messages(int count, int dataBytes) {
@@ -276,9 +276,9 @@ class BlockDecoderTest {
         return stream.toByteArray();
     }
 
-    private BlockDecoder decoder(MemoryBudget of) {
+    private BlockDecoder decoder(MemoryBudget memory) {
         return new BlockDecoder(
-                new MessageDecoder(FrameLimits.DEFAULT), hasChecksums, compression, of, () -> mismatches++);
+                new MessageDecoder(FrameLimits.DEFAULT), hasChecksums, compression, memory, () -> mismatches++);
     }
 
     private FrameDecoder.FrameSink onEventLoop() {
@@ -311,7 +311,7 @@ class BlockDecoderTest {
             decoder.decode(in, sink);
         } while (isPaused);
         if (in.hasRemaining()) {
-            throw new AssertionError(in.remaining() + " bytes were left");
+            throw new AssertionError(in.remaining() + " bytes were not consumed");
         }
     }
 }

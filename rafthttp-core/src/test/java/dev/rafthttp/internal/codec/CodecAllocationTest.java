@@ -48,7 +48,7 @@ class CodecAllocationTest {
         long allocated = Allocation.of(
                 () -> encode(messages, new MsgAppV2Encoder(LEADER, FOLLOWER, FrameLimits.DEFAULT), batch, buffer));
 
-        assertIsNextToNothing(allocated);
+        assertNegligible(allocated);
     }
 
     @ParameterizedTest
@@ -61,44 +61,44 @@ class CodecAllocationTest {
         long allocated = Allocation.of(() -> encode(messages, new MessageEncoder(), batch, buffer));
 
         // protobuf-java 3.25 allocates an unknown-field iterator for the message and its entry, even if there are none.
-        assertIsNextToNothing(allocated - 64L * messages.size());
+        assertNegligible(allocated - 64L * messages.size());
     }
 
     /** Allows for one extra batch array, but no allocation per message or batch. */
-    private static void assertIsNextToNothing(long allocated) {
+    private static void assertNegligible(long allocated) {
         assertThat(allocated).isLessThan(2L * FrameBuffer.ARRAY_BYTES);
     }
 
     /** The baseline is the cost of building the same messages with reused builders. */
     @ParameterizedTest
     @ValueSource(ints = {1, 64})
-    void shouldAllocateOnlyTheMessagesWhenDecodingAppEntries(int entries) {
+    void shouldAllocateOnlyMessagesWhenDecodingAppEntries(int entries) {
         List<Message> messages = replication(entries);
         FrameBuffer buffer = new FrameBuffer();
         MsgAppV2Encoder encoder = new MsgAppV2Encoder(LEADER, FOLLOWER, FrameLimits.DEFAULT);
         messages.forEach(message -> encoder.encode(message, buffer));
         byte[] stream = Wire.drain(buffer).toByteArray();
         ByteBuffer input = ByteBuffer.wrap(stream);
-        long least = Allocation.of(() -> messages.forEach(new Rebuilder()::rebuild));
+        long baseline = Allocation.of(() -> messages.forEach(new Rebuilder()::rebuild));
 
         MsgAppV2Decoder decoder = new MsgAppV2Decoder(FOLLOWER, LEADER, FrameLimits.DEFAULT);
         Runnable decoding = () -> {
             for (int start = 0; start < stream.length; start += INPUT_BYTES) {
                 decoder.decode(
-                        input.limit(Math.min(stream.length, start + INPUT_BYTES))
+                        input.limit( Math.min(stream.length, start + INPUT_BYTES))
                                 .position(start),
                         IGNORE);
             }
         };
         // An entry that spans two reads needs its own protobuf stream and array.
         long reads = stream.length / INPUT_BYTES + 1L;
-        long most = least + reads * 512;
+        long limit = baseline + reads * 512;
         long allocated = Allocation.of(decoding);
-        for (int again = 0; allocated >= most && again < WARM_UPS; again++) {
+        for (int attempt = 0; allocated >= limit && attempt < WARM_UPS; attempt++) {
             allocated = Allocation.of(decoding);
         }
 
-        assertThat(allocated).isGreaterThan(least / 2).isLessThan(most);
+        assertThat(allocated).isGreaterThan(baseline / 2).isLessThan(limit);
     }
 
     private static void encode(List<Message> messages, FrameEncoder encoder, int batch, FrameBuffer buffer) {
@@ -106,14 +106,14 @@ class CodecAllocationTest {
         for (Message message : messages) {
             encoder.encode(message, buffer);
             if (++inBatch == batch || buffer.size() >= FrameBuffer.BATCH_BYTES) {
-                take(buffer);
+                drain(buffer);
                 inBatch = 0;
             }
         }
-        take(buffer);
+        drain(buffer);
     }
 
-    private static void take(FrameBuffer buffer) {
+    private static void drain(FrameBuffer buffer) {
         for (ByteBuffer piece = buffer.next(); piece != null; piece = buffer.next()) {
             piece.position(piece.limit());
         }

@@ -19,19 +19,19 @@ class CompressionPolicyTest {
     private double networkMegabytes = 12;
 
     @Test
-    void shouldCompressAllWhenTheNetworkIsTheBottleneck() {
+    void shouldAlwaysCompressWhenNetworkIsBottleneck() {
         assertThat(compressedShare(60)).isOne();
     }
 
     @Test
-    void shouldCompressLittleWhenTheDataDoesNotShrink() {
+    void shouldRarelyCompressWhenDataIsIncompressible() {
         ratio = 1;
 
         assertThat(compressedShare(60)).isStrictlyBetween(0.0, 0.03);
     }
 
     @Test
-    void shouldCompressAgainSoonWhenTheDataShrinksAgain() {
+    void shouldResumeCompressingWhenDataBecomesCompressible() {
         ratio = 1;
         compressedShare(60);
         ratio = 0.1;
@@ -41,7 +41,7 @@ class CompressionPolicyTest {
     }
 
     @Test
-    void shouldCompressAgainAfterAWhileWhenFewBytesFollowThoseThatDidNotShrink() {
+    void shouldRetryCompressionAfterDelayWhenTrafficIsLow() {
         ratio = 1;
         write();
         write();
@@ -51,7 +51,7 @@ class CompressionPolicyTest {
     }
 
     @Test
-    void shouldBackOffWhileTheCompressorIsTheBottleneck() {
+    void shouldBackOffWhenCompressorIsBottleneck() {
         networkMegabytes = 1_000;
         assertThat(compressedShare(20)).isStrictlyBetween(0.0, 0.05);
 
@@ -61,7 +61,7 @@ class CompressionPolicyTest {
     }
 
     @Test
-    void shouldTryRarelyWhenTheCompressorIsBusyButTheNetworkIsSlowerWithoutIt() {
+    void shouldRarelySkipCompressionWhenUncompressedIsSlower() {
         ratio = 0.02;
         networkMegabytes = 100;
 
@@ -69,7 +69,7 @@ class CompressionPolicyTest {
     }
 
     @Test
-    void shouldGoOnCompressingWhenTheProcessPausesWithinOnePiece() {
+    void shouldKeepCompressingAfterSingleProcessPause() {
         compressorMegabytes = 0.05;
         write();
         compressorMegabytes = 300;

@@ -20,12 +20,12 @@ class CutStreamTest {
 
     @ParameterizedTest
     @MethodSource(SHORT_STREAMS)
-    void shouldDeliverTheSameWhenCutOnceAtAnyByte(GoldenCapture capture) {
+    void shouldDecodeSameFramesWhenSplitAtAnyByte(GoldenCapture capture) {
         List<Frame> whole = decode(capture, new TreeSet<>());
 
-        for (int cut = 0; cut <= capture.bytes().length; cut++) {
-            assertThat(decode(capture, new TreeSet<>(List.of(cut))))
-                    .as("cut at %d", cut)
+        for (int split = 0; split <= capture.bytes().length; split++) {
+            assertThat(decode(capture, new TreeSet<>(List.of(split))))
+                    .as("split at %d", split)
                     .isEqualTo(whole);
         }
     }
@@ -33,31 +33,31 @@ class CutStreamTest {
     /** Splits at regular intervals, shifting the offset so that the runs together cover every position. */
     @ParameterizedTest
     @MethodSource(STREAMS)
-    void shouldDeliverTheSameWhenCutByAComb(GoldenCapture capture) {
+    void shouldDecodeSameFramesWhenSplitAtRegularIntervals(GoldenCapture capture) {
         List<Frame> whole = decode(capture, new TreeSet<>());
         // The 3 MiB capture is mostly entry data, so a sample of the positions is sufficient.
         int distance = capture.bytes().length > 1 << 20 ? 65_521 : 211;
         int step = capture.bytes().length > 1 << 20 ? 509 : 1;
 
         for (int first = 0; first < distance; first += step) {
-            NavigableSet<Integer> cuts = new TreeSet<>();
-            for (int cut = first; cut < capture.bytes().length; cut += distance) {
-                cuts.add(cut);
+            NavigableSet<Integer> splits = new TreeSet<>();
+            for (int split = first; split < capture.bytes().length; split += distance) {
+                splits.add(split);
             }
-            assertThat(decode(capture, cuts)).as("comb from %d", first).isEqualTo(whole);
+            assertThat(decode(capture, splits)).as("first split at %d", first).isEqualTo(whole);
         }
     }
 
     @ParameterizedTest
     @MethodSource(STREAMS)
-    void shouldDeliverTheSameWhenCutAroundTheEndsOfFrames(GoldenCapture capture) {
+    void shouldDecodeSameFramesWhenSplitNearFrameBoundaries(GoldenCapture capture) {
         List<Frame> whole = decode(capture, new TreeSet<>());
         List<Integer> ends = capture.frameEnds();
 
         for (int end : ends.subList(0, Math.min(20, ends.size()))) {
-            for (int cut = Math.max(0, end - 20); cut < Math.min(capture.bytes().length, end + 40); cut++) {
-                assertThat(decode(capture, new TreeSet<>(List.of(cut))))
-                        .as("cut at %d", cut)
+            for (int split = Math.max(0, end - 20); split < Math.min(capture.bytes().length, end + 40); split++) {
+                assertThat(decode(capture, new TreeSet<>(List.of(split))))
+                        .as("split at %d", split)
                         .isEqualTo(whole);
             }
         }
@@ -65,7 +65,7 @@ class CutStreamTest {
 
     @ParameterizedTest
     @MethodSource(STREAMS)
-    void shouldDeliverTheSameWhenSlicedAtRandom(GoldenCapture capture) {
+    void shouldDecodeSameFramesWhenSplitRandomly(GoldenCapture capture) {
         List<Frame> whole = decode(capture, new TreeSet<>());
 
         for (int run = 0; run < RANDOM_RUNS; run++) {
@@ -78,7 +78,7 @@ class CutStreamTest {
 
     @ParameterizedTest
     @MethodSource(STREAMS)
-    void shouldDeliverEachFrameWithItsLastByteWhenFedOneByteAtATime(GoldenCapture capture) {
+    void shouldDeliverEachFrameOnLastByteWhenFedByteByByte(GoldenCapture capture) {
         List<Frame> whole = decode(capture, new TreeSet<>());
         NavigableSet<Integer> ends = new TreeSet<>(capture.frameEnds());
         FrameDecoder decoder = capture.newDecoder();
@@ -101,7 +101,7 @@ class CutStreamTest {
 
     @ParameterizedTest
     @MethodSource(SHORT_STREAMS)
-    void shouldDeliverOnlyWhatIsWholeWhenTruncatedAtAnyByte(GoldenCapture capture) {
+    void shouldDeliverOnlyCompleteFramesWhenTruncated(GoldenCapture capture) {
         List<Frame> whole = decode(capture, new TreeSet<>());
         NavigableSet<Integer> ends = new TreeSet<>(capture.frameEnds());
 
@@ -117,13 +117,13 @@ class CutStreamTest {
         }
     }
 
-    private static List<Frame> decode(GoldenCapture capture, NavigableSet<Integer> cuts) {
+    private static List<Frame> decode(GoldenCapture capture, NavigableSet<Integer> splits) {
         FrameDecoder decoder = capture.newDecoder();
         RecordingSink sink = new RecordingSink();
         int start = 0;
-        for (int cut : cuts) {
-            decoder.decode(ByteBuffer.wrap(capture.bytes(), start, cut - start), sink);
-            start = cut;
+        for (int split : splits) {
+            decoder.decode(ByteBuffer.wrap(capture.bytes(), start, split - start), sink);
+            start = split;
         }
         decoder.decode(ByteBuffer.wrap(capture.bytes(), start, capture.bytes().length - start), sink);
         assertThat(decoder.isAtFrameBoundary()).isTrue();

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 @Tag("simulation")
 class DamagedStreamIT {
     private static final int STREAMS = 100;
-    private static final int DAMAGES = 200;
+    private static final int CORRUPTIONS = 200;
     private static final int MESSAGES = 20;
     private static final long LEADER = 0x8e9e05c52164694dL;
     private static final long FOLLOWER = 3;
@@ -37,21 +37,21 @@ class DamagedStreamIT {
     private int survived;
 
     @Test
-    void shouldFailAsDocumentedOrDeliverWhenMessageStreamIsDamaged() {
+    void shouldFailCleanlyOrDeliverWhenMessageStreamIsCorrupted() {
         for (int i = 0; i < STREAMS; i++) {
             long seed = Seed.or(i);
             RandomMessages messages = new RandomMessages(seed);
-            damage(seed, messages::next, new MessageEncoder(), () -> new MessageDecoder(LIMITS));
+            corrupt(seed, messages::next, new MessageEncoder(), () -> new MessageDecoder(LIMITS));
         }
         assertBothOutcomesOccurred();
     }
 
     @Test
-    void shouldFailAsDocumentedOrDeliverWhenMsgAppV2StreamIsDamaged() {
+    void shouldFailCleanlyOrDeliverWhenMsgAppV2StreamIsCorrupted() {
         for (int i = 0; i < STREAMS; i++) {
             long seed = Seed.or(i);
             RandomReplication messages = new RandomReplication(seed, LEADER, FOLLOWER);
-            damage(
+            corrupt(
                     seed,
                     messages::next,
                     new MsgAppV2Encoder(LEADER, FOLLOWER, FrameLimits.DEFAULT),
@@ -61,11 +61,11 @@ class DamagedStreamIT {
     }
 
     private void assertBothOutcomesOccurred() {
-        assertThat(failed).isGreaterThan(STREAMS * DAMAGES / 20);
-        assertThat(survived).isGreaterThan(STREAMS * DAMAGES / 20);
+        assertThat(failed).isGreaterThan(STREAMS * CORRUPTIONS / 20);
+        assertThat(survived).isGreaterThan(STREAMS * CORRUPTIONS / 20);
     }
 
-    private void damage(
+    private void corrupt(
             long seed, Supplier<Message> messages, FrameEncoder encoder, Supplier<FrameDecoder> newDecoder) {
         FrameBuffer buffer = new FrameBuffer();
         ByteString stream = ByteString.EMPTY;
@@ -84,37 +84,37 @@ class DamagedStreamIT {
 
         SplittableRandom random = new SplittableRandom(seed);
         SlicedInput network = new SlicedInput(seed);
-        for (int i = 0; i < DAMAGES; i++) {
-            byte[] damaged = bytes.clone();
-            int first = damage(damaged, random);
+        for (int i = 0; i < CORRUPTIONS; i++) {
+            byte[] corrupted = bytes.clone();
+            int first = corrupt(corrupted, random);
             int wholeFrames = (int) ends.stream().filter(end -> end <= first).count();
             int frameStart = wholeFrames == 0 ? 0 : ends.get(wholeFrames - 1);
             RecordingSink sink = new RecordingSink();
-            decode(ByteString.copyFrom(damaged), newDecoder.get(), network, sink, frameStart, seed);
+            decode(ByteString.copyFrom(corrupted), newDecoder.get(), network, sink, frameStart, seed);
             List<Frame> before = whole.frames().subList(0, wholeFrames);
             if (sink.frames().size() < wholeFrames
                     || !sink.frames().subList(0, wholeFrames).equals(before)) {
-                fail("%s: damage at %d changed a frame before it", Seed.howToRepeat(seed), first);
+                fail("%s: corruption at %d changed an earlier frame", Seed.howToRepeat(seed), first);
             }
         }
     }
 
     private void decode(
-            ByteString damaged,
+            ByteString corrupted,
             FrameDecoder decoder,
             SlicedInput network,
             RecordingSink sink,
             int frameStart,
             long seed) {
         try {
-            network.feed(damaged, decoder, sink);
+            network.feed(corrupted, decoder, sink);
             survived++;
         } catch (CorruptFrameException e) {
             failed++;
-            if (e.offset() < frameStart || e.offset() > damaged.size()) {
+            if (e.offset() < frameStart || e.offset() > corrupted.size()) {
                 fail(
                         "%s: offset %d of %d, damaged frame at %d",
-                        Seed.howToRepeat(seed), e.offset(), damaged.size(), frameStart);
+                        Seed.howToRepeat(seed), e.offset(), corrupted.size(), frameStart);
             }
         } catch (FrameTooLargeException e) {
             failed++;
@@ -124,7 +124,7 @@ class DamagedStreamIT {
     }
 
     /** Applies one random corruption and returns its offset. */
-    private static int damage(byte[] bytes, SplittableRandom random) {
+    private static int corrupt(byte[] bytes, SplittableRandom random) {
         int at = random.nextInt(bytes.length);
         switch (random.nextInt(4)) {
             case 0 -> bytes[at] ^= (byte) (1 << random.nextInt(Byte.SIZE));

@@ -20,39 +20,39 @@ class DecoderMemoryTest {
     /** Fixed limits, independent of the heap size. */
     private static final FrameLimits LIMITS = new FrameLimits(512 << 20);
 
-    private static final int ANNOUNCED = 500 << 20;
+    private static final int DECLARED = 500 << 20;
     private static final int FRAME_HEADER = Long.BYTES;
 
     /** Covers the initial 64 KiB body buffer and allocations from class loading. */
-    private static final long LITTLE = 1 << 20;
+    private static final long SLACK = 1 << 20;
 
     /** Length prefix of a 500 MiB frame. */
-    private static final String BODY = HexFormat.of().toHexDigits((long) ANNOUNCED);
+    private static final String BODY = HexFormat.of().toHexDigits((long) DECLARED);
 
     private static final String ENTRIES =
             HexFormat.of().toHexDigits(LIMITS.maxDecodedBytes() / MessageSize.ENTRY_BYTES);
 
     @Test
-    void shouldAllocateLittleWhenMessageIsAnnouncedButHardlyArrives() {
-        assertThat(allocatedBy(newMessageDecoder(), BODY + "2007")).isLessThan(LITTLE);
+    void shouldNotPreallocateDeclaredMessageLength() {
+        assertThat(allocatedBy(newMessageDecoder(), BODY + "2007")).isLessThan(SLACK);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"02", "01" + "0000000000000001"})
-    void shouldAllocateLittleWhenMsgAppOrEntryIsAnnouncedButHardlyArrives(String before) {
-        assertThat(allocatedBy(newMsgAppV2Decoder(), before + BODY + "1007")).isLessThan(LITTLE);
+    void shouldNotPreallocateDeclaredMsgAppOrEntryLength(String before) {
+        assertThat(allocatedBy(newMsgAppV2Decoder(), before + BODY + "1007")).isLessThan(SLACK);
     }
 
     @Test
-    void shouldAllocateLittleWhenManyEntriesAreAnnouncedButHardlyArrive() {
+    void shouldNotPreallocateDeclaredEntryCount() {
         String entry = "0000000000000002" + "1007";
         assertThat(allocatedBy(newMsgAppV2Decoder(), "01" + ENTRIES + entry.repeat(3)))
-                .isLessThan(LITTLE);
+                .isLessThan(SLACK);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"22" + "ffffff7f", "22" + "80808001", "12" + "ffffffff07"})
-    void shouldAllocateLittleWhenFieldOfABodyAnnouncesMoreThanTheBodyHas(String field) {
+    void shouldNotPreallocateWhenFieldLengthExceedsBody(String field) {
         String body = "0000000000000008" + field + "00".repeat(8 - field.length() / 2);
         FrameDecoder decoder = newMsgAppV2Decoder();
         long allocated = Allocation.of(() -> {
@@ -62,12 +62,12 @@ class DecoderMemoryTest {
                 assertThat(e.offset()).isGreaterThan(8);
             }
         });
-        assertThat(allocated).isLessThan(LITTLE);
+        assertThat(allocated).isLessThan(SLACK);
     }
 
     /** With doubling, the last array is up to twice the received size, and the earlier arrays add the same again. */
     @Test
-    void shouldAllocateInProportionWhenLargeMessageArrivesInPieces() {
+    void shouldAllocateProportionallyWhenLargeMessageArrivesInChunks() {
         int arrived = 16 << 20;
         ByteBuffer piece = ByteBuffer.allocate(4 << 10);
         FrameDecoder decoder = newMessageDecoder();
@@ -80,12 +80,12 @@ class DecoderMemoryTest {
             }
         });
 
-        assertThat(allocated).isBetween((long) arrived, 4L * arrived + LITTLE);
+        assertThat(allocated).isBetween((long) arrived, 4L * arrived + SLACK);
     }
 
     /** A second body of the same size needs a single array, which the message then aliases. */
     @Test
-    void shouldAllocateABodyOnceWhenAsLargeAOneCameBefore() {
+    void shouldAllocateOnceWhenPreviousBodyHadSameSize() {
         ByteString data = ByteString.copyFrom(new byte[1 << 20]);
         Message message = Message.newBuilder().setContext(data).build();
         FrameBuffer buffer = new FrameBuffer();
@@ -96,11 +96,11 @@ class DecoderMemoryTest {
 
         long allocated = Allocation.of(() -> feedInPieces(decoder, frame));
 
-        assertThat(allocated).isBetween((long) data.size(), data.size() + LITTLE / 2);
+        assertThat(allocated).isBetween((long) data.size(), data.size() + SLACK / 2);
     }
 
     @Test
-    void shouldNotKeepMoreThanArrivedWhenLargeBodiesHaveBeenDelivered() throws Exception {
+    void shouldRetainOnlyReceivedBytesWhenHeapIsSmall() throws Exception {
         // A 64 MiB heap must fit 100 streams with partial 500 MiB bodies, plus one that repeatedly delivers 6 MiB.
         String output = Jvm.main(List.of("-Xmx64m"), SmallHeap.class, List.of()).check();
 
@@ -150,7 +150,7 @@ class DecoderMemoryTest {
             for (int i = 0; i < STREAMS; i++) {
                 FrameDecoder decoder = newMessageDecoder();
                 ByteBuffer header =
-                        ByteBuffer.allocate(FRAME_HEADER + ARRIVED_BYTES).putLong(0, ANNOUNCED);
+                        ByteBuffer.allocate(FRAME_HEADER + ARRIVED_BYTES).putLong(0, DECLARED);
                 decoder.decode(header, sink);
                 waiting.add(decoder);
             }

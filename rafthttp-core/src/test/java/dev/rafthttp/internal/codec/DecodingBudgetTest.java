@@ -27,7 +27,7 @@ class DecodingBudgetTest {
     /** Empty entries and entries with an unknown field expand more than tenfold when decoded. */
     @ParameterizedTest
     @ValueSource(strings = {"", "a00601"})
-    void shouldStopBeforeTheEntriesOfAFrameBecomeMoreThanTheLimit(String entry) {
+    void shouldRejectEntriesWhenDecodedSizeExceedsLimit(String entry) {
         byte[] one = bytes("%016x%s".formatted(entry.length() / 2, entry));
         MsgAppV2Decoder decoder = new MsgAppV2Decoder(2, 1, LIMITS);
         decoder.decode(ByteBuffer.wrap(bytes("01%016x".formatted(200_000))), sink);
@@ -46,7 +46,7 @@ class DecodingBudgetTest {
     }
 
     @Test
-    void shouldRefuseMoreEntriesThanTheLimitHasSpaceForWhenTheyAreAnnounced() {
+    void shouldRejectDeclaredEntryCountWhenDecodedSizeWouldExceedLimit() {
         MsgAppV2Decoder decoder = new MsgAppV2Decoder(2, 1, LIMITS);
 
         assertThatThrownBy(() -> decoder.decode(ByteBuffer.wrap(bytes("01%016x".formatted(1_000_000))), sink))
@@ -55,7 +55,7 @@ class DecodingBudgetTest {
     }
 
     @Test
-    void shouldStopBeforeTheFieldsOfAMessageBecomeMoreThanTheLimit() {
+    void shouldRejectMessageWhenDecodedSizeExceedsLimit() {
         ByteString.Output body = ByteString.newOutput();
         for (int i = 0; i < 300_000; i++) {
             body.write(0x3a);
@@ -69,7 +69,7 @@ class DecodingBudgetTest {
     }
 
     @Test
-    void shouldNotAddUpLinkHeartbeatsWhenTheyHaveMoreFieldsThanEtcds() {
+    void shouldNotAccumulateSizeAcrossLargeLinkHeartbeats() {
         FrameDecoder decoder = new MessageDecoder(LIMITS);
         ByteString heartbeat = Message.newBuilder()
                 .setType(MessageType.MsgHeartbeat)

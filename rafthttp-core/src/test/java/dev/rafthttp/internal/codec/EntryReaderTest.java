@@ -24,7 +24,7 @@ class EntryReaderTest {
 
     private final EntryReader reader = new EntryReader();
 
-    static Stream<Entry> asRaftLibrariesWriteThem() {
+    static Stream<Entry> canonicalEntries() {
         Entry.Builder full = Entry.newBuilder()
                 .setType(EntryType.EntryConfChangeV2)
                 .setTerm(7)
@@ -42,8 +42,8 @@ class EntryReaderTest {
     }
 
     @ParameterizedTest
-    @MethodSource("asRaftLibrariesWriteThem")
-    void shouldReadWhatRaftLibrariesWrite(Entry entry) {
+    @MethodSource("canonicalEntries")
+    void shouldReadCanonicalEntries(Entry entry) {
         byte[] bytes = entry.toByteArray();
 
         assertThat(read(bytes, false)).isEqualTo(entry);
@@ -69,7 +69,7 @@ class EntryReaderTest {
                 "22 ffffffffffffffffff01", // negative data length
                 "00"
             })
-    void shouldLeaveToProtobufWhatIsWrittenInAnotherWay(String hex) {
+    void shouldFallBackToProtobufWhenEncodingIsNotCanonical(String hex) {
         byte[] bytes = HexFormat.of().parseHex(hex.replace(" ", ""));
 
         assertThat(read(bytes, false)).isNull();
@@ -78,11 +78,11 @@ class EntryReaderTest {
 
     @ParameterizedTest
     @ValueSource(longs = {5, 6})
-    void shouldAgreeWithProtobufOnWhateverItReads(long usualSeed) throws InvalidProtocolBufferException {
-        SplittableRandom random = new SplittableRandom(Seed.or(usualSeed));
+    void shouldAgreeWithProtobufOnRandomInput(long defaultSeed) throws InvalidProtocolBufferException {
+        SplittableRandom random = new SplittableRandom(Seed.or(defaultSeed));
         int inPlace = 0;
         for (int i = 0; i < 200_000; i++) {
-            byte[] bytes = damaged(random, entry(random).toByteArray());
+            byte[] bytes = maybeCorrupt(random, entry(random).toByteArray());
 
             Entry entry = read(bytes, random.nextBoolean());
 
@@ -128,7 +128,7 @@ class EntryReaderTest {
     }
 
     /** Flips one bit with a probability of 50%. */
-    private static byte[] damaged(SplittableRandom random, byte[] bytes) {
+    private static byte[] maybeCorrupt(SplittableRandom random, byte[] bytes) {
         if (bytes.length > 0 && random.nextBoolean()) {
             bytes[random.nextInt(bytes.length)] ^= (byte) (1 << random.nextInt(Byte.SIZE));
         }

@@ -19,14 +19,14 @@ class FrameBufferTest {
     private final FrameBuffer buffer = new FrameBuffer();
 
     @Test
-    void shouldHaveNothingWhenNew() {
+    void shouldBeEmptyWhenNew() {
         assertThat(buffer.size()).isZero();
         assertThat(buffer.size() >= FrameBuffer.BATCH_BYTES).isFalse();
         assertThat(buffer.next()).isNull();
     }
 
     @Test
-    void shouldGiveOnePieceWhenAllIsSmall() {
+    void shouldReturnSingleChunkWhenContentIsSmall() {
         buffer.putByte(0xFE);
         buffer.putLong(0x0102030405060708L);
         putEntry(Entry.newBuilder().setTerm(3).build());
@@ -42,7 +42,7 @@ class FrameBufferTest {
                 0, 1, 127, 128, 16_383, 16_384, 16_385, 32_767, 32_768, 65_535, 65_536, 65_537, 131_072, 300_000,
                 3_000_000
             })
-    void shouldWriteEntriesAsProtobufDoesWhenDataHasAnySize(int size) {
+    void shouldEncodeEntriesLikeProtobufAtAnySize(int size) {
         Entry.Builder entry = Entry.newBuilder().setData(data(size));
         List<Entry> entries = List.of(
                 entry.build(),
@@ -64,7 +64,7 @@ class FrameBufferTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 100, 65_520, 65_530, 65_536, 70_000, 1_000_000})
-    void shouldWriteMessagesAsProtobufDoesWhenTheyHaveAnySize(int size) {
+    void shouldEncodeMessagesLikeProtobufAtAnySize(int size) {
         Message message = Message.newBuilder().setTerm(1).setContext(data(size)).build();
 
         for (int i = 0; i < 3; i++) {
@@ -76,7 +76,7 @@ class FrameBufferTest {
     }
 
     @Test
-    void shouldGivePiecesOfLimitedSizeWhenDataIsLarge() {
+    void shouldLimitChunkSizeWhenDataIsLarge() {
         putEntry(Entry.newBuilder().setData(data(1 << 20)).build());
 
         List<ByteString> pieces = pieces();
@@ -85,7 +85,7 @@ class FrameBufferTest {
     }
 
     @Test
-    void shouldGiveTheSamePiecesWhenTheirTakerReadsThemOrNot() {
+    void shouldReturnSameChunksWhetherOrNotConsumed() {
         Entry entry = Entry.newBuilder().setData(data(300_000)).build();
         putEntry(entry);
         List<ByteString> unread = new ArrayList<>();
@@ -99,7 +99,7 @@ class FrameBufferTest {
     }
 
     @Test
-    void shouldAllocateOneViewOnlyWhenDataIsLarge() {
+    void shouldAllocateOnlyOneViewWhenDataIsLarge() {
         Entry entry = Entry.newBuilder().setData(data(1 << 20)).build();
         int size = entry.getSerializedSize();
         Runnable batch = () -> {
@@ -110,11 +110,11 @@ class FrameBufferTest {
         };
         batch.run();
 
-        assertThat(Allocation.of(batch)).as("bytes of a thousand entries").isLessThan(1_000 * 100);
+        assertThat(Allocation.of(batch)).as("bytes allocated for 1000 entries").isLessThan(1_000 * 100);
     }
 
     @Test
-    void shouldNotCopyDataWhenItIsLarge() {
+    void shouldNotCopyLargeData() {
         byte[] array = new byte[FrameBuffer.REFERENCE_BYTES];
         ByteString data = UnsafeByteOperations.unsafeWrap(array);
         putEntry(Entry.newBuilder().setData(data).build());
@@ -125,7 +125,7 @@ class FrameBufferTest {
     }
 
     @Test
-    void shouldCopyTheSmallPartsWhenLargeDataConsistsOfThem() {
+    void shouldCopyLargeRopeWhenSegmentsAreSmall() {
         ByteString data = ByteString.EMPTY;
         for (int i = 0; i < 300; i++) {
             data = data.concat(data(150));
@@ -136,7 +136,7 @@ class FrameBufferTest {
     }
 
     @Test
-    void shouldBeFullBeforeASecondArrayIsNeededWhenFramesAreSmall() {
+    void shouldFitBatchInOneArrayWhenFramesAreSmall() {
         Entry entry = Entry.newBuilder().setData(data(128)).build();
         for (int batch = 0; batch < 1000; batch++) {
             for (int i = batch % 7 == 0 ? Integer.MAX_VALUE : batch % 100;
@@ -157,7 +157,7 @@ class FrameBufferTest {
     }
 
     @Test
-    void shouldForgetEverythingWhenCleared() {
+    void shouldBeEmptyWhenCleared() {
         putEntry(Entry.newBuilder().setData(data(100_000)).build());
         buffer.putByte(1);
         buffer.next();
@@ -172,28 +172,28 @@ class FrameBufferTest {
     }
 
     @Test
-    void shouldLeaveAPieceAloneWhenTheNextIsTaken() {
+    void shouldNotModifyChunkWhenNextIsReturned() {
         for (int i = 0; i < 40; i++) {
             putEntry(Entry.newBuilder().setIndex(i).setData(data(10_000)).build());
             putEntry(Entry.newBuilder().setIndex(i).setData(data(40_000)).build());
         }
-        List<ByteBuffer> taken = new ArrayList<>();
+        List<ByteBuffer> returned = new ArrayList<>();
         List<ByteString> seen = new ArrayList<>();
         for (ByteBuffer piece = buffer.next(); piece != null; piece = buffer.next()) {
-            taken.add(piece);
+            returned.add(piece);
             seen.add(ByteString.copyFrom(piece.duplicate()));
         }
 
-        assertThat(taken).map(ByteString::copyFrom).isEqualTo(seen);
+        assertThat(returned).map(ByteString::copyFrom).isEqualTo(seen);
     }
 
     @Test
-    void shouldKeepItsArraysWhileLargeBatchesComeAndLetGoOfThemAfterASmallOne() {
-        Entry middling = Entry.newBuilder().setData(data(4_096)).build();
-        int size = middling.getSerializedSize();
+    void shouldReuseArraysAcrossLargeBatches() {
+        Entry medium = Entry.newBuilder().setData(data(4_096)).build();
+        int size = medium.getSerializedSize();
         Runnable batch = () -> {
             for (int i = 0; i < 64; i++) {
-                buffer.putEntry(middling, size);
+                buffer.putEntry(medium, size);
             }
             writeAll();
         };

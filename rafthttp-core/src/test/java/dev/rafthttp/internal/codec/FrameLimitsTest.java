@@ -11,14 +11,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 class FrameLimitsTest {
 
     @Test
-    void shouldFollowFromTheHeapWhenNotGiven() {
+    void shouldDeriveDefaultFromMemoryBudget() {
         assertThat(FrameLimits.DEFAULT.maxFrameBytes())
                 .isEqualTo(MemoryBudget.ofProcess().maxMessageBytes());
     }
 
     @ParameterizedTest
     @ValueSource(ints = {Integer.MIN_VALUE, -1, 0, (1 << 30) + 1, Integer.MAX_VALUE})
-    void shouldRefuseAndNameTheRangeWhenLimitIsOutOfIt(int bytes) {
+    void shouldRejectLimitWhenOutOfRange(int bytes) {
         assertThatThrownBy(() -> new FrameLimits(bytes))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage("frame limit is " + bytes + " bytes, not 1 to 1073741824");

@@ -45,7 +45,7 @@ final class FuzzedStream {
     /** The result of decoding one input. */
     private record Outcome(List<Frame> frames, @Nullable RaftTransportException error, boolean isAtBoundary) {
 
-        boolean isLike(Outcome other) {
+        boolean matches(Outcome other) {
             return isAtBoundary == other.isAtBoundary && text().equals(other.text()) && frames.equals(other.frames);
         }
 
@@ -61,28 +61,28 @@ final class FuzzedStream {
 
     void check(byte[] input) {
         Outcome whole = decode(input, WIDE, false);
-        Outcome cut = decode(input, WIDE, true);
-        if (!cut.isLike(whole)) {
-            throw new AssertionError("whole: " + whole + "\ncut: " + cut);
+        Outcome split = decode(input, WIDE, true);
+        if (!split.matches(whole)) {
+            throw new AssertionError("whole: " + whole + "\nsplit: " + split);
         }
         Outcome tight = decode(input, TIGHT, true);
         int delivered = tight.frames.size();
         if (tight.error == null
-                ? !tight.isLike(whole)
+                ? !tight.matches(whole)
                 : delivered > whole.frames.size() || !tight.frames.equals(whole.frames.subList(0, delivered))) {
-            throw new AssertionError("wide limits: " + whole + "\ntight ones: " + tight);
+            throw new AssertionError("wide limits: " + whole + "\ntight limits: " + tight);
         }
         encodeAndDecode(whole.frames);
     }
 
-    private Outcome decode(byte[] input, FrameLimits limits, boolean isCut) {
+    private Outcome decode(byte[] input, FrameLimits limits, boolean isSplit) {
 
         FrameDecoder decoder = newDecoder.apply(limits);
         RecordingSink sink = new RecordingSink();
         RaftTransportException error = null;
         boolean isAtBoundary = false;
         try {
-            if (isCut) {
+            if (isSplit) {
                 decodeInPieces(input, decoder, sink);
             } else {
                 decoder.decode(ByteBuffer.wrap(input), sink);

@@ -26,7 +26,7 @@ final class GoldenCapture {
 
     /** Returns the stream captures from etcd 3.4. */
     static Stream<GoldenCapture> streams() {
-        return GoldenStream.names(GoldenStream.FOLDERS.get(0)).map(GoldenCapture::load);
+        return GoldenStream.names(GoldenStream.DIRECTORIES.get(0)).map(GoldenCapture::load);
     }
 
     /** Returns the stream captures from all etcd versions. */
@@ -36,16 +36,16 @@ final class GoldenCapture {
 
     /** Returns the captures of {@code POST /raft}. */
     static Stream<GoldenCapture> posts() {
-        return ofAllVersions(folder -> Stream.of(folder + "/raft"));
+        return ofAllVersions(directory -> Stream.of(directory + "/raft"));
     }
 
     /** Returns the captures of {@code POST /raft/snapshot}. */
     static Stream<GoldenCapture> snapshots() {
-        return ofAllVersions(folder -> Stream.of(folder + "/raft-snapshot"));
+        return ofAllVersions(directory -> Stream.of(directory + "/raft-snapshot"));
     }
 
     private static Stream<GoldenCapture> ofAllVersions(Function<String, Stream<String>> names) {
-        return GoldenStream.FOLDERS.stream().flatMap(names).map(GoldenCapture::load);
+        return GoldenStream.DIRECTORIES.stream().flatMap(names).map(GoldenCapture::load);
     }
 
     /** Returns the small {@link #streams}, for tests with quadratic cost. */
@@ -130,7 +130,7 @@ final class GoldenCapture {
 
     /** Returns whether this etcd version encodes link heartbeats as we do. Later versions write fewer fields. */
     boolean hasOurLinkHeartbeats() {
-        return name.startsWith(GoldenStream.FOLDERS.get(0) + "/");
+        return name.startsWith(GoldenStream.DIRECTORIES.get(0) + "/");
     }
 
     byte[] bytes() {

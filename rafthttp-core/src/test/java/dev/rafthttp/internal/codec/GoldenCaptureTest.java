@@ -16,7 +16,7 @@ class GoldenCaptureTest {
 
     @ParameterizedTest
     @MethodSource("dev.rafthttp.internal.codec.GoldenCapture#streamsOfAllVersions")
-    void shouldDecodeToItsMessagesWhenEtcdWroteIt(GoldenCapture capture) {
+    void shouldDecodeCapturedMessages(GoldenCapture capture) {
         RecordingSink sink = decode(capture);
 
         assertThat(GoldenJson.of(sink.messages())).isEqualTo(capture.messages());
@@ -24,7 +24,7 @@ class GoldenCaptureTest {
 
     @ParameterizedTest
     @MethodSource("dev.rafthttp.internal.codec.GoldenCapture#streamsOfAllVersions")
-    void shouldEncodeToTheSameBytesWhenDecodedBefore(GoldenCapture capture) {
+    void shouldReencodeToIdenticalBytes(GoldenCapture capture) {
         FrameEncoder encoder = capture.newEncoder();
         List<Integer> ends = capture.frameEnds();
         int start = 0;
@@ -39,7 +39,7 @@ class GoldenCaptureTest {
             int end = ends.remove(0);
             if (!frame.isLinkHeartbeat() || capture.hasOurLinkHeartbeats()) {
                 assertThat(Wire.drain(buffer))
-                        .as("the frame from byte %d", start)
+                        .as("frame at offset %d", start)
                         .isEqualTo(capture.byteString().substring(start, end));
             }
             start = end;
@@ -49,7 +49,7 @@ class GoldenCaptureTest {
 
     @ParameterizedTest
     @MethodSource("dev.rafthttp.internal.codec.GoldenCapture#streamsOfAllVersions")
-    void shouldSayTheSizeOfTheFrameWhenDelivered(GoldenCapture capture) {
+    void shouldReportEncodedFrameSize(GoldenCapture capture) {
         List<Frame> frames = decode(capture).frames();
 
         List<Integer> ends = capture.frameEnds();
@@ -65,7 +65,7 @@ class GoldenCaptureTest {
 
     @ParameterizedTest
     @MethodSource("dev.rafthttp.internal.codec.GoldenCapture#streamsOfAllVersions")
-    void shouldHaveLinkHeartbeatsWhereTheCaptureHasThem(GoldenCapture capture) {
+    void shouldDecodeCapturedLinkHeartbeats(GoldenCapture capture) {
         boolean has = capture.name().endsWith("link-heartbeats");
 
         assertThat(decode(capture).linkHeartbeats() > 0).isEqualTo(has);
@@ -73,7 +73,7 @@ class GoldenCaptureTest {
 
     @ParameterizedTest
     @MethodSource("dev.rafthttp.internal.codec.GoldenCapture#posts")
-    void shouldKeepMessageAndBytesWhenPipelined(GoldenCapture capture) throws InvalidProtocolBufferException {
+    void shouldRoundTripPipelinePost(GoldenCapture capture) throws InvalidProtocolBufferException {
         Message message = Message.parseFrom(capture.bytes());
 
         assertThat(GoldenJson.of(message)).isEqualTo(capture.message());
@@ -82,7 +82,7 @@ class GoldenCaptureTest {
 
     @ParameterizedTest
     @MethodSource("dev.rafthttp.internal.codec.GoldenCapture#snapshots")
-    void shouldKeepMessageAndSnapshotDataWhenSnapshot(GoldenCapture capture) {
+    void shouldRoundTripSnapshotPost(GoldenCapture capture) {
         int snapshotDataBytes = capture.json().get("databaseBytes").getAsInt();
         int frameBytes = capture.bytes().length - snapshotDataBytes;
         MessageDecoder decoder = new MessageDecoder(new FrameLimits(64 << 20));

@@ -109,7 +109,7 @@ final class GoldenJson {
             data.asReadOnlyByteBufferList().forEach(digest::update);
             return HexFormat.of().formatHex(digest.digest());
         } catch (NoSuchAlgorithmException e) {
-            throw new AssertionError("every JDK has SHA-256", e);
+            throw new AssertionError("SHA-256 is not available", e);
         }
     }
 

@@ -85,7 +85,7 @@ class GroupCodecTest {
 
     @ParameterizedTest
     @CsvSource({"true, 64", "true, 3", "false, 64", "false, 3"})
-    void shouldRestoreEveryGroupsMessagesWhereverTheInputIsCutAndTheSinkPauses(boolean isMsgApp, int slots) {
+    void shouldRoundTripGroupsWhenInputIsSplitAndSinkPauses(boolean isMsgApp, int slots) {
         Random random = new Random(slots);
         FrameEncoder ordinary = encoder(isMsgApp);
         GroupEncoder groups = new GroupEncoder(ordinary, slots);
@@ -133,7 +133,7 @@ class GroupCodecTest {
     }
 
     @Test
-    void shouldTakeAFewBytesAndAllocateNothingAtTheReaderWhenARoundOfHeartbeatsIsRepeated() {
+    void shouldEncodeRepeatedHeartbeatsCompactlyAndDecodeWithoutAllocating() {
         GroupEncoder groups = new GroupEncoder(encoder(false), GROUPS);
         GroupDecoder decoder = decoder(false, GROUPS);
         Sink sink = new Sink();
@@ -161,7 +161,7 @@ class GroupCodecTest {
     }
 
     @Test
-    void shouldAddThreeBytesToACompactFrameWhenGroupsAreInterleaved() {
+    void shouldAddThreeBytesPerCompactFrameWhenGroupsInterleave() {
         FrameEncoder alone = encoder(true);
         GroupEncoder groups = new GroupEncoder(encoder(true), 1000);
         long[] bytes = new long[2];
@@ -192,7 +192,7 @@ class GroupCodecTest {
         "true, 1000071200, on the msgapp stream",
         "true, 100007110000, a link heartbeat in a group"
     })
-    void shouldNameTheErrorWhenAFrameIsInvalid(boolean isMsgApp, String hex, String error) {
+    void shouldReportCauseWhenFrameIsInvalid(boolean isMsgApp, String hex, String error) {
         assertThatThrownBy(() -> decoder(isMsgApp, 2)
                         .decode(ByteBuffer.wrap(HexFormat.of().parseHex(hex)), new Sink()))
                 .isInstanceOf(CorruptFrameException.class)

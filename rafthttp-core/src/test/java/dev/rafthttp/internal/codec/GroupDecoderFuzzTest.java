@@ -61,7 +61,7 @@ public class GroupDecoderFuzzTest {
 
     @ParameterizedTest
     @ArgumentsSource(FuzzCorpus.class)
-    void shouldKeepItsContractWhateverArrives(byte[] input) {
+    void shouldSatisfyInvariantsForCorpusInput(byte[] input) {
         fuzzerTestOneInput(input);
     }
 }

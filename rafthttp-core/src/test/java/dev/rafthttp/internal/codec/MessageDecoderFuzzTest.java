@@ -16,7 +16,7 @@ public class MessageDecoderFuzzTest {
 
     @ParameterizedTest
     @ArgumentsSource(FuzzCorpus.class)
-    void shouldKeepItsContractWhateverArrives(byte[] input) {
+    void shouldSatisfyInvariantsForCorpusInput(byte[] input) {
         fuzzerTestOneInput(input);
     }
 }

@@ -14,21 +14,21 @@ class MessageEncoderTest {
     private final RecordingSink sink = new RecordingSink();
 
     @Test
-    void shouldWriteLengthAndMessageWhenEncoding() {
+    void shouldWriteLengthPrefixedMessage() {
         encoder.encode(Message.newBuilder().setTerm(5).setCommit(300).build(), buffer);
 
         assertThat(Wire.drain(buffer)).isEqualTo(ByteString.fromHex("0000000000000005" + "2005" + "40ac02"));
     }
 
     @Test
-    void shouldWriteOnlyTheLengthWhenMessageSaysNothing() {
+    void shouldWriteOnlyLengthWhenMessageIsEmpty() {
         encoder.encode(Message.getDefaultInstance(), buffer);
 
         assertThat(Wire.drain(buffer)).isEqualTo(ByteString.fromHex("0000000000000000"));
     }
 
     @Test
-    void shouldWriteWhatEtcdWritesWhenLinkHeartbeat() {
+    void shouldEncodeLinkHeartbeatLikeEtcd() {
         GoldenCapture capture = GoldenCapture.load("golden/message-link-heartbeats");
 
         encoder.encodeLinkHeartbeat(buffer);
@@ -43,7 +43,7 @@ class MessageEncoderTest {
     }
 
     @Test
-    void shouldBeLinkHeartbeatOnlyWhenTypeIsHeartbeatAndBothEndsAreZero() {
+    void shouldTreatOnlyUnaddressedHeartbeatAsLinkHeartbeat() {
         Message heartbeat = Message.newBuilder()
                 .setType(MessageType.MsgHeartbeat)
                 .setTerm(1)

@@ -38,18 +38,18 @@ class MessageSizeTest {
                 Arguments.of("entries of one byte of data", repeated("3a0322017a")),
                 Arguments.of("entries with an unknown field", repeated("3a03a00601")),
                 Arguments.of("entries of an unknown type", repeated("3a020863")),
-                Arguments.of("an unknown number, again and again", repeated("a00601")),
-                Arguments.of("unknown numbers, all others", others()),
+                Arguments.of("repeated unknown varint", repeated("a00601")),
+                Arguments.of("distinct unknown varints", distinctUnknownFields()),
                 Arguments.of("unknown bytes", repeated("a206017a")),
                 Arguments.of("unknown groups", repeated("a306a406")),
-                Arguments.of("a type that is unknown", repeated("0863")),
+                Arguments.of("unknown type", repeated("0863")),
                 Arguments.of("voters", conf(false)),
                 Arguments.of("packed voters", conf(true)),
-                Arguments.of("unknown numbers in a snapshot", field(9, others())),
-                Arguments.of("unknown numbers in a snapshot's metadata", field(9, field(2, others()))),
-                Arguments.of("unknown numbers in a ConfState", packed(others())),
+                Arguments.of("unknown numbers in a snapshot", field(9, distinctUnknownFields())),
+                Arguments.of("unknown numbers in a snapshot's metadata", field(9, field(2, distinctUnknownFields()))),
+                Arguments.of("unknown numbers in a ConfState", packed(distinctUnknownFields())),
                 Arguments.of("responses", repeated("7200")),
-                Arguments.of("responses in responses", nested()));
+                Arguments.of("nested responses", nested()));
     }
 
     private static ByteString repeated(String hex) {
@@ -61,7 +61,7 @@ class MessageSizeTest {
         return all.toByteString();
     }
 
-    private static ByteString others() throws IOException {
+    private static ByteString distinctUnknownFields() throws IOException {
         ByteString.Output all = ByteString.newOutput();
         CodedOutputStream out = CodedOutputStream.newInstance(all);
         for (int i = 0; i < COUNT; i++) {
@@ -120,35 +120,35 @@ class MessageSizeTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("amplifiers")
-    void shouldCoverWhatTheHeapHoldsWhenBytesBecomeManyTimesAsMuch(String what, ByteString encoded) throws IOException {
+    void shouldBoundRetainedHeapWhenInputExpands(String description, ByteString encoded) throws IOException {
         long estimate = MessageSize.heapBytesToParse(Message.getDescriptor(), encoded, 0, Long.MAX_VALUE);
 
-        long held = heldBy(encoded);
-        for (int again = 0; (held > estimate || held * 8 < estimate) && again < 9; again++) {
+        long retained = retainedHeap(encoded);
+        for (int attempt = 0; (retained > estimate || retained * 8 < estimate) && attempt < 9; attempt++) {
             // Retry, because other test runner threads disturb the measurement.
-            held = heldBy(encoded);
+            retained = retainedHeap(encoded);
         }
-        assertThat(estimate).as(what).isBetween(held, held * 8);
+        assertThat(estimate).as(description).isBetween(retained, retained * 8);
         Message decoded = decode(encoded);
-        assertThat(MessageSize.heapBytes(decoded)).as("heap of %s", what).isGreaterThanOrEqualTo(held);
+        assertThat(MessageSize.heapBytes(decoded)).as("heap of %s", description).isGreaterThanOrEqualTo(retained);
         assertThat((long) MessageSize.of(decoded))
-                .as("weight of %s", what)
-                .isGreaterThanOrEqualTo((held - MessageSize.HEAP_ALLOWANCE) / 2);
+                .as("weight of %s", description)
+                .isGreaterThanOrEqualTo((retained - MessageSize.HEAP_ALLOWANCE) / 2);
         assertThat(MessageSize.heapBytesToParse(Message.getDescriptor(), decoded.toByteString(), 0, Long.MAX_VALUE))
-                .as("receiver's estimate for %s", what)
+                .as("receiver's estimate for %s", description)
                 .isLessThanOrEqualTo(MessageSize.maxHeapBytes(MessageSize.of(decoded)));
     }
 
     /** Measures the heap retained by a decoded message. */
-    private static long heldBy(ByteString encoded) throws IOException {
+    private static long retainedHeap(ByteString encoded) throws IOException {
         long before = used();
         Message[] messages = new Message[8];
         for (int copy = 0; copy < messages.length; copy++) {
             messages[copy] = decode(ByteString.copyFrom(encoded.toByteArray()));
         }
-        long held = used() - before;
+        long retained = used() - before;
         Reference.reachabilityFence(messages);
-        return held / messages.length;
+        return retained / messages.length;
     }
 
     private static long used() {
@@ -164,7 +164,7 @@ class MessageSizeTest {
     }
 
     @Test
-    void shouldEstimateAtMostTwiceTheBytesWhenEntriesAreAsRaftWritesThem() {
+    void shouldEstimateAboutTwiceEncodedSizeForTypicalEntries() {
         Message.Builder app = Message.newBuilder();
         for (int i = 0; i < 64; i++) {
             app.addEntries(
@@ -178,7 +178,7 @@ class MessageSizeTest {
     }
 
     @Test
-    void shouldWeighHalfOfWhatItBecomesWhenAMessageBecomesMuch() throws IOException {
+    void shouldWeighHalfOfHeapSizeWhenMessageExpands() throws IOException {
         Message message = Message.parseFrom(repeated("3a00"));
 
         assertThat(MessageSize.of(message)).isBetween(COUNT * 30, COUNT * 70);
@@ -207,7 +207,7 @@ class MessageSizeTest {
     }
 
     @Test
-    void shouldStopAtTheLimitWhenMoreFollows() {
+    void shouldStopEstimatingWhenLimitIsExceeded() {
         ByteString encoded = repeated("3a00");
 
         assertThatThrownBy(() -> MessageSize.heapBytesToParse(Message.getDescriptor(), encoded, 0, 100_000))
@@ -217,7 +217,7 @@ class MessageSizeTest {
     }
 
     @Test
-    void shouldLeaveItToProtobufWhenBytesAreNoMessage() {
+    void shouldNotThrowWhenInputIsMalformed() {
         long seed = Seed.or(16);
         Random random = new Random(seed);
         RandomMessages messages = new RandomMessages(seed);
@@ -226,12 +226,12 @@ class MessageSizeTest {
             for (int change = random.nextInt(3); bytes.length > 0 && change >= 0; change--) {
                 bytes[random.nextInt(bytes.length)] = (byte) random.nextInt();
             }
-            ByteString damaged = ByteString.copyFrom(bytes, 0, random.nextInt(bytes.length + 1));
+            ByteString corrupted = ByteString.copyFrom(bytes, 0, random.nextInt(bytes.length + 1));
 
-            long estimate = MessageSize.heapBytesToParse(Message.getDescriptor(), damaged, 0, Long.MAX_VALUE);
+            long estimate = MessageSize.heapBytesToParse(Message.getDescriptor(), corrupted, 0, Long.MAX_VALUE);
 
-            assertThat(estimate).as(Seed.howToRepeat(seed)).isGreaterThanOrEqualTo(damaged.size());
-            assertAllRead(damaged, estimate);
+            assertThat(estimate).as(Seed.howToRepeat(seed)).isGreaterThanOrEqualTo(corrupted.size());
+            assertAllRead(corrupted, estimate);
         }
     }
 
@@ -252,7 +252,7 @@ class MessageSizeTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"message", "msgappv2 message", "msgappv2 entry"})
-    void shouldNotKeepTheFrameWhenAllButOneByteOfItIsOverwritten(String kind) throws IOException {
+    void shouldNotRetainFrameWhenLargeFieldIsOverwritten(String kind) throws IOException {
         boolean isEntry = kind.endsWith("entry");
         int number = isEntry ? Entry.DATA_FIELD_NUMBER : Message.CONTEXT_FIELD_NUMBER;
         ByteString last = ByteString.copyFromUtf8("x");

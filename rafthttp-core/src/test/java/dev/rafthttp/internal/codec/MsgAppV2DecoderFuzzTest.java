@@ -19,7 +19,7 @@ public class MsgAppV2DecoderFuzzTest {
 
     @ParameterizedTest
     @ArgumentsSource(FuzzCorpus.class)
-    void shouldKeepItsContractWhateverArrives(byte[] input) {
+    void shouldSatisfyInvariantsForCorpusInput(byte[] input) {
         fuzzerTestOneInput(input);
     }
 }

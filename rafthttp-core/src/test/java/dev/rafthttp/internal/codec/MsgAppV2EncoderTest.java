@@ -32,13 +32,13 @@ class MsgAppV2EncoderTest {
     private final MsgAppV2Decoder decoder = new MsgAppV2Decoder(FOLLOWER, LEADER, FrameLimits.DEFAULT);
 
     @BeforeEach
-    void leadToTermSevenAndIndexTen() {
+    void advanceToTerm7Index10() {
         assertThat(frameTypeOf(msgApp(7, 9).setLogTerm(6).addEntries(entry(7, 10))))
                 .isEqualTo(MsgAppV2Frame.MSG_APP);
     }
 
     @Test
-    void shouldUseAppEntriesWhenMessageContinuesTheStream() {
+    void shouldUseAppEntriesWhenMessageContinuesStream() {
         assertThat(frameTypeOf(msgApp(7, 10).addEntries(entry(7, 11)).addEntries(entry(7, 12))))
                 .isEqualTo(MsgAppV2Frame.APP_ENTRIES);
         assertThat(frameTypeOf(msgApp(7, 12))).isEqualTo(MsgAppV2Frame.APP_ENTRIES);
@@ -46,32 +46,32 @@ class MsgAppV2EncoderTest {
     }
 
     @Test
-    void shouldUseMsgAppAndGoOnFromItWhenIndexIsAnother() {
+    void shouldResynchronizeWithMsgAppWhenIndexDiffers() {
         assertThat(frameTypeOf(msgApp(7, 5))).isEqualTo(MsgAppV2Frame.MSG_APP);
         assertThat(frameTypeOf(msgApp(7, 5).addEntries(entry(7, 6)))).isEqualTo(MsgAppV2Frame.APP_ENTRIES);
     }
 
     @Test
-    void shouldUseMsgAppAndGoOnFromItWhenTermIsAnother() {
+    void shouldResynchronizeWithMsgAppWhenTermDiffers() {
         assertThat(frameTypeOf(msgApp(8, 10).setLogTerm(7).addEntries(entry(8, 11))))
                 .isEqualTo(MsgAppV2Frame.MSG_APP);
         assertThat(frameTypeOf(msgApp(8, 11))).isEqualTo(MsgAppV2Frame.APP_ENTRIES);
     }
 
     @Test
-    void shouldUseMsgAppWhenTermIsTheStreamsButLogTermIsNot() {
+    void shouldUseMsgAppWhenLogTermDiffers() {
         assertThat(frameTypeOf(msgApp(7, 10).setLogTerm(6))).isEqualTo(MsgAppV2Frame.MSG_APP);
     }
 
     @Test
-    void shouldGoOnFromTheLastEntrysOwnIndexWhenMsgAppHasEntries() {
+    void shouldContinueFromLastEntryIndexAfterMsgApp() {
         assertThat(frameTypeOf(msgApp(7, 5).addEntries(entry(7, 41)).addEntries(entry(7, 42))))
                 .isEqualTo(MsgAppV2Frame.MSG_APP);
         assertThat(frameTypeOf(msgApp(7, 42))).isEqualTo(MsgAppV2Frame.APP_ENTRIES);
     }
 
     @Test
-    void shouldUseAppEntriesFromTheStartWhenTermAndIndexAreZero() {
+    void shouldUseAppEntriesInitiallyWhenTermAndIndexAreZero() {
         MsgAppV2Encoder fresh = new MsgAppV2Encoder(LEADER, FOLLOWER, FrameLimits.DEFAULT);
 
         fresh.encode(msgApp(0, 0).build(), buffer);
@@ -88,25 +88,25 @@ class MsgAppV2EncoderTest {
     }
 
     @Test
-    void shouldKeepWhatAnEntryHasWhenInAppEntries() {
-        Entry odd = Entry.newBuilder().setIndex(99).setUnknownFields(UNKNOWN).build();
+    void shouldPreserveEntryFieldsInAppEntries() {
+        Entry unusual = Entry.newBuilder().setIndex(99).setUnknownFields(UNKNOWN).build();
         Entry empty = Entry.getDefaultInstance();
-        Message message = msgApp(7, 10).addEntries(odd).addEntries(empty).build();
+        Message message = msgApp(7, 10).addEntries(unusual).addEntries(empty).build();
 
         encoder.encode(message, buffer);
         RecordingSink sink = decodeAll();
 
-        assertThat(sink.messages().get(0).getEntriesList()).containsExactly(odd, empty);
-        assertThat(sink.frames().get(0).bytes()).isEqualTo(1 + 8 + 8 + odd.getSerializedSize() + 8 + 8);
+        assertThat(sink.messages().get(0).getEntriesList()).containsExactly(unusual, empty);
+        assertThat(sink.frames().get(0).bytes()).isEqualTo(1 + 8 + 8 + unusual.getSerializedSize() + 8 + 8);
     }
 
     @ParameterizedTest
     @MethodSource
-    void shouldUseAppEntriesWhenFieldSaysOnlyItsDefault(UnaryOperator<Message.Builder> change) {
+    void shouldUseAppEntriesWhenFieldHasDefaultValue(UnaryOperator<Message.Builder> change) {
         assertThat(frameTypeOf(change.apply(msgApp(7, 10)))).isEqualTo(MsgAppV2Frame.APP_ENTRIES);
     }
 
-    static Stream<Named<UnaryOperator<Message.Builder>>> shouldUseAppEntriesWhenFieldSaysOnlyItsDefault() {
+    static Stream<Named<UnaryOperator<Message.Builder>>> shouldUseAppEntriesWhenFieldHasDefaultValue() {
         return Stream.of(
                 change("reject", message -> message.setReject(false)),
                 change("reject hint", message -> message.setRejectHint(0)),
@@ -126,11 +126,11 @@ class MsgAppV2EncoderTest {
 
     @ParameterizedTest
     @MethodSource
-    void shouldUseMsgAppWhenAppEntriesWouldLoseSomething(UnaryOperator<Message.Builder> change) {
+    void shouldUseMsgAppWhenAppEntriesWouldLoseField(UnaryOperator<Message.Builder> change) {
         assertThat(frameTypeOf(change.apply(msgApp(7, 10)))).isEqualTo(MsgAppV2Frame.MSG_APP);
     }
 
-    static Stream<Named<UnaryOperator<Message.Builder>>> shouldUseMsgAppWhenAppEntriesWouldLoseSomething() {
+    static Stream<Named<UnaryOperator<Message.Builder>>> shouldUseMsgAppWhenAppEntriesWouldLoseField() {
         return Stream.of(
                 change("type", message -> message.setType(MessageType.MsgHeartbeat)),
                 change("no type", Message.Builder::clearType),
@@ -157,14 +157,14 @@ class MsgAppV2EncoderTest {
     }
 
     @Test
-    void shouldWriteOneByteWhenLinkHeartbeat() {
+    void shouldEncodeLinkHeartbeatAsOneByte() {
         encoder.encodeLinkHeartbeat(buffer);
 
         assertThat(Wire.drain(buffer)).isEqualTo(ByteString.fromHex("00"));
     }
 
     @Test
-    void shouldLeaveTheStateWhenLinkHeartbeatIsBetween() {
+    void shouldKeepStateAcrossLinkHeartbeat() {
         encoder.encodeLinkHeartbeat(buffer);
         decodeAll();
 

@@ -28,30 +28,30 @@ class RandomStreamIT {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2})
-    void shouldDeliverTheSameMessagesWhenOnTheMessageStream(long usualSeed) {
-        long seed = Seed.or(usualSeed);
+    void shouldRoundTripRandomMessagesOnMessageStream(long defaultSeed) {
+        long seed = Seed.or(defaultSeed);
         RandomMessages messages = new RandomMessages(seed);
         Stream stream = new Stream(seed, new MessageEncoder(), new MessageDecoder(FrameLimits.DEFAULT));
 
-        stream.carry(messages::next);
+        stream.transfer(messages::next);
 
-        assertThat(stream.exact).as("messages that are no link heartbeats").isGreaterThan(MESSAGES * 99 / 100);
+        assertThat(stream.exact).as("messages other than link heartbeats").isGreaterThan(MESSAGES * 99 / 100);
     }
 
     @ParameterizedTest
     @ValueSource(longs = {3, 4})
-    void shouldDeliverMessagesOfTheSameValueWhenOnTheMsgAppV2Stream(long usualSeed) {
-        long seed = Seed.or(usualSeed);
+    void shouldRoundTripRandomMessagesOnMsgAppV2Stream(long defaultSeed) {
+        long seed = Seed.or(defaultSeed);
         RandomReplication messages = new RandomReplication(seed, LEADER, FOLLOWER);
         Stream stream = new Stream(
                 seed,
                 new MsgAppV2Encoder(LEADER, FOLLOWER, FrameLimits.DEFAULT),
                 new MsgAppV2Decoder(FOLLOWER, LEADER, FrameLimits.DEFAULT));
 
-        stream.carry(messages::next);
+        stream.transfer(messages::next);
 
         assertThat(stream.appEntries).as("messages sent as AppEntries").isGreaterThan(MESSAGES / 2);
-        assertThat(stream.exact).as("messages sent whole").isGreaterThan(MESSAGES / 20);
+        assertThat(stream.exact).as("messages sent as MsgApp frames").isGreaterThan(MESSAGES / 20);
     }
 
     /** Connects an encoder to a decoder and verifies every decoded message. */
@@ -78,7 +78,7 @@ class RandomStreamIT {
             this.network = new SlicedInput(seed);
         }
 
-        void carry(Supplier<Message> messages) {
+        void transfer(Supplier<Message> messages) {
             int left = MESSAGES;
             while (left > 0) {
                 for (int batch = 1 + random.nextInt(400);
@@ -123,11 +123,11 @@ class RandomStreamIT {
                 return;
             }
             boolean isAppEntries = encoder instanceof MsgAppV2Encoder && frame.bytes() == appEntriesBytes(message);
-            boolean isRight = isAppEntries
+            boolean matches = isAppEntries
                     ? MessageValues.areEqual(message, frame.message())
                             && message.getEntriesList().equals(frame.message().getEntriesList())
                     : message.equals(frame.message());
-            if (!isRight) {
+            if (!matches) {
                 fail("%s: sent%n%s%nand got%n%s", Seed.howToRepeat(seed), message, frame.message());
             }
             if (isAppEntries) {

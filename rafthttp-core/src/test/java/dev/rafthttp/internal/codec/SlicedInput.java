@@ -67,7 +67,7 @@ final class SlicedInput {
     private static void decode(ByteBuffer in, FrameDecoder decoder, FrameSink sink) {
         decoder.decode(in, sink);
         if (in.hasRemaining()) {
-            throw new AssertionError("left " + in.remaining() + " bytes of the input");
+            throw new AssertionError("decoder did not consume " + in.remaining() + " bytes");
         }
     }
 }

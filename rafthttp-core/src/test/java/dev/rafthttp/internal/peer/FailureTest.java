@@ -255,7 +255,7 @@ class FailureTest {
                 },
                 new MessageEncoder());
         send(peer, heartbeat(1));
-        attach(peer, sink.completeWhenTold(), new MessageEncoder());
+        attach(peer, sink.completeManually(), new MessageEncoder());
         send(peer, heartbeat(2), heartbeat(3));
 
         completions.forEach(StreamSink.WriteCompletion::succeeded);

@@ -41,8 +41,8 @@ class PeerSendTest {
     @Test
     @Timeout(20)
     void shouldNeitherBlockNorThrowWhenAllLanesAreStalled() {
-        bench.attach(StreamType.MSGAPP, msgApp.completeWhenTold());
-        bench.attach(StreamType.MESSAGE, message.completeWhenTold());
+        bench.attach(StreamType.MSGAPP, msgApp.completeManually());
+        bench.attach(StreamType.MESSAGE, message.completeManually());
 
         for (int i = 0; i < 10_000; i++) {
             bench.peer.send(Envelope.of(app(i)));
@@ -143,7 +143,7 @@ class PeerSendTest {
 
     @Test
     void shouldSendHeartbeatsBeforeBulkMessages() {
-        bench.attach(StreamType.MESSAGE, message.completeWhenTold());
+        bench.attach(StreamType.MESSAGE, message.completeManually());
         bench.peer.writer(StreamType.MSGAPP).dialFailed();
         bench.send(heartbeat(0), proposal(1), app(2), proposal(3), heartbeat(4), heartbeat(5));
 
@@ -157,7 +157,7 @@ class PeerSendTest {
 
     @Test
     void shouldAcceptHeartbeatsWhenProposalsFillQueue() {
-        bench.attach(StreamType.MESSAGE, message.completeWhenTold());
+        bench.attach(StreamType.MESSAGE, message.completeManually());
         for (int i = 0; i < 5000; i++) {
             bench.peer.send(Envelope.of(proposal(i)));
         }
@@ -174,7 +174,7 @@ class PeerSendTest {
 
     @Test
     void shouldDropAndCountWhenQueueIsFull() {
-        bench.attach(StreamType.MSGAPP, msgApp.completeWhenTold());
+        bench.attach(StreamType.MSGAPP, msgApp.completeManually());
         bench.send(app(0));
         for (int i = 1; i <= 5000; i++) {
             bench.peer.send(Envelope.of(app(i)));
@@ -189,7 +189,7 @@ class PeerSendTest {
     @Test
     void shouldDropAndCountWhenMemoryBudgetIsExhausted() {
         PeerBench small = new PeerBench(builder -> builder.queue(4096, 8 << 20), false);
-        small.attach(StreamType.MSGAPP, msgApp.completeWhenTold());
+        small.attach(StreamType.MSGAPP, msgApp.completeManually());
         Message mebibyte = app(0, 1 << 20);
         small.send(mebibyte);
         for (int i = 0; i < 20; i++) {
@@ -476,7 +476,7 @@ class PeerSendTest {
 
     @Test
     void shouldDropSilentlyWhenClosed() {
-        bench.attach(StreamType.MESSAGE, message.completeWhenTold());
+        bench.attach(StreamType.MESSAGE, message.completeManually());
         bench.send(heartbeat(1), heartbeat(2));
         try (LogLines lines = LogLines.named("dev.rafthttp.internal.stats.DropLog")) {
             bench.peer.close();

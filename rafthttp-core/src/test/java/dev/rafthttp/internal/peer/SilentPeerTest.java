@@ -119,7 +119,7 @@ class SilentPeerTest {
     void shouldExtendWriteTimeoutWhilePeerIsStillSending() {
         PeerBench bench = started(Dialect.ETCD);
         StreamReceiver receiver = pull(bench);
-        sink.completeWhenTold();
+        sink.completeManually();
         bench.send(heartbeat(1));
 
         for (int second = 0; second < 59; second++) {
@@ -137,7 +137,7 @@ class SilentPeerTest {
     void shouldCloseStalledPullStreamAfterReadTimeoutWhenPeerIsSilent() {
         PeerBench bench = started(Dialect.ETCD);
         pull(bench);
-        sink.completeWhenTold();
+        sink.completeManually();
         bench.send(heartbeat(1));
 
         bench.pass(5200);

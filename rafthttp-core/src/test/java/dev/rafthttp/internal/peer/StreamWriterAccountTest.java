@@ -140,7 +140,7 @@ class StreamWriterAccountTest {
 
     @Test
     void shouldCountFailedBatchInDoubtWhenDialectHasNoAcks() {
-        bench.attach(sink.completeWhenTold(), false);
+        bench.attach(sink.completeManually(), false);
         bench.send(heartbeat(1));
         bench.send(heartbeat(2));
         bench.send(heartbeat(3));

@@ -63,7 +63,7 @@ class StreamWriterDrainTest {
 
     @Test
     void shouldQueueMessagesWhileWriteIsInFlight() {
-        bench.attach(sink.completeWhenTold());
+        bench.attach(sink.completeManually());
         bench.send(heartbeat(1));
 
         bench.send(heartbeat(2));
@@ -76,7 +76,7 @@ class StreamWriterDrainTest {
 
     @Test
     void shouldWriteQueuedMessagesAsOneBatchWhenWriteCompletes() {
-        bench.attach(sink.completeWhenTold());
+        bench.attach(sink.completeManually());
         bench.send(heartbeat(1));
         bench.send(heartbeat(2));
         bench.send(heartbeat(3));
@@ -91,7 +91,7 @@ class StreamWriterDrainTest {
 
     @Test
     void shouldHandBacklogToExecutorWhenWriteCompletes() {
-        bench.attach(sink.completeWhenTold());
+        bench.attach(sink.completeManually());
         List<Message> backlog = backlogOfBatches(10);
 
         sink.completeAtOnce().succeed();
@@ -126,7 +126,7 @@ class StreamWriterDrainTest {
 
     @Test
     void shouldWriteAtMostFourBatchesWhenReplacingBusyStream() {
-        bench.attach(sink.completeWhenTold());
+        bench.attach(sink.completeManually());
         bench.send(heartbeat(1));
         List<Message> backlog = backlogOfBatches(10);
         ScriptedSink newer = new ScriptedSink();
@@ -152,7 +152,7 @@ class StreamWriterDrainTest {
 
     @Test
     void shouldWriteUrgentMessagesBeforeBulk() {
-        bench.attach(sink.completeWhenTold());
+        bench.attach(sink.completeManually());
         bench.send(app(0));
         bench.send(proposal(1));
         bench.send(app(1));
@@ -166,7 +166,7 @@ class StreamWriterDrainTest {
 
     @Test
     void shouldPutUrgentMessageInNextBatchWhenBulkIsBacklogged() {
-        bench.attach(sink.completeWhenTold());
+        bench.attach(sink.completeManually());
         List<Message> backlog = backlogOfBatches(10);
         bench.send(heartbeat(1));
 
@@ -210,7 +210,7 @@ class StreamWriterDrainTest {
 
     @Test
     void shouldDeferLinkHeartbeatUntilWriteCompletes() {
-        bench.attach(sink.completeWhenTold(), false);
+        bench.attach(sink.completeManually(), false);
         bench.send(heartbeat(1));
 
         bench.fixture.scheduler.advance(Duration.ofSeconds(4));

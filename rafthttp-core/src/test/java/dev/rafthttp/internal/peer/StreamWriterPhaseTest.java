@@ -88,7 +88,7 @@ class StreamWriterPhaseTest {
 
     @Test
     void shouldDiscardQueueWithLostStreamAndKeepLaterMessages() {
-        OutboundStream stream = bench.attach(sink.completeWhenTold());
+        OutboundStream stream = bench.attach(sink.completeManually());
         bench.offer(heartbeat(1));
         bench.offer(heartbeat(2));
 
@@ -128,7 +128,7 @@ class StreamWriterPhaseTest {
 
     @Test
     void shouldCloseOldStreamBeforeWritingToReplacement() {
-        bench.attach(sink.completeWhenTold());
+        bench.attach(sink.completeManually());
         bench.offer(heartbeat(1));
         bench.offer(heartbeat(2));
         sink.onClose(() ->
@@ -189,7 +189,7 @@ class StreamWriterPhaseTest {
 
     @Test
     void shouldDropQueueAndCloseStreamWhenClosed() {
-        bench.attach(sink.completeWhenTold());
+        bench.attach(sink.completeManually());
         bench.offer(heartbeat(1));
         bench.offer(heartbeat(2));
 
@@ -262,7 +262,7 @@ class StreamWriterPhaseTest {
 
     @Test
     void shouldCloseStreamWhenWriteTimesOut() {
-        bench.attach(sink.completeWhenTold());
+        bench.attach(sink.completeManually());
         bench.offer(heartbeat(1));
 
         bench.fixture.scheduler.advance(Duration.ofMillis(1500));
@@ -333,7 +333,7 @@ class StreamWriterPhaseTest {
 
     @Test
     void shouldEndBodyAfterPendingWriteAndKeepQueueWhenFinished() {
-        OutboundStream stream = bench.attach(sink.completeWhenTold());
+        OutboundStream stream = bench.attach(sink.completeManually());
         bench.offer(heartbeat(1));
         bench.offer(heartbeat(2));
 
@@ -381,7 +381,7 @@ class StreamWriterPhaseTest {
     @Test
     void shouldKeepQueueForNextDialWhenPullStreamIsFinished() {
         WriterBench pulled = new WriterBench(builder -> builder, false);
-        pulled.attach(sink.completeWhenTold(), false);
+        pulled.attach(sink.completeManually(), false);
         pulled.offer(heartbeat(1));
         pulled.offer(heartbeat(2));
 

@@ -52,7 +52,7 @@ class StreamWriterPullTest {
 
     @Test
     void shouldDropQueueAndBecomeUnusableWhenStreamIsLost() {
-        OutboundStream stream = bench.attach(sink.completeWhenTold(), false);
+        OutboundStream stream = bench.attach(sink.completeManually(), false);
         bench.send(heartbeat(1));
         bench.offer(app(1));
 
@@ -84,7 +84,7 @@ class StreamWriterPullTest {
 
     @Test
     void shouldCloseStreamWhenWriteExceedsReadTimeout() {
-        bench.attach(sink.completeWhenTold(), false);
+        bench.attach(sink.completeManually(), false);
         bench.send(heartbeat(1));
 
         tickFor(READ_TIMEOUT.minus(TICK));
@@ -97,7 +97,7 @@ class StreamWriterPullTest {
 
     @Test
     void shouldKeepStreamWhenEachWriteCompletesInTime() {
-        bench.attach(sink.completeWhenTold(), false);
+        bench.attach(sink.completeManually(), false);
         bench.send(heartbeat(1));
 
         for (int i = 2; i <= 10; i++) {

@@ -130,28 +130,28 @@ final class Checker {
 
     void arrived(Member receiver, long group, Message message) {
         int number = (int) message.getCommit();
-        Sent given = sent.get(number);
+        Sent original = sent.get(number);
         world.note(number);
-        world.require(given.link.to.equals(receiver.id), () -> describe(number) + " came to member " + receiver.id);
+        world.require(original.link.to.equals(receiver.id), () -> describe(number) + " was delivered to member " + receiver.id);
         world.require(
-                withDefaults(given.message).equals(withDefaults(message)), () -> describe(number) + " was altered");
-        world.require(given.group == group, () -> describe(number) + " came to group " + group);
-        world.require(given.missing.decrementAndGet() >= 0, () -> describe(number) + " was delivered twice");
+                withDefaults(original.message).equals(withDefaults(message)), () -> describe(number) + " was altered");
+        world.require(original.group == group, () -> describe(number) + " was delivered to group " + group);
+        world.require(original.missing.decrementAndGet() >= 0, () -> describe(number) + " was delivered twice");
 
-        given.link.arrived(message);
-        Lane lane = given.lane;
+        original.link.arrived(message);
+        Lane lane = original.lane;
         saw(LogText.typeIn(Math.min(group, 1), message.getType()) + " on " + lane.label());
         if (lane != Lane.PIPELINE) {
             Integer before = last.put(
                     new Order(
-                            given.link,
+                            original.link,
                             group,
-                            given.sender,
+                            original.sender,
                             lane,
                             group == Envelope.NO_GROUP ? message.getType() : null),
                     number);
             world.require(
-                    before == null || before <= number, () -> describe(number) + " was overtaken by number " + before);
+                    before == null || before <= number, () -> describe(number) + " was delivered after number " + before);
         }
     }
 
@@ -177,14 +177,14 @@ final class Checker {
                 .filter(number -> sent.get(number).missing.get() > 0 && groups.test(sent.get(number).group))
                 .forEach(number -> world.require(
                         sent.get(number).link.mayHaveLost(),
-                        () -> describe(number) + " has not arrived, although there is no fault: "
+                        () -> describe(number) + " was lost without a fault: "
                                 + sent.get(number).link.peer));
     }
 
     private String describe(int number) {
-        Sent given = sent.get(number);
-        return LogText.typeIn(given.group, given.message.getType()) + " number " + number + " from member "
-                + given.link.owner.id + " to " + given.link.to;
+        Sent original = sent.get(number);
+        return LogText.typeIn(original.group, original.message.getType()) + " number " + number + " from member "
+                + original.link.owner.id + " to " + original.link.to;
     }
 
     /** Returns the counter of messages that the receiver acknowledged but then dropped from its backlog. */
@@ -205,8 +205,8 @@ final class Checker {
     }
 
     /** Records a scenario, so that tests can assert that the simulation covers it. */
-    void saw(String what) {
-        seen.add(what);
+    void saw(String scenario) {
+        seen.add(scenario);
     }
 
     Set<String> seen() {

@@ -62,12 +62,12 @@ final class Disk {
         Disk next = new Disk(world);
         for (Path file : files()) {
             byte[] bytes = unchecked(() -> Files.readAllBytes(file));
-            byte[] left = isPowerCut ? Arrays.copyOf(bytes, world.random.nextInt(bytes.length + 1)) : bytes;
-            if (isPowerCut && left.length > 0 && world.chance(2)) {
-                left[world.random.nextInt(left.length)] ^= 1;
+            byte[] surviving = isPowerCut ? Arrays.copyOf(bytes, world.random.nextInt(bytes.length + 1)) : bytes;
+            if (isPowerCut && surviving.length > 0 && world.chance(2)) {
+                surviving[world.random.nextInt(surviving.length)] ^= 1;
             }
             unchecked(() -> Files.write(
-                    next.store.directory().resolve(file.getFileName().toString()), left));
+                    next.store.directory().resolve(file.getFileName().toString()), surviving));
         }
         return next;
     }

@@ -41,9 +41,9 @@ final class Link implements PeerListener {
     /** Number of messages passed to the peer. */
     private long offered;
 
-    private long snapshotsUnderWay;
+    private long snapshotsInFlight;
     private long dropped;
-    private long refusedPosts;
+    private long rejectedPosts;
     private long openStreams;
     private boolean waitsForSpace;
     long lostStreams;
@@ -52,14 +52,14 @@ final class Link implements PeerListener {
     long acceptedPosts;
 
     private long arrived;
-    private boolean hasDoubts;
+    private boolean hasInDoubt;
     private boolean hasGroups;
 
     /**
      * Messages neither delivered nor dropped. Excludes snapshots, and proposals, which are acknowledged while still
      * queued.
      */
-    private long unexplained;
+    private long unaccounted;
 
     Link(World world, Network network, Checker checker, Member owner, MemberId to, Dialect dialect) {
         this.world = world;
@@ -81,11 +81,11 @@ final class Link implements PeerListener {
 
     CompletionStage<Void> sendSnapshot(Message message, SnapshotSource data) {
         offered(message);
-        snapshotsUnderWay++;
+        snapshotsInFlight++;
         return snapshots
                 .send(0, message, data, false)
                 .thenAccept(sent -> {})
-                .whenComplete((done, failure) -> snapshotsUnderWay--);
+                .whenComplete((done, failure) -> snapshotsInFlight--);
     }
 
     /** Queues a message and optionally flushes it. */
@@ -119,22 +119,22 @@ final class Link implements PeerListener {
 
     private void offered(Message message) {
         offered++;
-        unexplained += countOf(message.getType());
+        unaccounted += countOf(message.getType());
         checker.changed(this);
     }
 
     /** Records that a message was delivered to the receiver's Raft. */
     void arrived(Message message) {
         arrived++;
-        unexplained -= countOf(message.getType());
+        unaccounted -= countOf(message.getType());
     }
 
     private static int countOf(MessageType type) {
         return type == MessageType.MsgProp || type == MessageType.MsgSnap ? 0 : 1;
     }
 
-    void forgetDoubts() {
-        hasDoubts = false;
+    void resetInDoubt() {
+        hasInDoubt = false;
     }
 
     /**
@@ -142,7 +142,7 @@ final class Link implements PeerListener {
      * leaves a partially written message in doubt.
      */
     boolean mayHaveLost() {
-        return hasDoubts && peer.dialect() == Dialect.ETCD;
+        return hasInDoubt && peer.dialect() == Dialect.ETCD;
     }
 
     void close() {
@@ -164,8 +164,8 @@ final class Link implements PeerListener {
             return;
         }
         dropped++;
-        refusedPosts += reason == DropReason.REFUSED ? 1 : 0;
-        unexplained -= countOf(type);
+        rejectedPosts += reason == DropReason.REFUSED ? 1 : 0;
+        unaccounted -= countOf(type);
         checker.saw(reason.label());
         checker.changed(this);
     }
@@ -184,7 +184,7 @@ final class Link implements PeerListener {
 
     @Override
     public void inDoubt(Lane lane, long messages) {
-        hasDoubts = true;
+        hasInDoubt = true;
         checker.saw("in doubt on " + lane.label());
         checker.changed(this);
     }
@@ -212,7 +212,7 @@ final class Link implements PeerListener {
      */
     void check() {
         Map<Lane, LaneStatus> lanes = peer.status().lanes();
-        long accounted = dropped - refusedPosts;
+        long accounted = dropped - rejectedPosts;
         for (Lane lane : Lane.values()) {
             LaneStatus status = Objects.requireNonNull(lanes.get(lane));
             accounted += status.queuedMessages() + status.sent();
@@ -222,18 +222,18 @@ final class Link implements PeerListener {
             require(
                     (hasGroups || status.queuedMessages() <= 2 * maxMessages + 1)
                             && status.queuedBytes() <= owner.config.memory().maxBytes(),
-                    "a queue is above its bounds");
+                    "queue exceeds its limits");
             require(
                     status.delivered() + status.inDoubt() <= status.sent(),
-                    "more is delivered or in doubt than was sent");
+                    "delivered + in doubt exceeds sent");
         }
         long posts = Objects.requireNonNull(lanes.get(Lane.PIPELINE)).inFlight();
         require(posts <= owner.config.capacities().pipelineInFlight(), "too many posts are in flight");
         // A dequeued post is not counted as sent until it has a connection.
         require(
-                accounted <= offered && offered - accounted <= posts + snapshotsUnderWay,
-                "offered is not queued + sent + dropped");
-        require(openStreams >= 0 && openStreams <= 2, "listeners have not been told of each stream once");
+                accounted <= offered && offered - accounted <= posts + snapshotsInFlight,
+                "offered != queued + sent + dropped");
+        require(openStreams >= 0 && openStreams <= 2, "unbalanced stream open and close events");
     }
 
     /** Returns whether all streams are open and no messages or snapshots are pending. */
@@ -249,10 +249,10 @@ final class Link implements PeerListener {
     void checkClosed() {
         check();
         long sent = 0;
-        long settled = refusedPosts;
+        long settled = rejectedPosts;
         long inDoubt = 0;
         for (LaneStatus lane : peer.status().lanes().values()) {
-            require(lane.queuedMessages() == 0 && lane.inFlight() == 0, "messages are left");
+            require(lane.queuedMessages() == 0 && lane.inFlight() == 0, "messages pending after close");
             sent += lane.sent();
             settled += lane.delivered() + lane.inDoubt();
             inDoubt += lane.inDoubt();
@@ -265,28 +265,28 @@ final class Link implements PeerListener {
                 checker.saw("damaged on " + lane.label());
             }
         });
-        require(openStreams == 0 && !waitsForSpace, "a stream or a sender is left");
-        require(peer.status().snapshots().isEmpty(), "a snapshot is left in the status");
+        require(openStreams == 0 && !waitsForSpace, "stream open or sender blocked after close");
+        require(peer.status().snapshots().isEmpty(), "snapshot still in the status after close");
         LaneStatus posts = Objects.requireNonNull(peer.status().lanes().get(Lane.PIPELINE));
         require(
                 acceptedPosts <= posts.delivered() + posts.inDoubt(),
                 "more posts arrived than are delivered or in doubt");
         // etcd's dialect has no acknowledgements, so losses on its streams are not counted.
         if (peer.dialect() == Dialect.PUSH) {
-            require(arrived <= settled - refusedPosts, "more messages arrived than are delivered or in doubt");
-            require(sent == settled, "sent is not delivered + refused + in doubt");
+            require(arrived <= settled - rejectedPosts, "more messages arrived than are delivered or in doubt");
+            require(sent == settled, "sent != delivered + rejected + in doubt");
             require(
-                    unexplained
+                    unaccounted
                             <= inDoubt
                                     + checker.droppedFromBacklog(owner.id, to).get(),
-                    "a message is lost that is neither dropped nor in doubt");
+                    "lost message not counted as dropped or in doubt");
         }
     }
 
-    private void require(boolean holds, String otherwise) {
+    private void require(boolean condition, String message) {
         world.require(
-                holds,
-                () -> otherwise + ": " + offered + " offered and " + dropped + " dropped by member " + owner.id
+                condition,
+                () -> message + ": " + offered + " offered and " + dropped + " dropped by member " + owner.id
                         + " for " + peer.status());
     }
 }

@@ -100,9 +100,9 @@ final class Member implements RaftCallback {
     }
 
     /** Attaches a disk. Used only in runs with snapshots. */
-    void mount(Disk mounted, boolean takesUploads) {
+    void mount(Disk mounted, boolean supportsUploads) {
         disk = mounted;
-        uploads = takesUploads ? startUploads() : null;
+        uploads = supportsUploads ? startUploads() : null;
     }
 
     Uploads startUploads() {
@@ -232,7 +232,7 @@ final class Member implements RaftCallback {
         } else {
             checker.arrived(this, envelope.group(), message);
         }
-        world.require(received.usedBytes() <= received.maxBytes() / 2 * 3, () -> "above the memory limit: " + received);
+        world.require(received.usedBytes() <= received.maxBytes() / 2 * 3, () -> "memory limit exceeded: " + received);
         interleave();
         if (message.getType() == MessageType.MsgSnap && !snapshotStall.isDone()) {
             return snapshotStall;
@@ -245,8 +245,8 @@ final class Member implements RaftCallback {
             return ACCEPTED;
         }
         checker.saw("backpressure");
-        CompletableFuture<Void> taken = new CompletableFuture<>();
-        host.schedule(() -> taken.complete(null), world.random.nextLong(slowUntil - world.now()));
-        return taken;
+        CompletableFuture<Void> accepted = new CompletableFuture<>();
+        host.schedule(() -> accepted.complete(null), world.random.nextLong(slowUntil - world.now()));
+        return accepted;
     }
 }

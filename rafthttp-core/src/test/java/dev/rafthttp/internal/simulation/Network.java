@@ -74,7 +74,7 @@ final class Network {
     /** Batch posts started during a partition. Their streams are dead but have not timed out yet. */
     private final List<Socket> silencedPosts = new ArrayList<>();
 
-    private long distance;
+    private long extraLatency;
     private boolean losesPosts;
     private boolean hasGroups;
     private long partitionEnd;
@@ -102,8 +102,8 @@ final class Network {
     }
 
     /** Sets the additional one-way latency of new connections. */
-    void setDistance(long nanos) {
-        distance = nanos;
+    void setExtraLatency(long nanos) {
+        extraLatency = nanos;
     }
 
     /** Sets whether all push streams, or none, use the groups extension. */
@@ -151,7 +151,7 @@ final class Network {
                 world,
                 client,
                 members.apply(server),
-                distance + 50 * World.MICROS + world.random.nextLong(4 * World.MILLIS));
+                extraLatency + 50 * World.MICROS + world.random.nextLong(4 * World.MILLIS));
         Socket far = near.other();
         silenceIfIsolated(near);
         near.send(() -> {
@@ -262,7 +262,7 @@ final class Network {
             offered.remove(Protocol.FULL_ACKS);
         }
         Extensions picked = Extensions.pick(reader.config, world.chance(3), offered::contains);
-        world.require(offer.retain(tokens(picked)::contains).equals(picked), () -> "the writer does not use " + picked);
+        world.require(offer.retain(tokens(picked)::contains).equals(picked), () -> "writer did not agree to " + picked);
         tokens(picked).forEach(checker::saw);
         Peer atWriter = writer.peer(reader.id);
         if (atWriter != null) {
@@ -521,11 +521,11 @@ final class Network {
                                 return known.inbound(type).acceptBatches(id, dial, agreed);
                             }))
                     .ifPresentOrElse(
-                            stream -> stream.receive(perhapsDamaged(batch), responder),
+                            stream -> stream.receive(maybeCorrupt(batch), responder),
                             () -> responder.refuse(Refusal.UNKNOWN_STREAM, "unknown"));
         }
 
-        private Batch perhapsDamaged(Batch batch) {
+        private Batch maybeCorrupt(Batch batch) {
             if (!losesPosts || !agreed.hasChecksums() || !batch.body().hasRemaining() || !world.chance(60)) {
                 return batch;
             }

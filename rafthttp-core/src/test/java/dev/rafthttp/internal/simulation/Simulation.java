@@ -91,15 +91,15 @@ final class Simulation {
         return run(seed, Simulation::overWan);
     }
 
-    private static Result run(long seed, Consumer<Simulation> history) {
+    private static Result run(long seed, Consumer<Simulation> scenario) {
         Simulation simulation = new Simulation(seed);
         RUNNING.set(simulation.world);
         try {
-            history.accept(simulation);
+            scenario.accept(simulation);
             return new Result(simulation.world.fingerprint(), simulation.checker.seen());
         } catch (AssertionError | RuntimeException e) {
             throw new AssertionError(
-                    e.getMessage() + "\nreplay it: mvn verify -pl rafthttp-core -am -Dtest=SimulationTest "
+                    e.getMessage() + "\nreplay with: mvn verify -pl rafthttp-core -am -Dtest=SimulationTest "
                             + Seed.howToRepeat(seed),
                     e);
         } finally {
@@ -136,7 +136,7 @@ final class Simulation {
 
     private void overWan() {
         long roundTrip = world.anyOf(List.of(80, 300, 600, 1_100)) * World.MILLIS;
-        network.setDistance(roundTrip / 2);
+        network.setExtraLatency(roundTrip / 2);
         hasDefaultTimeouts = true;
         hasCompression = world.chance(4);
         start(3);
@@ -159,7 +159,7 @@ final class Simulation {
         checker.requireArrived(first);
         allLinks.forEach(link -> world.require(
                 link.lostStreams == 0,
-                () -> "a stream was cut at a round trip of " + roundTrip / World.MILLIS + " ms: "
+                () -> "stream lost at a round trip of " + roundTrip / World.MILLIS + " ms: "
                         + link.peer.status()));
 
         members.forEach(member -> member.unreachable.clear());
@@ -167,7 +167,7 @@ final class Simulation {
         pass(2 * World.SECONDS + 4 * (roundTrip + 8 * World.MILLIS));
         members.forEach(member -> world.require(
                 !member.unreachable.isEmpty(),
-                () -> "member " + member.id + " has not been told within 2 s and four round trips of "
+                () -> "member " + member.id + " got no unreachable report within 2 s plus four round trips of "
                         + roundTrip / World.MILLIS + " ms"));
         world.failIfViolated();
     }
@@ -321,15 +321,15 @@ final class Simulation {
                     .forEach(i -> link.send(checker.newEnvelopes(link, 1L + world.random.nextInt(groups), maxBytes)));
             return;
         }
-        int how = world.random.nextInt(5);
+        int mode = world.random.nextInt(5);
         for (int i = 0; i < count; i++) {
-            if (how == 0) {
+            if (mode == 0) {
                 link.sendWithBackpressure(() -> checker.newMessage(link, Checker.Sender.RELAY, maxBytes));
             } else {
-                link.send(checker.newMessage(link, Checker.Sender.RAFT, maxBytes), how > 1);
+                link.send(checker.newMessage(link, Checker.Sender.RAFT, maxBytes), mode > 1);
             }
         }
-        if (how == 1) {
+        if (mode == 1) {
             link.peer.flush(new Envelope(link.to, Envelope.NO_GROUP, TestMessages.app(1)));
         }
     }
@@ -447,7 +447,7 @@ final class Simulation {
 
     private void withoutFaults() {
         int first = checker.nextNumber();
-        allLinks.forEach(Link::forgetDoubts);
+        allLinks.forEach(Link::resetInDoubt);
         members.forEach(member -> member.stall = new CompletableFuture<>());
         for (int round = 0; round < 3; round++) {
             Member member = world.anyOf(members);
@@ -513,10 +513,10 @@ final class Simulation {
         }
         receiver.stall.complete(null);
         pass(300 * World.MILLIS);
-        world.require(link.lostStreams == lostStreams, () -> "a group has cost its peer a stream: " + link.peer);
+        world.require(link.lostStreams == lostStreams, () -> "misbehaving group caused a stream loss: " + link.peer);
         world.require(
                 !sender.unreachablePeers.contains(link.to),
-                () -> "a group has made its peer unreachable: " + link.peer);
+                () -> "misbehaving group caused an unreachable report: " + link.peer);
         world.require(
                 Set.of(Member.STALLED_GROUP).containsAll(sender.droppedGroups),
                 () -> "drops were reported to groups " + sender.droppedGroups);
@@ -553,7 +553,7 @@ final class Simulation {
 
     private void awaitSnapshots(Link link) {
         for (int i = 0; !link.isIdle(); i++) {
-            world.require(i < 40, () -> "a snapshot does not end: " + link.peer.status());
+            world.require(i < 40, () -> "snapshot did not complete: " + link.peer.status());
             world.failIfViolated();
             pass(50 * World.MILLIS);
         }
@@ -566,12 +566,12 @@ final class Simulation {
         pass(10 * World.SECONDS);
         allLinks.forEach(Link::checkClosed);
         allProcesses.forEach(member ->
-                world.require(member.received.usedBytes() == 0, () -> "memory is not released: " + member.received));
-        world.require(network.openEnds() == 0, () -> network.openEnds() + " sockets are left");
+                world.require(member.received.usedBytes() == 0, () -> "memory leaked: " + member.received));
+        world.require(network.openEnds() == 0, () -> network.openEnds() + " sockets leaked");
         world.require(
                 compression.nativeBytes() == 0,
-                () -> compression.nativeBytes() + " compressors or decompressors are left");
-        world.require(!world.hasSteps(), () -> "a timer is left");
+                () -> compression.nativeBytes() + " compressors or decompressors leaked");
+        world.require(!world.hasSteps(), () -> "timer leaked");
         if (hasSnapshots) {
             snapshots.checkClosed();
             expireFiles();
@@ -587,7 +587,7 @@ final class Simulation {
             world.require(member.heldRequests == 0, () -> member.heldRequests + " requests have no response");
             world.require(
                     disk.files().stream().allMatch(file -> file.toString().endsWith(".part")),
-                    () -> "files are left: " + disk.files());
+                    () -> "files leaked: " + disk.files());
             Uploads next = member.startUploads();
             pass(10 * World.MILLIS);
             next.close();

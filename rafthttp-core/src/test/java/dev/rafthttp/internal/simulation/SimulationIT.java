@@ -18,7 +18,7 @@ class SimulationIT {
 
     @Test
     @Timeout(value = 2, unit = TimeUnit.HOURS)
-    void shouldKeepTheGuaranteesInEveryHistory() {
+    void shouldUpholdGuaranteesForAllSeeds() {
         long first = Seed.or(0);
         LongStream.range(first, first + Long.getLong("simulation.seeds", 100_000))
                 .parallel()

@@ -21,7 +21,7 @@ class SimulationTest {
     private final AutoCloseable log = Simulation.watchLog(IS_REPLAY);
 
     @Test
-    void shouldKeepTheGuaranteesInEveryHistory() {
+    void shouldUpholdGuaranteesForAllSeeds() {
         Set<String> seen = new TreeSet<>();
         LongStream.range(0, SEEDS)
                 .map(Seed::or)
@@ -30,7 +30,7 @@ class SimulationTest {
 
         if (!IS_REPLAY) {
             assertThat(seen)
-                    .as("the cases that the histories reach")
+                    .as("covered scenarios")
                     .contains(
                             "MsgApp on msgapp",
                             "MsgApp on message",
@@ -85,12 +85,12 @@ class SimulationTest {
     }
 
     @Test
-    void shouldCutNoStreamAndReportAStoppedPeerInTimeOverAWan() {
+    void shouldKeepStreamsAndDetectFailureOverWan() {
         LongStream.range(0, SEEDS / 4).map(Seed::or).distinct().forEach(Simulation::runOverWan);
     }
 
     @Test
-    void shouldReplayAHistoryExactlyFromItsSeed() {
+    void shouldBeDeterministicForSameSeed() {
         long fingerprint = Simulation.run(1).fingerprint();
 
         assertThat(Simulation.run(2).fingerprint()).isNotEqualTo(fingerprint);

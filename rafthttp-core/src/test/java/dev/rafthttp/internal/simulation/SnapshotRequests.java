@@ -56,15 +56,15 @@ final class SnapshotRequests implements SnapshotClient {
         return new Exchange(request, outcome);
     }
 
-    private boolean isFault(int in) {
-        return network.losesPosts() && world.chance(in);
+    private boolean isFault(int oneIn) {
+        return network.losesPosts() && world.chance(oneIn);
     }
 
     private final class Exchange implements Cancellable {
         private final Outcome outcome;
         private final Socket near;
-        private boolean isOver;
-        private boolean isDamaged;
+        private boolean isDone;
+        private boolean isCorrupted;
         private boolean isResponded;
         private final RequestHistory.RequestId id = client.nextRequest();
 
@@ -78,10 +78,10 @@ final class SnapshotRequests implements SnapshotClient {
             }
         }
 
-        private void end(Runnable told) {
-            if (!isOver) {
-                isOver = true;
-                told.run();
+        private void end(Runnable notification) {
+            if (!isDone) {
+                isDone = true;
+                notification.run();
             }
         }
 
@@ -111,12 +111,12 @@ final class SnapshotRequests implements SnapshotClient {
             ByteBuffer body = ByteBuffer.allocate(part.bytes());
             part.body().forEach(piece -> body.put(piece.duplicate()));
             List<ByteBuffer> pieces = List.of(body.flip());
-            isDamaged = isFault(40);
-            if (isDamaged) {
+            isCorrupted = isFault(40);
+            if (isCorrupted) {
                 world.flipBit(body.array());
             }
             // Simulate corruption that the part checksum misses. Skip compressed parts, where it would fail the upload.
-            return isDamaged && !part.isCompressed() && world.chance(3)
+            return isCorrupted && !part.isCompressed() && world.chance(3)
                     ? Part.of(part.id(), part.offset(), pieces)
                     : new Part(part.id(), part.offset(), part.crc32c(), pieces, part.isCompressed());
         }
@@ -148,14 +148,14 @@ final class SnapshotRequests implements SnapshotClient {
         }
 
         private void respond(Consumer<Runnable> send, UploadResponse response) {
-            world.require(!isResponded, () -> "a second response to one request: " + response);
+            world.require(!isResponded, () -> "duplicate response: " + response);
             isResponded = true;
             send.accept(() -> end(() -> {
                 if (response instanceof Refused refused) {
                     Refusal refusal = refused.refusal();
                     world.require(
-                            refusal != Refusal.INVALID_UPLOAD && (isDamaged || refusal != Refusal.CHECKSUM_MISMATCH),
-                            () -> "the sender has caused " + refused);
+                            refusal != Refusal.INVALID_UPLOAD && (isCorrupted || refusal != Refusal.CHECKSUM_MISMATCH),
+                            () -> "sender caused an unexpected rejection: " + refused);
                     outcome.refused(refusal, new PeerUnreachableException(refusal.words()));
                 } else {
                     outcome.responded(response);

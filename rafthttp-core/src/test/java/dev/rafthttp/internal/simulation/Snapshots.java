@@ -33,7 +33,7 @@ final class Snapshots {
     /** Number of outcomes minus number of reports. */
     private final Map<Report, Integer> unreported = new HashMap<>();
 
-    private int underWay;
+    private int inFlight;
 
     private record Report(Member from, MemberId to, SnapshotStatus status) {}
 
@@ -107,23 +107,23 @@ final class Snapshots {
                 newContent(link, 50_000),
                 true,
                 true,
-                failure -> world.require(false, () -> "a snapshot failed, although there is no fault: " + failure));
+                failure -> world.require(false, () -> "snapshot failed without a fault: " + failure));
     }
 
     private void send(Link link, Content content, boolean isSeekable, boolean hasSize, Consumer<String> failed) {
         FileChannel channel = link.owner.disk().open(content.data);
         content.sent++;
-        underWay++;
+        inFlight++;
         SnapshotSource source = isSeekable
                 ? Disk.unchecked(() -> SnapshotSource.of(channel))
                 : SnapshotSource.of(Channels.newInputStream(channel), hasSize ? content.data.size() : -1);
         link.sendSnapshot(content.message, source).whenComplete((done, failure) -> {
-            underWay--;
-            require(!channel.isOpen(), content, "has ended, and its data is open");
+            inFlight--;
+            require(!channel.isOpen(), content, "completed without closing its source");
             SnapshotStatus status = failure == null ? SnapshotStatus.FINISH : SnapshotStatus.FAILURE;
             unreported.merge(new Report(link.owner, link.to, status), 1, Integer::sum);
             if (failure == null) {
-                require(++content.finished <= content.arrived, content, "has finished, but not arrived");
+                require(++content.finished <= content.arrived, content, "succeeded without being delivered");
                 checker.saw(isSeekable ? "snapshot: seekable" : "snapshot: stream");
             } else {
                 failed.accept(String.valueOf(failure.getMessage()));
@@ -142,17 +142,17 @@ final class Snapshots {
         require(
                 content.data.equals(receiver.disk().claim(message.getSnapshot().getMetadata())),
                 content,
-                "came with wrong data");
+                "was delivered with wrong data");
         require(++content.arrived <= content.sent, content, "was delivered twice");
     }
 
-    private void require(boolean holds, Content content, String otherwise) {
-        world.require(holds, () -> "snapshot number " + content.message.getCommit() + " " + otherwise);
+    private void require(boolean condition, Content content, String message) {
+        world.require(condition, () -> "snapshot number " + content.message.getCommit() + " " + message);
     }
 
     /** Checks the final invariants after all work has finished. */
     void checkClosed() {
-        world.require(underWay == 0, () -> underWay + " snapshots have no outcome");
+        world.require(inFlight == 0, () -> inFlight + " snapshots have no outcome");
         unreported.forEach((report, missing) -> world.require(
                 missing == 0, () -> missing + " reports of " + report.status + " are missing at " + report.from.id));
     }

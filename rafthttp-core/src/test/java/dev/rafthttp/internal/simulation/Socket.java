@@ -124,7 +124,7 @@ final class Socket implements StreamSink, InboundStream {
 
     @Override
     public void write(ByteBuffer piece, WriteCompletion done) {
-        world.require(completion == null, () -> "a write began while another was under way");
+        world.require(completion == null, () -> "overlapping writes");
         owner.interleave();
         if (otherHasClosed) {
             close(new IOException("broken pipe"));
@@ -144,8 +144,8 @@ final class Socket implements StreamSink, InboundStream {
 
     private void flush() {
         while (completion != null && writing.hasRemaining() && window > 0) {
-            int most = Math.min(window, writing.remaining());
-            byte[] bytes = new byte[world.chance(3) ? 1 + world.random.nextInt(most) : most];
+            int maxBytes = Math.min(window, writing.remaining());
+            byte[] bytes = new byte[world.chance(3) ? 1 + world.random.nextInt(maxBytes) : maxBytes];
             writing.get(bytes);
             if (flipsNext) {
                 flipsNext = false;
@@ -182,7 +182,7 @@ final class Socket implements StreamSink, InboundStream {
                 world.require(
                         !(e instanceof CorruptFrameException)
                                 || (other.hasFlipped && e.toString().contains("altered on its way")),
-                        () -> "a stream was corrupt: " + e);
+                        () -> "unexpected corrupt frame: " + e);
                 close(e);
             }
         }

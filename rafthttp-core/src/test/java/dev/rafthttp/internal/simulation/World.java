@@ -109,8 +109,8 @@ final class World {
     }
 
     /** Returns true with probability {@code 1 / oneIn}. */
-    boolean chance(int in) {
-        return random.nextInt(in) == 0;
+    boolean chance(int oneIn) {
+        return random.nextInt(oneIn) == 0;
     }
 
     <T> T anyOf(List<T> choices) {
@@ -161,9 +161,9 @@ final class World {
     }
 
     /** Records the first violation for the end of the step, because the code under test would catch an exception. */
-    void require(boolean holds, Supplier<String> otherwise) {
-        if (!holds && violation == null) {
-            violation = "at " + now / MICROS + " µs: " + otherwise.get();
+    void require(boolean condition, Supplier<String> message) {
+        if (!condition && violation == null) {
+            violation = "at " + now / MICROS + " µs: " + message.get();
         }
     }
 
