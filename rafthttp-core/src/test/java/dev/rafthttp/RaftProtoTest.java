@@ -12,7 +12,7 @@ import dev.rafthttp.raftpb.ConfChangeV2;
 import dev.rafthttp.raftpb.HardState;
 import org.junit.jupiter.api.Test;
 
-/** Parses bytes that go.etcd.io/raft 3.7.0 wrote. */
+/** Parses bytes encoded by go.etcd.io/raft 3.7.0. */
 class RaftProtoTest {
     @Test
     void shouldParseHardState() throws InvalidProtocolBufferException {

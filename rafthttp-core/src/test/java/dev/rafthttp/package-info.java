@@ -1,4 +1,4 @@
-/** Tests of what users see. */
+/** Tests of the public API. */
 @NullMarked
 package dev.rafthttp;
 

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Which members a certificate may speak for. Member a1 is called alpha, and member b2 beta. */
+/** Tests which member IDs a certificate authenticates. Member a1 is named alpha, and b2 is named beta. */
 class MemberBindingTest {
     private static final MemberId ALPHA = MemberId.parse("a1");
     private static final MemberId BETA = MemberId.parse("b2");

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Captures larger than the heap, which the build limits to 1 GiB. */
+/** Decodes captures larger than the heap, which the build limits to 1 GiB. */
 class CaptureDecoderTest {
     private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
 
@@ -62,7 +62,7 @@ class CaptureDecoderTest {
                 .array();
     }
 
-    /** Adds up what is decoded. */
+    /** Counts decoded messages and bytes. */
     private static final class Counter implements CaptureDecoder.Listener {
         private long messages;
         private long messageBytes;

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Queues that share one budget, in virtual time. */
+/** Tests send queues that share one memory budget, in virtual time. */
 class MemoryBudgetTest {
     private static final int MIB = 1 << 20;
     private static final ByteString DATA = ByteString.copyFrom(new byte[32 * MIB]);

@@ -105,7 +105,7 @@ class PeerUrlsTest {
         assertThat(PeerUrls.redact(text)).isEqualTo(redacted);
     }
 
-    /** Milliseconds in linear time, and hours in quadratic time. */
+    /** Takes milliseconds if matching is linear, and hours if it is quadratic. */
     @Test
     @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void shouldNotBacktrackWhenATextHasManyColons() {

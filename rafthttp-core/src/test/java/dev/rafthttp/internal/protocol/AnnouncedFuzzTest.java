@@ -18,11 +18,11 @@ import java.util.function.Function;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ArgumentsSource;
 
-/** Gives any text to what reads the IDs, versions and URLs that a member announces in the headers of a request. */
+/** Fuzzes the parsers for the IDs, versions and URLs in request headers. */
 public class AnnouncedFuzzTest {
     private static final int ALLOCATED_PER_BYTE = 1_000;
 
-    /** Jazzer's entry. */
+    /** Jazzer entry point. */
     public static void fuzzerTestOneInput(byte[] input) {
         Cost.check(input, ALLOCATED_PER_BYTE, AnnouncedFuzzTest::check);
     }
@@ -54,7 +54,7 @@ public class AnnouncedFuzzTest {
         }
     }
 
-    /** As those of {@code X-PeerURLs} are read. */
+    /** Parses URLs in the same way as the {@code X-PeerURLs} header. */
     private static List<URI> urls(String text) {
         return PeerUrls.check(Arrays.stream(text.split(",")).map(URI::create).toList());
     }

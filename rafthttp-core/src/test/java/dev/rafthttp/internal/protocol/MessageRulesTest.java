@@ -129,7 +129,7 @@ class MessageRulesTest {
 
     @Test
     void shouldRefuseAMessageWithoutATypeAsMsgHup() {
-        // WIRE: the type is absent when it is 0, in etcd from 3.7 on.
+        // WIRE: since 3.7, etcd omits the type field when it is 0.
         Message hup = message(MessageType.MsgHup, SENDER, LOCAL).toBuilder()
                 .clearType()
                 .build();
@@ -174,7 +174,7 @@ class MessageRulesTest {
                 .build();
     }
 
-    /** As a member of a newer version sends it, and this one's parser reads it. */
+    /** Returns a message with a type from a newer version, as parsed by this version. */
     private static Message unknownType(MemberId from, MemberId to) throws Exception {
         Message known = message(MessageType.MsgVote, from, to).toBuilder()
                 .clearType()

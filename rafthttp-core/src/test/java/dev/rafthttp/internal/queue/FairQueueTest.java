@@ -69,7 +69,7 @@ class FairQueueTest {
         return accepted;
     }
 
-    /** Polls about so many bytes, and returns those of each group. */
+    /** Dequeues about {@code bytes} bytes and returns the total per group. */
     private Map<Long, Long> poll(long bytes) {
         Map<Long, Long> byGroup = new HashMap<>();
         for (long left = bytes; left > 0 && queue.messages() > 0; ) {
@@ -141,7 +141,7 @@ class FairQueueTest {
         assertThat(dropped).extracting(Envelope::group).isNotEmpty().doesNotContain(HEALTHY);
     }
 
-    /** The others offer more than is polled, in every round. */
+    /** In every round, the flooding groups offer more than is dequeued. */
     @ParameterizedTest
     @CsvSource({"1, 1048576", "100, 100000", "100, 1048576", "5000, 2000", "5000, 65536", "5000, 1048576"})
     void shouldPassEveryMessageOfAHealthyGroupWhenOthersFlood(int groups, int bytes) {
@@ -161,14 +161,14 @@ class FairQueueTest {
         assertThat(passed).isEqualTo(8);
     }
 
-    /** Each of the others offers less than the healthy group, and seldom, but together far more than is polled. */
+    /** Each other group offers less than the healthy one, but their total far exceeds what is dequeued. */
     @ParameterizedTest
     @CsvSource({"8192, 300", "65536, 1500"})
     void shouldPassEveryMessageOfAHealthyGroupWhenThousandsOfOthersLoseMessagesRarely(int bytes, long roundMillis) {
         for (int round = 0; round < 8; round++) {
             LongStream.rangeClosed(1, 5000).forEach(group -> offer(group, bytes));
             offer(HEALTHY, MIB);
-            // The receiver has no room for them.
+            // Simulate drops at the receiver.
             poll(4 * MIB).keySet().stream()
                     .filter(group -> group != HEALTHY)
                     .forEach(group -> queue.markStalled(new Flow.Key(2, group, true)));
@@ -247,7 +247,7 @@ class FairQueueTest {
         Random random = new Random(seed);
         List<Envelope> left = new ArrayList<>();
         for (int step = 0; step < 60_000; step++) {
-            // More groups than the queue remembers.
+            // Use more groups than the queue keeps history for.
             offer(1 + random.nextInt(random.nextBoolean() ? 5 : 100_000), 1 << random.nextInt(18));
             nanos += random.nextInt(200_000);
             if (random.nextInt(3) == 0) {

@@ -24,7 +24,7 @@ class SnapshotSchedulerTest {
     private final Share slow = scheduler.newShare();
     private final Share healthy = scheduler.newShare();
 
-    /** Sends as fast as the rate allows, if there is one. */
+    /** A simulated snapshot that sends as fast as the rate limit allows. */
     private final class Snapshot implements SnapshotScheduler.Ticket {
         private final Share share;
         private final long group;
@@ -102,7 +102,7 @@ class SnapshotSchedulerTest {
         IntStream.range(0, 50).forEach(peer -> enqueue(scheduler.newShare(), 4));
         scheduler.setRate(RaftTransport.MIN_SNAPSHOT_RATE);
 
-        // Pieces that were sized while there was no limit.
+        // These chunks were sized before the rate limit was set.
         assertThat(started)
                 .allSatisfy(each -> assertThat(Duration.ofNanos(each.share.reserve(UploadRequest.MAX_PART_BYTES)))
                         .isLessThan(Duration.ofSeconds(4)));

@@ -45,7 +45,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The sender and the receiver of uploads together, in virtual time. */
+/** Tests the upload sender against the real receiver in virtual time. */
 class SnapshotUploadTest {
     private static final int QUOTA = 16 << 20;
     private static final int SLOW = RaftTransport.MIN_SNAPSHOT_RATE;
@@ -62,7 +62,7 @@ class SnapshotUploadTest {
     private boolean isAlwaysPending;
     private int requests;
 
-    /** Each request takes a millisecond. */
+    /** A client with a latency of one millisecond per request. */
     private final class Client implements SnapshotClient {
         @Override
         public boolean isRunning() {
@@ -133,7 +133,7 @@ class SnapshotUploadTest {
         return peer.status().snapshots().get(0);
     }
 
-    /** Leaves a file as an earlier try would. */
+    /** Writes a partial file, as left by an earlier attempt. */
     private Path leave(long index, ByteString data) throws IOException {
         Path file = new StagingDirectory(receiver.store)
                 .pathOf(receiver.sender.id(), new UploadRequest.Offer(0, 0, index, -1, false));

@@ -27,7 +27,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** The receiver of uploads from member 2, with a folder in memory. All tasks run while its virtual time passes. */
+/** Receives uploads from member 2 into an in-memory directory. Tasks run when the virtual clock advances. */
 final class UploadFixture implements AutoCloseable {
     final PeerFixture member = new PeerFixture();
     final PeerEnvironment environment =
@@ -35,7 +35,7 @@ final class UploadFixture implements AutoCloseable {
     final Peer sender = newPeer();
     final FileSnapshotStore store;
 
-    /** The data of each snapshot that Raft was given. */
+    /** The data of each delivered snapshot. */
     final List<ByteString> received = new ArrayList<>();
 
     CompletionStage<Void> taken = RaftCallback.ACCEPTED;

@@ -29,8 +29,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ArgumentsSource;
 
 /**
- * Gives any headers, in any sequence of requests, to the receiver of uploads. A line of the input is a letter for what happens, and
- * fields behind {@code |}. A missing checksum or digest is filled in correctly, because no fuzzer would find it.
+ * Fuzzes the upload receiver with arbitrary request sequences and headers. Each input line is a command letter followed
+ * by {@code |}-separated fields. Omitted checksums and digests are filled in, because a fuzzer cannot guess them.
  */
 public class UploadsFuzzTest {
     private static final int ALLOCATED_PER_BYTE = 20_000;
@@ -38,7 +38,7 @@ public class UploadsFuzzTest {
     private static final Set<Refusal> UNEXPECTED =
             EnumSet.of(Refusal.SNAPSHOT_NOT_SAVED, Refusal.SNAPSHOT_NOT_PROCESSED);
 
-    /** Jazzer's entry. */
+    /** Jazzer entry point. */
     public static void fuzzerTestOneInput(byte[] input) {
         Cost.check(input, ALLOCATED_PER_BYTE, UploadsFuzzTest::check);
     }
@@ -71,13 +71,13 @@ public class UploadsFuzzTest {
         return response instanceof Refused refused && UNEXPECTED.contains(refused.refusal());
     }
 
-    /** A sender, which knows from the responses what the receiver must have. */
+    /** Acts as the sender and derives the receiver's expected content from the responses. */
     private static final class Script {
         private final UploadFixture receiver;
         private final List<UploadResponse> responses = new ArrayList<>();
         private final List<ByteString> completed = new ArrayList<>();
 
-        /** By term and index. */
+        /** Keyed by term and index. */
         private final Map<String, ByteString> contents = new HashMap<>();
 
         private int requests;

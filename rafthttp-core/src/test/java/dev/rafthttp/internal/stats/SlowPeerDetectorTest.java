@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongUnaryOperator;
 import org.junit.jupiter.api.Test;
 
-/** Which latencies make a peer slow. The time is virtual: one step is the interval of a link heartbeat. */
+/** Tests slow peer detection in virtual time. Each step is one link heartbeat interval. */
 class SlowPeerDetectorTest {
     private static final Duration STEP = Duration.ofMillis(500);
 
@@ -25,10 +25,10 @@ class SlowPeerDetectorTest {
     private final List<Change> changes = new ArrayList<>();
     private long now;
 
-    /** @param after the time since the last call of {@link #run} */
+    /** A status change and its time since the start of the latest {@link #run} call. */
     private record Change(boolean slow, Duration after) {}
 
-    /** Runs for some time with round trips that depend on the time since the start, both in milliseconds. */
+    /** Simulates the given duration. The function maps the current time to a round-trip time, both in milliseconds. */
     private void run(Duration time, LongUnaryOperator roundTripMillis) {
         changes.clear();
         long start = now;
@@ -146,7 +146,7 @@ class SlowPeerDetectorTest {
     void shouldBeSlowWhenStreamsAreLostAgainAndAgain() {
         run(Duration.ofMinutes(1), at -> 2);
         for (int i = 0; i < 3; i++) {
-            // Both lanes lose their streams.
+            // One outage closes the streams of both lanes.
             link.lost(now);
             link.lost(now + 1);
             link.detached(Lane.MSGAPP);
@@ -176,7 +176,7 @@ class SlowPeerDetectorTest {
         assertThat(status().slow()).isTrue();
     }
 
-    /** The round trips were measured between two processes on two processors, which a build kept busy all the time. */
+    /** Replays round trips recorded between two processes on two cores that were saturated by a build. */
     @Test
     void shouldNotBeSlowWhenTheMachineIsBusyAndBeSlowWhenItsRoundTripsTake50MillisecondsMore() throws IOException {
         long[] micros = recorded();

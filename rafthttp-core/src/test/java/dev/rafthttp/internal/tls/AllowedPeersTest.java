@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Which certificates are on a list, as Go decides it. */
+/** Verifies that allowlist matching follows the rules of Go's crypto/x509. */
 class AllowedPeersTest {
     private final TestCa ca = new TestCa("ca");
 
@@ -184,7 +184,7 @@ class AllowedPeersTest {
         void of(X509Certificate certificate) throws CertificateException;
     }
 
-    /** The ways in which TLS asks, but that of an engine in a handshake. */
+    /** Returns all trust manager entry points except the {@code SSLEngine} overloads. */
     private static List<Check> checks(X509ExtendedTrustManager trust) {
         Socket socket = new Socket();
         return List.of(

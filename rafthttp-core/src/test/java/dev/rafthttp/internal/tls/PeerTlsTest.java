@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Which files are accepted, and the errors for the others. */
+/** Tests the accepted TLS file formats and the errors for invalid files. */
 class PeerTlsTest {
     private final TestCa ca = new TestCa("ca");
     private final Issued issued = ca.issue("member", "127.0.0.1");

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Why a peer's certificate is refused. */
+/** Tests the reasons given for rejecting a peer's certificate. */
 class PeerTrustTest {
     private final TestCa ca = new TestCa("ca");
     private final PeerTrust trust = PeerTrust.of(List.of(ca.certificate()), AllowedPeers.ANY, RevokedCertificates.NONE);

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Which certificates are revoked, and which files can be used. */
+/** Tests CRL parsing and revocation checks. */
 class RevokedCertificatesTest {
     private final TestCa ca = new TestCa("ca");
     private final TestCa other = new TestCa("other");

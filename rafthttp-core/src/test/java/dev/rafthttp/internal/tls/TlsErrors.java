@@ -3,11 +3,11 @@ package dev.rafthttp.internal.tls;
 import dev.rafthttp.tls.PeerTls;
 import java.util.List;
 
-/** The validation errors of TLS files. */
+/** Collects validation errors for TLS files. */
 public final class TlsErrors {
     private TlsErrors() {}
 
-    /** Empty if the files can be used. */
+    /** Returns the validation errors, or an empty list if the files are valid. */
     public static List<TlsValidationError> in(PeerTls tls) {
         try {
             TlsMaterial.load(tls);

@@ -11,17 +11,16 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ArgumentsSource;
 
-/** Gives any content to what reads the files of certificates, keys and CRLs. */
+/** Fuzzes the certificate, key and CRL parsers. */
 public class TlsFilesFuzzTest {
     private static final int ALLOCATED_PER_BYTE = 2_000;
     private static final PublicKey PUBLIC_KEY = publicKey();
 
-    /** Reads something of a file. */
     private interface Reading {
         Object of(byte[] content) throws InvalidPemException;
     }
 
-    /** Jazzer's entry. */
+    /** Jazzer entry point. */
     public static void fuzzerTestOneInput(byte[] input) {
         Cost.check(input, ALLOCATED_PER_BYTE, TlsFilesFuzzTest::check);
     }

@@ -49,7 +49,7 @@ class TlsReloaderTest {
         log.close();
     }
 
-    /** Time for several checks. */
+    /** Advances the clock through several reload checks. */
     private void pass() {
         for (int i = 0; i < 5; i++) {
             scheduler.advance(Duration.ofNanos(TlsReloader.INTERVAL_NANOS));
@@ -93,7 +93,7 @@ class TlsReloaderTest {
 
     @Test
     void shouldGiveANewContextWhenALinkPointsElsewhere() throws Exception {
-        // As Kubernetes mounts a secret: FILE -> ..data/FILE, and ..data, a link to a folder, is replaced.
+        // Mimic a Kubernetes secret mount: each file links to ..data/FILE, and the ..data symlink is swapped.
         Path mounted = Files.createDirectory(folder.resolve("mounted"));
         for (String version : List.of("1", "2")) {
             ca.mutual(Files.createDirectory(mounted.resolve(version)), "m", "127.0.0.1");

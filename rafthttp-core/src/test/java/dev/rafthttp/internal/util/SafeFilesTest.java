@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class SafeFilesTest {
-    /** Has the size 0, and no end. */
+    /** Reports a size of 0 but never reaches EOF. */
     private static final Path ENDLESS = Path.of("/dev/zero");
 
     @TempDir
