@@ -8,14 +8,14 @@ import org.junit.jupiter.api.Test;
 
 class AccessLimitsTest {
     @Test
-    void shouldLeaveHalfOfTheFilesToOthersWhenTheProcessMayOpenFew() {
+    void shouldUseHalfOfFileDescriptorsWhenLimitIsLow() {
         assertThat(AccessLimits.of(400).connections()).isEqualTo(200);
         assertThat(AccessLimits.of(1 << 20).connections()).isEqualTo(4096);
         assertThat(AccessLimits.of(0).connections()).isEqualTo(16);
     }
 
     @Test
-    void shouldNameEveryError() {
+    void shouldReportAllValidationErrors() {
         assertThatThrownBy(() -> new AccessLimits(15, 7, Duration.ZERO, -1, -1))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage("connections must be at least 16, but is 15;"

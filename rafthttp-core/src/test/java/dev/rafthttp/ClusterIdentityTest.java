@@ -15,7 +15,7 @@ class ClusterIdentityTest {
             .toList();
 
     @Test
-    void shouldBeEtcdsIdsWhenMembersAreDerived() {
+    void shouldDeriveSameMemberIdsAsEtcd() {
         assertThat(Stream.of(11380, 11381, 11382)
                         .map(port -> URI.create("http://127.0.0.1:" + port))
                         .map(url -> ClusterIdentity.memberId(List.of(url), "lab")))
@@ -23,7 +23,7 @@ class ClusterIdentityTest {
     }
 
     @Test
-    void shouldBeEtcdsIdWhenTheClusterIsDerivedFromItsMembersInAnyOrder() {
+    void shouldDeriveSameClusterIdAsEtcdInAnyMemberOrder() {
         ClusterId expected = new ClusterId(Long.parseUnsignedLong("1126888052996455473"));
 
         assertThat(ClusterIdentity.clusterId(LAB)).isEqualTo(expected);
@@ -32,7 +32,7 @@ class ClusterIdentityTest {
     }
 
     @Test
-    void shouldNotDependOnTheOrderOfUrlsWhenAMemberHasSeveral() {
+    void shouldIgnoreUrlOrder() {
         URI one = URI.create("http://10.0.0.1:2380");
         URI two = URI.create("http://10.0.1.1:2380");
 
@@ -43,7 +43,7 @@ class ClusterIdentityTest {
     }
 
     @Test
-    void shouldSayWhatIsMissingWhenThereIsNothingToDeriveFrom() {
+    void shouldRejectEmptyUrlOrMemberList() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> ClusterIdentity.memberId(List.of(), "lab"))
                 .withMessageContaining("at least one URL");
@@ -53,7 +53,7 @@ class ClusterIdentityTest {
     }
 
     @Test
-    void shouldDeriveTheSameIdWhenTheSchemeIsInUpperCase() {
+    void shouldIgnoreSchemeCase() {
         assertThat(ClusterIdentity.memberId(List.of(URI.create("HTTP://127.0.0.1:11380")), "lab"))
                 .isEqualTo(LAB.get(0));
     }

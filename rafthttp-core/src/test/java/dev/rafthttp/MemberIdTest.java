@@ -17,14 +17,14 @@ class MemberIdTest {
         "1, 1",
         "0001, 1"
     })
-    void shouldPrintAsEtcdDoesWhatItParsed(String hex, String printed) {
+    void shouldFormatParsedIdLikeEtcd(String hex, String printed) {
         assertThat(MemberId.parse(hex)).hasToString(printed);
         assertThat(ClusterId.parse(hex)).hasToString(printed);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "+1", "-1", "0x1", "g", " 1", "1 ", "12345678901234567", "１", "١"})
-    void shouldRefuseWhatIsNotHexadecimalDigits(String text) {
+    void shouldRejectInvalidHex(String text) {
         assertThatThrownBy(() -> MemberId.parse(text))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage("member ID \"" + text + "\" is not 1 to 16 hexadecimal digits");
@@ -34,7 +34,7 @@ class MemberIdTest {
     }
 
     @Test
-    void shouldRefuseZeroAsAMemberButNotAsACluster() {
+    void shouldRejectZeroMemberIdButAcceptZeroClusterId() {
         assertThatThrownBy(() -> MemberId.parse("0"))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage("member ID must not be 0");

@@ -18,7 +18,7 @@ class ServerVersionTest {
         "3.5.9-rc.1+git.4, 3.5.9",
         "999999999.0.12, 999999999.0.12"
     })
-    void shouldReadWhatMembersAnnounce(String text, String version) {
+    void shouldParseValidVersions(String text, String version) {
         assertThat(ServerVersion.parse(text)).hasToString(version);
     }
 
@@ -37,7 +37,7 @@ class ServerVersionTest {
                 "3.6.0 ",
                 "1000000000.0.0"
             })
-    void shouldRefuseWhatIsNoVersion(String text) {
+    void shouldRejectMalformedVersion(String text) {
         assertThatThrownBy(() -> ServerVersion.parse(text))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage("version \"" + text + "\" is not of the form major.minor.patch");
@@ -51,7 +51,7 @@ class ServerVersionTest {
         "2147483647, 0, 0, major version number is 2147483647",
         "3, 1000000000, 0, minor version number is 1000000000"
     })
-    void shouldRefuseNumbersThatNoMemberCouldRead(int major, int minor, int patch, String error) {
+    void shouldRejectComponentsOutOfRange(int major, int minor, int patch, String error) {
         assertThatThrownBy(() -> new ServerVersion(major, minor, patch))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage(error + ", but must be between 0 and 999999999");
@@ -59,7 +59,7 @@ class ServerVersionTest {
 
     @ParameterizedTest
     @CsvSource({"0, 0, 0", "3, 6, 0", "999999999, 999999999, 999999999"})
-    void shouldReadWhatItPrints(int major, int minor, int patch) {
+    void shouldRoundTripThroughString(int major, int minor, int patch) {
         ServerVersion version = new ServerVersion(major, minor, patch);
         assertThat(ServerVersion.parse(version.toString())).isEqualTo(version);
     }
@@ -80,7 +80,7 @@ class ServerVersionTest {
     }
 
     @Test
-    void shouldTakeAMemberThatAnnouncesNoVersionForEtcd2() {
+    void shouldAssumeEtcd2WhenVersionIsNotAnnounced() {
         assertThat(ServerVersion.UNANNOUNCED).hasToString("2.0.0");
     }
 }

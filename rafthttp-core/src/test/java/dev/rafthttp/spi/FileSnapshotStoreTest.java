@@ -28,7 +28,7 @@ class FileSnapshotStoreTest {
     private final List<Envelope> processed = new ArrayList<>();
     private final Path directory;
     private final FileSnapshotStore store;
-    private CompletionStage<Void> taken = RaftCallback.ACCEPTED;
+    private CompletionStage<Void> raftResult = RaftCallback.ACCEPTED;
 
     FileSnapshotStoreTest(@TempDir Path directory) {
         this.directory = directory;
@@ -47,7 +47,7 @@ class FileSnapshotStoreTest {
         return store.receive(snapshot(from, term, key), staged, snapshot -> {
             assertThat(store.path(snapshot)).hasContent(data);
             processed.add(snapshot);
-            return taken;
+            return raftResult;
         });
     }
 
@@ -58,7 +58,7 @@ class FileSnapshotStoreTest {
     }
 
     @Test
-    void shouldGiveTheMessageToRaftWhenTheDataIsStored() throws IOException {
+    void shouldDeliverMessageAfterDataIsStored() throws IOException {
         assertThat(receive(0xa, 7, KEY, "data")).isCompleted();
 
         assertThat(processed).containsExactly(snapshot(0xa, 7, KEY));
@@ -66,7 +66,7 @@ class FileSnapshotStoreTest {
     }
 
     @Test
-    void shouldNameTheFileByNumbersOnlyWhenTheyAreAtTheirLimits() throws IOException {
+    void shouldFormatFileNameWhenKeyHasExtremeValues() throws IOException {
         receive(0xa, 7, new Key(-1, -1, Long.MIN_VALUE), "");
         receive(0xa, 7, new Key(0, 0, 0), "");
 
@@ -77,7 +77,7 @@ class FileSnapshotStoreTest {
     }
 
     @Test
-    void shouldKeepTheMessageFromRaftWhenTheDataIsNotStored() throws IOException {
+    void shouldNotDeliverMessageWhenStoreFails() throws IOException {
         Files.createDirectory(store.path(KEY));
 
         assertThatThrownBy(() -> receive(0xa, 7, KEY, "data")).isInstanceOf(IOException.class);
@@ -86,7 +86,7 @@ class FileSnapshotStoreTest {
     }
 
     @Test
-    void shouldLetAReaderFinishWhenTheDataIsReplaced() throws IOException {
+    void shouldNotAffectOpenReaderWhenDataIsReplaced() throws IOException {
         receive(0xa, 7, KEY, "earlier");
         try (InputStream reader = Files.newInputStream(store.path(KEY))) {
             receive(0xa, 7, KEY, "later");
@@ -96,7 +96,7 @@ class FileSnapshotStoreTest {
     }
 
     @Test
-    void shouldKeepTheDataOfTheLeaderWhenAnotherMemberSendsTheSameSnapshot() throws IOException {
+    void shouldRejectSameSnapshotFromOtherMemberInSameTerm() throws IOException {
         receive(0xa, 7, KEY, "of a");
 
         assertThatThrownBy(() -> receive(0xb, 7, KEY, "of b"))
@@ -108,7 +108,7 @@ class FileSnapshotStoreTest {
     }
 
     @Test
-    void shouldReplaceTheDataWhenTheLeaderOfALaterTermSendsTheSameSnapshot() throws IOException {
+    void shouldReplaceDataWhenSenderHasHigherTerm() throws IOException {
         receive(0xa, 7, KEY, "of a");
 
         receive(0xb, 8, KEY, "of b");
@@ -118,16 +118,16 @@ class FileSnapshotStoreTest {
     }
 
     @Test
-    void shouldTakeTheDataOfAnotherMemberWhenRaftDidNotTakeTheFirst() throws IOException {
-        taken = CompletableFuture.failedFuture(new IllegalStateException("stopped"));
+    void shouldAcceptOtherSenderWhenRaftRejectedFirstSnapshot() throws IOException {
+        raftResult = CompletableFuture.failedFuture(new IllegalStateException("stopped"));
         assertThat(receive(0xa, 7, KEY, "of a")).isCompletedExceptionally();
-        taken = RaftCallback.ACCEPTED;
+        raftResult = RaftCallback.ACCEPTED;
 
         assertThat(receive(0xb, 7, KEY, "of b")).isCompleted();
     }
 
     @Test
-    void shouldTakeAnybodysDataWhenTheEarlierHasBeenDeleted() throws IOException {
+    void shouldAcceptAnySenderAfterDelete() throws IOException {
         receive(0xa, 7, KEY, "of a");
         assertThat(store.delete(KEY)).isTrue();
         assertThat(store.delete(KEY)).isFalse();
@@ -136,12 +136,12 @@ class FileSnapshotStoreTest {
     }
 
     @Test
-    void shouldCreateTheDirectoryWhenThereIsNone() {
+    void shouldCreateDirectoryWhenMissing() {
         assertThat(new FileSnapshotStore(directory.resolve("a/b")).directory()).isEmptyDirectory();
     }
 
     @Test
-    void shouldSayWhereWhenTheDirectoryIsAFile() throws IOException {
+    void shouldReportPathWhenDirectoryIsFile() throws IOException {
         Path file = Files.write(directory.resolve("file"), new byte[1]);
 
         assertThatThrownBy(() -> new FileSnapshotStore(file))
@@ -150,7 +150,7 @@ class FileSnapshotStoreTest {
     }
 
     @Test
-    void shouldCountEveryFileAgainstTheQuota() throws IOException {
+    void shouldCountAllFilesAgainstQuota() throws IOException {
         receive(0xa, 7, KEY, "12345");
         Files.write(directory.resolve("other"), new byte[3]);
 
@@ -159,7 +159,7 @@ class FileSnapshotStoreTest {
     }
 
     @Test
-    void shouldListByGroupTermAndIndexWhenTheDirectoryAlsoHasOtherFiles() throws IOException {
+    void shouldListSnapshotsInKeyOrderAndIgnoreOtherFiles() throws IOException {
         List<Key> sorted = List.of(new Key(0, 2, 9), new Key(0, 2, 16), new Key(0, -1, 1), new Key(3, 1, 1));
         for (int i = sorted.size() - 1; i >= 0; i--) {
             receive(0xa, 7, sorted.get(i), "x".repeat(i));

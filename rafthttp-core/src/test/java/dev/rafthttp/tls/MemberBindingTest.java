@@ -20,7 +20,7 @@ class MemberBindingTest {
     private static final MemberId BETA = MemberId.parse("b2");
     private static final List<URI> URLS =
             List.of(URI.create("https://10.0.0.1:2380"), URI.create("https://alpha.example.org:2380"));
-    private static final List<URI> URLS_OF_BETA = List.of(URI.create("https://10.0.0.2:2380"));
+    private static final List<URI> BETA_URLS = List.of(URI.create("https://10.0.0.2:2380"));
 
     private final TestCa ca = new TestCa("ca");
 
@@ -43,11 +43,11 @@ class MemberBindingTest {
                 "spiffe://example.org/member/{name} | spiffe://example.org/member/alpha",
                 "spiffe://example.org/{id} | spiffe://example.org/a1",
             })
-    void shouldSpeakOnlyForItsMemberWhenItHasTheName(String template, String name) {
+    void shouldMatchOnlyMemberNamedInCertificate(String template, String name) {
         X509Certificate certificate = certificate(name);
 
         assertThat(named(template).rejectionReason(certificate, ALPHA, URLS)).isEmpty();
-        assertThat(named(template).rejectionReason(certificate, BETA, URLS_OF_BETA))
+        assertThat(named(template).rejectionReason(certificate, BETA, BETA_URLS))
                 .get()
                 .asString()
                 .contains("does not match member b2, whose expected name is ");
@@ -74,31 +74,31 @@ class MemberBindingTest {
                 "CN={name} | alpha",
                 "{name} | beta",
             })
-    void shouldNotSpeakForAMemberWhenTheNameIsAnotherOrInAnotherPlace(String template, String name) {
+    void shouldRejectWhenNameOrNameTypeDiffers(String template, String name) {
         assertThat(named(template).rejectionReason(certificate(name), ALPHA, URLS))
                 .isPresent();
     }
 
     @Test
-    void shouldSpeakForAllMembersWhenItIsForAllHosts() {
+    void shouldMatchAllMembersWhenCertificateListsAllHosts() {
         X509Certificate shared = ca.issue("etcd", "10.0.0.1", "10.0.0.2").certificate();
 
         assertThat(MemberBinding.BY_HOST.rejectionReason(shared, ALPHA, URLS)).isEmpty();
-        assertThat(MemberBinding.BY_HOST.rejectionReason(shared, BETA, URLS_OF_BETA))
+        assertThat(MemberBinding.BY_HOST.rejectionReason(shared, BETA, BETA_URLS))
                 .isEmpty();
     }
 
     @Test
-    void shouldSpeakForTheHostThatIsItsCommonNameWhenItHasNoOtherNames() {
+    void shouldFallBackToCommonNameWhenCertificateHasNoHostSan() {
         X509Certificate old = ca.issueForUri("urn:any", "alpha.example.org").certificate();
 
         assertThat(MemberBinding.BY_HOST.rejectionReason(old, ALPHA, URLS)).isEmpty();
-        assertThat(MemberBinding.BY_HOST.rejectionReason(old, BETA, URLS_OF_BETA))
+        assertThat(MemberBinding.BY_HOST.rejectionReason(old, BETA, BETA_URLS))
                 .isPresent();
     }
 
     @Test
-    void shouldNameBothTheCertificateAndWhatItLacksWhenItIsRefused() {
+    void shouldReportCertificateAndExpectedNamesWhenRejected() {
         assertThat(named("{host}", "CN={name}").rejectionReason(certificate("CN=beta"), ALPHA, URLS))
                 .get()
                 .asString()
@@ -108,7 +108,7 @@ class MemberBindingTest {
     }
 
     @Test
-    void shouldTakeAUriInPlaceOfTheHostWhenAMemberIsDialled() {
+    void shouldAcceptUriInsteadOfHostForServerCertificate() {
         MemberBinding binding = named("spiffe://example.org/{name}");
         URI url = URLS.get(0);
 
@@ -126,7 +126,7 @@ class MemberBindingTest {
     }
 
     @Test
-    void shouldWantTheHostAsWellWhenNotTheUriButAnotherNameFits() {
+    void shouldRequireHostWhenOnlyNonUriTemplateMatches() {
         MemberBinding binding = named("spiffe://example.org/{name}", "CN={name}");
 
         assertThat(binding.serverRejectionReason(certificate("CN=alpha"), ALPHA, URLS.get(0)))
@@ -137,7 +137,7 @@ class MemberBindingTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "CN=etcd", "spiffe://example.org/member", "{NAME}"})
-    void shouldRefuseATemplateWhenItMakesOneNameForAll(String template) {
+    void shouldRejectTemplateWithoutPlaceholder(String template) {
         assertThatThrownBy(() -> MemberBinding.byName(template))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("\"" + template + "\"")

@@ -20,7 +20,7 @@ class CaptureDecoderTest {
     private final Counter counter = new Counter();
 
     @Test
-    void shouldHoldOneFrameWhenTheStreamIsLargerThanTheHeap() {
+    void shouldDecodeStreamLargerThanHeap() {
         byte[] frame = frame(Message.newBuilder()
                 .setType(MessageType.MsgApp)
                 .addEntries(Entry.newBuilder().setData(ByteString.copyFrom(new byte[1 << 20])))
@@ -34,7 +34,7 @@ class CaptureDecoderTest {
     }
 
     @Test
-    void shouldCountTheSnapshotDataWhenItIsLargerThanTheHeap() {
+    void shouldCountSnapshotDataLargerThanHeap() {
         byte[] header = frame(Message.newBuilder().setType(MessageType.MsgSnap).build());
         byte[] piece = Arrays.copyOf(header, 1 << 20);
         long pieces = HEAP_BYTES / piece.length + 2;
@@ -76,7 +76,7 @@ class CaptureDecoderTest {
 
         @Override
         public void linkHeartbeat(long offset, long bytes) {
-            throw new AssertionError("there is none, but one was found at offset " + offset);
+            throw new AssertionError("unexpected link heartbeat at offset " + offset);
         }
 
         @Override

@@ -83,7 +83,7 @@ class MemoryBudgetTest {
 
     @ParameterizedTest
     @ValueSource(ints = {10_000, MIB, 24 * MIB})
-    void shouldLoseNothingOfHealthyPeerWhen256OthersStall(int bytes) {
+    void shouldNotDropForHealthyPeerWhen256OthersStall(int bytes) {
         List<Receiver> stalled = receivers(256);
         Receiver healthy = new Receiver();
 
@@ -127,7 +127,7 @@ class MemoryBudgetTest {
     }
 
     @Test
-    void shouldNotAbortStalledWriteWhenItHoldsLittleMemory() {
+    void shouldNotAbortSmallStalledWrite() {
         Receiver stalled = new Receiver();
         stalled.send(MIB);
         stall();

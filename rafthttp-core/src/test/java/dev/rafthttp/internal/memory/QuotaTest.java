@@ -53,7 +53,7 @@ class QuotaTest {
     }
 
     @Test
-    void shouldCheckAnnouncedLengthWithoutReservingIt() {
+    void shouldCheckDeclaredLengthWithoutReserving() {
         Quota.Charge charge = peer.open();
         charge.expect(-1);
         charge.expect(8 * MIB);

@@ -28,7 +28,7 @@ class PeerUrlsTest {
                 "http://etcd.internal.4you:2380",
                 "http://1:2380"
             })
-    void shouldTakeWhatEtcdTakes(String url) {
+    void shouldAcceptSameUrlsAsEtcd(String url) {
         assertThat(PeerUrls.check(List.of(URI.create(url)))).containsExactly(URI.create(url));
     }
 
@@ -55,7 +55,7 @@ class PeerUrlsTest {
         "'http://a~b:1', '\"a~b:1\" is not a host and port: a name has only letters, digits, \"-\", \"_\" and \".\"'",
         "'http://a_b:c', '\"a_b:c\" is not a host and port: a name has only letters, digits, \"-\", \"_\" and \".\"'"
     })
-    void shouldSayWhatIsWrongWithEveryOtherForm(String url, String reason) {
+    void shouldReportReasonWhenUrlIsInvalid(String url, String reason) {
         assertThatThrownBy(() -> PeerUrls.check(List.of(URI.create("http://a:2380"), URI.create(url))))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage("peer URL \"" + url.replace("user:secret", "xxxxx")
@@ -70,19 +70,19 @@ class PeerUrlsTest {
         "http://member-1:65535, member-1, 65535",
         "http://[::1]:1, [::1], 1"
     })
-    void shouldFindTheHostThatEtcdFinds(String url, String name, int port) {
+    void shouldParseHostLikeEtcd(String url, String name, int port) {
         assertThat(UrlHost.of(URI.create(url))).isEqualTo(new UrlHost(name, port));
     }
 
     @Test
-    void shouldRefuseAnEmptyList() {
+    void shouldRejectEmptyList() {
         assertThatThrownBy(() -> PeerUrls.check(List.of()))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage("a peer needs at least one URL");
     }
 
     @Test
-    void shouldReturnACopyThatDoesNotChange() {
+    void shouldReturnImmutableCopy() {
         List<URI> given = new ArrayList<>(List.of(URI.create("http://a:2380")));
         List<URI> checked = PeerUrls.check(given);
 
@@ -108,7 +108,7 @@ class PeerUrlsTest {
     /** Takes milliseconds if matching is linear, and hours if it is quadratic. */
     @Test
     @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-    void shouldNotBacktrackWhenATextHasManyColons() {
+    void shouldNotBacktrackWhenInputHasManyColons() {
         String text = ":".repeat(4 << 20) + " @";
 
         assertThat(PeerUrls.redact(text)).isEqualTo(text);

@@ -29,7 +29,7 @@ public class AnnouncedFuzzTest {
 
     @ParameterizedTest
     @ArgumentsSource(FuzzCorpus.class)
-    void shouldReadWhatItWritesOrRefuseWhateverIsAnnounced(byte[] input) {
+    void shouldRoundTripOrRejectCorpusInput(byte[] input) {
         fuzzerTestOneInput(input);
     }
 
@@ -48,8 +48,8 @@ public class AnnouncedFuzzTest {
     private static <T> Optional<T> parsed(String text, Function<String, T> parser) {
         try {
             return Optional.of(parser.apply(text));
-        } catch (IllegalArgumentException refused) {
-            assertThat(refused).hasMessageNotContaining("For input string");
+        } catch (IllegalArgumentException rejected) {
+            assertThat(rejected).hasMessageNotContaining("For input string");
             return Optional.empty();
         }
     }

@@ -40,7 +40,7 @@ class MessageRulesTest {
 
     @ParameterizedTest
     @EnumSource
-    void shouldTakeATypeFromItsSenderWhenItIsNotLocal(MessageType type) {
+    void shouldAcceptOnlyNonLocalTypes(MessageType type) {
         Message m = message(type, SENDER, LOCAL);
         DropReason expected = LOCAL_TYPES.contains(type) ? DropReason.LOCAL_TYPE : null;
         assertThat(onMessageStream(m)).isEqualTo(expected);
@@ -50,7 +50,7 @@ class MessageRulesTest {
 
     @ParameterizedTest
     @EnumSource
-    void shouldTakeOnlyMsgAppWhenTheStreamIsMsgApp(MessageType type) {
+    void shouldAcceptOnlyMsgAppOnMsgAppStream(MessageType type) {
         DropReason reason = rules.checkReceived(message(type, SENDER, LOCAL), SENDER, Lane.MSGAPP);
         if (type == MessageType.MsgApp) {
             assertThat(reason).isNull();
@@ -61,7 +61,7 @@ class MessageRulesTest {
 
     @ParameterizedTest
     @EnumSource
-    void shouldTakeOnlyMsgSnapWhenASnapshotIsPosted(MessageType type) {
+    void shouldAcceptOnlyMsgSnapInSnapshotPost(MessageType type) {
         DropReason reason = rules.checkReceivedSnapshot(message(type, SENDER, LOCAL), SENDER);
         if (type == MessageType.MsgSnap) {
             assertThat(reason).isNull();
@@ -72,7 +72,7 @@ class MessageRulesTest {
 
     @ParameterizedTest
     @EnumSource
-    void shouldRefuseAForeignToWhateverTheType(MessageType type) {
+    void shouldRejectWrongRecipientForAllTypes(MessageType type) {
         DropReason expected = LOCAL_TYPES.contains(type) ? DropReason.LOCAL_TYPE : DropReason.TO_MISMATCH;
         assertThat(onMessageStream(message(type, SENDER, OTHER))).isEqualTo(expected);
         assertThat(onMessageStream(message(type, SENDER, SENDER))).isEqualTo(expected);
@@ -83,7 +83,7 @@ class MessageRulesTest {
 
     @ParameterizedTest
     @EnumSource
-    void shouldTakeAForeignFromOnlyOfTypesThatAreForwarded(MessageType type) {
+    void shouldAcceptDifferentFromOnlyForForwardedTypes(MessageType type) {
         DropReason expected = LOCAL_TYPES.contains(type)
                 ? DropReason.LOCAL_TYPE
                 : FORWARDED.contains(type) ? null : DropReason.FROM_MISMATCH;
@@ -94,7 +94,7 @@ class MessageRulesTest {
 
     @ParameterizedTest
     @EnumSource
-    void shouldRefuseWhatIsFromNobody(MessageType type) {
+    void shouldRejectMessageWithoutFrom(MessageType type) {
         Message m = message(type, SENDER, LOCAL).toBuilder().clearFrom().build();
         DropReason expected = LOCAL_TYPES.contains(type) ? DropReason.LOCAL_TYPE : DropReason.FROM_MISMATCH;
         assertThat(onMessageStream(m)).isEqualTo(expected);
@@ -102,18 +102,18 @@ class MessageRulesTest {
     }
 
     @Test
-    void shouldRefuseAMemberThatHasBeenRemovedAsSenderAndAsFrom() {
+    void shouldRejectRemovedMemberAsSenderOrOrigin() {
         Message own = message(MessageType.MsgVote, REMOVED, LOCAL);
         assertThat(rules.checkReceived(own, REMOVED, Lane.MESSAGE)).isEqualTo(DropReason.FROM_REMOVED);
-        Message forwardedByIt = message(MessageType.MsgProp, OTHER, LOCAL);
-        assertThat(rules.checkReceived(forwardedByIt, REMOVED, Lane.MESSAGE)).isEqualTo(DropReason.FROM_REMOVED);
-        Message forwardedForIt = message(MessageType.MsgProp, REMOVED, LOCAL);
-        assertThat(onMessageStream(forwardedForIt)).isEqualTo(DropReason.FROM_REMOVED);
-        assertThat(rules.checkSent(forwardedForIt)).isEqualTo(DropReason.FROM_REMOVED);
+        Message forwardedByRemoved = message(MessageType.MsgProp, OTHER, LOCAL);
+        assertThat(rules.checkReceived(forwardedByRemoved, REMOVED, Lane.MESSAGE)).isEqualTo(DropReason.FROM_REMOVED);
+        Message proposedByRemoved = message(MessageType.MsgProp, REMOVED, LOCAL);
+        assertThat(onMessageStream(proposedByRemoved)).isEqualTo(DropReason.FROM_REMOVED);
+        assertThat(rules.checkSent(proposedByRemoved)).isEqualTo(DropReason.FROM_REMOVED);
     }
 
     @Test
-    void shouldRefuseALinkHeartbeatWhereItIsAMessage() {
+    void shouldRejectLinkHeartbeatOutsideMessageStream() {
         Message linkHeartbeat =
                 Message.newBuilder().setType(MessageType.MsgHeartbeat).build();
         assertThat(rules.checkReceived(linkHeartbeat, SENDER, Lane.MSGAPP)).isEqualTo(DropReason.WRONG_LANE);
@@ -122,26 +122,26 @@ class MessageRulesTest {
     }
 
     @Test
-    void shouldRefuseZeroBytesAsNoMessage() {
+    void shouldRejectEmptyMessage() {
         assertThat(onMessageStream(Message.getDefaultInstance())).isEqualTo(DropReason.EMPTY);
         assertThat(rules.checkSent(Message.getDefaultInstance())).isEqualTo(DropReason.EMPTY);
     }
 
     @Test
-    void shouldRefuseAMessageWithoutATypeAsMsgHup() {
+    void shouldTreatMissingTypeAsMsgHup() {
         // WIRE: since 3.7, etcd omits the type field when it is 0.
         Message hup = message(MessageType.MsgHup, SENDER, LOCAL).toBuilder()
                 .clearType()
                 .build();
         assertThat(onMessageStream(hup)).isEqualTo(DropReason.LOCAL_TYPE);
-        Message typeOfBytes = hup.toBuilder()
+        Message wrongWireType = hup.toBuilder()
                 .setUnknownFields(typeField(UnknownFieldSet.Field.newBuilder().addFixed32(24)))
                 .build();
-        assertThat(onMessageStream(typeOfBytes)).isEqualTo(DropReason.LOCAL_TYPE);
+        assertThat(onMessageStream(wrongWireType)).isEqualTo(DropReason.LOCAL_TYPE);
     }
 
     @Test
-    void shouldTakeAnUnknownTypeByTheRulesOfToAndFrom() throws Exception {
+    void shouldApplyAddressRulesToUnknownType() throws Exception {
         Message unknown = unknownType(SENDER, LOCAL);
         assertThat(unknown.hasType()).isFalse();
         assertThat(onMessageStream(unknown)).isNull();
@@ -152,7 +152,7 @@ class MessageRulesTest {
     }
 
     @Test
-    void shouldRefuseAnUnknownTypeWhenRaftHasNotAskedForIt() throws Exception {
+    void shouldRejectUnknownTypeWhenNotEnabled() throws Exception {
         MessageRules strict = new MessageRules(LOCAL, REMOVED::equals, false);
 
         assertThat(strict.checkReceived(unknownType(SENDER, LOCAL), SENDER, Lane.MESSAGE))

@@ -91,7 +91,7 @@ class FairQueueTest {
     }
 
     @Test
-    void shouldNotLetAHeartbeatWaitForARoundOfData() {
+    void shouldNotQueueHeartbeatBehindBulkData() {
         LongStream.rangeClosed(1, 100).forEach(group -> offer(group, 50_000));
         poll(1);
 
@@ -101,7 +101,7 @@ class FairQueueTest {
     }
 
     @Test
-    void shouldKeepSpaceForTenThousandVotesWhenGroupsFlood() {
+    void shouldAcceptTenThousandVotesWhenGroupsFlood() {
         flood(1, MIB);
         flood(2, MIB);
         flood(3, MIB);
@@ -112,13 +112,13 @@ class FairQueueTest {
     }
 
     @Test
-    void shouldLimitTheMessagesOfOneFlow() {
+    void shouldLimitMessagesPerFlow() {
         assertThat(flood(1, 1)).isEqualTo(4096);
         assertThat(offer(1, MessageType.MsgHeartbeat, 1)).isTrue();
     }
 
     @Test
-    void shouldDropTheNewestMessagesOfTheLargestBacklogWhenItIsFull() {
+    void shouldDropNewestFromLargestBacklogWhenFull() {
         offer(5, 1000);
         offer(5, 1000);
         LongStream.range(0, 39).forEach(i -> offer(1, 100_000));
@@ -132,7 +132,7 @@ class FairQueueTest {
     }
 
     @Test
-    void shouldDropFromOldBacklogsBeforeALargerOneThatHasJustFormed() {
+    void shouldDropFromOldBacklogsBeforeLargerNewOne() {
         LongStream.range(0, 10_000).forEach(i -> offer(1 + i / 2, 500));
         nanos += Duration.ofSeconds(2).toNanos();
 
@@ -144,7 +144,7 @@ class FairQueueTest {
     /** In every round, the flooding groups offer more than is dequeued. */
     @ParameterizedTest
     @CsvSource({"1, 1048576", "100, 100000", "100, 1048576", "5000, 2000", "5000, 65536", "5000, 1048576"})
-    void shouldPassEveryMessageOfAHealthyGroupWhenOthersFlood(int groups, int bytes) {
+    void shouldNotDropFromHealthyGroupWhenOthersFlood(int groups, int bytes) {
         int passed = 0;
         for (int round = 0; round < 8; round++) {
             LongStream.range(0, 10L * groups).forEach(i -> offer(1 + i % groups, bytes));
@@ -164,7 +164,7 @@ class FairQueueTest {
     /** Each other group offers less than the healthy one, but their total far exceeds what is dequeued. */
     @ParameterizedTest
     @CsvSource({"8192, 300", "65536, 1500"})
-    void shouldPassEveryMessageOfAHealthyGroupWhenThousandsOfOthersLoseMessagesRarely(int bytes, long roundMillis) {
+    void shouldNotDropFromHealthyGroupWhenManySmallGroupsStall(int bytes, long roundMillis) {
         for (int round = 0; round < 8; round++) {
             LongStream.rangeClosed(1, 5000).forEach(group -> offer(group, bytes));
             offer(HEALTHY, MIB);
@@ -182,7 +182,7 @@ class FairQueueTest {
     }
 
     @Test
-    void shouldNotDropALargeMessageForWaitingBehindManySmallerOnes() {
+    void shouldNotDropLargeMessageQueuedBehindSmallOnes() {
         LongStream.rangeClosed(1, 100).forEach(group -> offer(group, 50_000));
         offer(HEALTHY, MIB);
         for (long group = 101; group <= 300; group++) {
@@ -194,7 +194,7 @@ class FairQueueTest {
     }
 
     @Test
-    void shouldGiveAGroupItsFullShareAgainSoonAfterItsLastLoss() {
+    void shouldRestoreFullShareSoonAfterLastDrop() {
         flood(1, 1_000);
         poll(Long.MAX_VALUE);
         LongStream.range(0, 600).forEach(i -> offer(1 + i % 2, 10_000));
@@ -207,7 +207,7 @@ class FairQueueTest {
     }
 
     @Test
-    void shouldAdmitAGroupAgainWhenItBacksOffWhileOthersGoOnFlooding() {
+    void shouldReadmitGroupAfterBackoffWhileOthersFlood() {
         flood(HEALTHY, MIB);
         poll(Long.MAX_VALUE);
         boolean isAdmitted = false;
@@ -223,7 +223,7 @@ class FairQueueTest {
     }
 
     @Test
-    void shouldServeOthersFirstWhenGroupsLoseMessagesFurtherOn() {
+    void shouldDeprioritizeStalledGroups() {
         LongStream.rangeClosed(1, 5000).forEach(group -> offer(group, 1000));
         offer(HEALTHY, MIB);
 
@@ -233,7 +233,7 @@ class FairQueueTest {
     }
 
     @Test
-    void shouldLetAGroupCatchUpAfterALossWhenOthersAreStalled() {
+    void shouldLetGroupCatchUpAfterDropWhenOthersAreStalled() {
         LongStream.range(0, 400).forEach(i -> offer(1 + i % 100, 10_000));
         LongStream.rangeClosed(1, 100).forEach(group -> queue.markStalled(new Flow.Key(2, group, true)));
         flood(HEALTHY, 500);

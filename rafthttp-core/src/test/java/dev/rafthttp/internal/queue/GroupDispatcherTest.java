@@ -59,7 +59,7 @@ class GroupDispatcherTest implements GroupDispatcher.Handler {
     }
 
     @Test
-    void shouldHoldOnlyOneFlowAndDropItsExcess() {
+    void shouldBlockOnlyOneFlowAndDropOverflow() {
         dispatchApps(1, 3);
         assertThat(dispatch(7, MessageType.MsgApp, 4)).isFalse();
         dispatch(7, MessageType.MsgHeartbeat, 5);
@@ -70,7 +70,7 @@ class GroupDispatcherTest implements GroupDispatcher.Handler {
     }
 
     @Test
-    void shouldDrainInOrderOnTheExecutorWhenTheStageCompletes() {
+    void shouldDrainInOrderOnExecutorWhenStageCompletes() {
         dispatchApps(1, 2);
 
         held.complete(null);
@@ -83,7 +83,7 @@ class GroupDispatcherTest implements GroupDispatcher.Handler {
     }
 
     @Test
-    void shouldQueueNothingBehindAnyStageThatIsAlreadyComplete() {
+    void shouldNotQueueWhenStageIsAlreadyComplete() {
         script.put(1L, () -> CompletableFuture.completedStage(null));
         script.put(2L, () -> CompletableFuture.completedFuture(null));
 
@@ -94,20 +94,20 @@ class GroupDispatcherTest implements GroupDispatcher.Handler {
     }
 
     @Test
-    void shouldGoOnWhenTheHandlerFails() {
+    void shouldContinueWhenHandlerFails() {
         script.put(2L, () -> {
-            throw new IllegalStateException("as the test says");
+            throw new IllegalStateException("simulated failure");
         });
         dispatchApps(1, 3);
 
-        held.completeExceptionally(new IllegalStateException("as the test says"));
+        held.completeExceptionally(new IllegalStateException("simulated failure"));
         runTasks();
 
         assertThat(processed).containsExactly(1L, 2L, 3L);
     }
 
     @Test
-    void shouldDropWhatWaitsAndWhatStillComesWhenClosed() {
+    void shouldDropQueuedAndLaterMessagesWhenClosed() {
         dispatchApps(1, 2);
 
         dispatcher.close();

@@ -75,7 +75,7 @@ class MessageQueueTest {
     }
 
     @Test
-    void shouldPauseSourceUntilItsMessageIsWrittenWhenFlowIsFull() {
+    void shouldPauseSourceUntilWrittenWhenFlowIsFull() {
         assertThat(queue.put(queued(app(1, 3 * MIB)))).isCompleted();
         CompletionStage<Void> paused = queue.put(queued(app(2, 3 * MIB)));
         assertThat(queue.put(queued(heartbeat(1)))).isCompleted();
@@ -88,7 +88,7 @@ class MessageQueueTest {
     }
 
     @Test
-    void shouldResumeSourceWhenItsMessageIsDropped() {
+    void shouldResumeSourceWhenMessageIsDropped() {
         CompletionStage<Void> paused = queue.put(queued(app(1, 5 * MIB)));
 
         queue.dropQueued(1);

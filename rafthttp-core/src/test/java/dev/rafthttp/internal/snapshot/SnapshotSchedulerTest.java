@@ -46,12 +46,12 @@ class SnapshotSchedulerTest {
             started.add(this);
         }
 
-        void sendForEver() {
+        void sendForever() {
             int bytes = share.pieceBytes(UploadRequest.MAX_PART_BYTES, 0);
             time.schedule(
                     () -> {
                         sent += bytes;
-                        sendForEver();
+                        sendForever();
                     },
                     share.reserve(bytes));
         }
@@ -62,7 +62,7 @@ class SnapshotSchedulerTest {
     }
 
     @Test
-    void shouldStartAtOnceWhenAnotherPeerHasAThousandSnapshotsThatStall() {
+    void shouldStartImmediatelyWhenOtherPeerIsStalled() {
         enqueue(slow, 1000);
 
         Snapshot small = new Snapshot(healthy, 9);
@@ -71,7 +71,7 @@ class SnapshotSchedulerTest {
     }
 
     @Test
-    void shouldStartTheNextOfAGroupOnlyWhenItsFirstHasEnded() {
+    void shouldSerializeSnapshotsWithinGroup() {
         Snapshot first = new Snapshot(slow, 0);
         Snapshot second = new Snapshot(slow, 0);
         Snapshot other = new Snapshot(slow, 1);
@@ -84,11 +84,11 @@ class SnapshotSchedulerTest {
 
     @ParameterizedTest
     @ValueSource(ints = {RATE, 100 * RATE})
-    void shouldGivePeersEqualRatesWhenOneHasMoreSnapshots(int rate) {
+    void shouldShareRateEquallyBetweenPeers(int rate) {
         scheduler.setRate(rate);
         enqueue(slow, 4);
         Snapshot only = new Snapshot(healthy, 0);
-        started.forEach(Snapshot::sendForEver);
+        started.forEach(Snapshot::sendForever);
 
         time.advance(Duration.ofSeconds(10));
 
@@ -98,7 +98,7 @@ class SnapshotSchedulerTest {
     }
 
     @Test
-    void shouldLetNoSenderWaitForFiveSecondsWhenTheRateIsLoweredToTheMinimum() {
+    void shouldBoundWaitWhenRateIsLoweredToMinimum() {
         IntStream.range(0, 50).forEach(peer -> enqueue(scheduler.newShare(), 4));
         scheduler.setRate(RaftTransport.MIN_SNAPSHOT_RATE);
 

@@ -95,7 +95,7 @@ class SnapshotUploadTest {
         @Override
         public SnapshotTransfer post(
                 Message message, SourceReader data, SnapshotDelivery delivery, SnapshotScheduler.Share rate) {
-            throw new AssertionError("the peer takes uploads");
+            throw new AssertionError("unexpected fallback to a single post");
         }
     }
 
@@ -134,22 +134,22 @@ class SnapshotUploadTest {
     }
 
     /** Writes a partial file, as left by an earlier attempt. */
-    private Path leave(long index, ByteString data) throws IOException {
+    private Path writePartialFile(long index, ByteString data) throws IOException {
         Path file = new StagingDirectory(receiver.store)
                 .pathOf(receiver.sender.id(), new UploadRequest.Offer(0, 0, index, -1, false));
         return Files.write(file, data.toByteArray());
     }
 
     @Test
-    void shouldSucceedWhenTheReceiverWorksForLongerThanTheSnapshotTimeout() {
-        CompletableFuture<Void> taken = new CompletableFuture<>();
-        receiver.taken = taken;
+    void shouldSucceedWhenProcessingOutlastsSnapshotTimeout() {
+        CompletableFuture<Void> accepted = new CompletableFuture<>();
+        receiver.accepted = accepted;
         CompletableFuture<Void> outcome = send(1, data(1, 100));
 
         receiver.pass(ofMinutes(5));
         assertThat(progress().state()).isEqualTo(State.COMPLETING);
         assertThat(progress().retries()).isEmpty();
-        taken.complete(null);
+        accepted.complete(null);
         receiver.pass(ofSeconds(1));
 
         assertThat(outcome).isCompleted();
@@ -158,8 +158,8 @@ class SnapshotUploadTest {
     }
 
     @Test
-    void shouldFailWhenTheReceiverNeverEndsItsWork() {
-        receiver.taken = new CompletableFuture<>();
+    void shouldFailWhenProcessingNeverCompletes() {
+        receiver.accepted = new CompletableFuture<>();
         CompletableFuture<Void> outcome = send(1, data(1, 100));
 
         receiver.pass(ofMinutes(11));
@@ -169,7 +169,7 @@ class SnapshotUploadTest {
     }
 
     @Test
-    void shouldFailWithTheLastErrorWhenNothingMovesForTheSnapshotTimeout() {
+    void shouldFailWithLastErrorWhenProgressTimesOut() {
         losesResponse = request -> !parts.isEmpty();
         CompletableFuture<Void> outcome = send(1, data(1, 100));
 
@@ -183,7 +183,7 @@ class SnapshotUploadTest {
     }
 
     @Test
-    void shouldKeepToTheRateAndShowTheProgressWhenTheRateIsChanged() {
+    void shouldApplyRateChangesAndReportProgress() {
         ByteString data = data(1, 100 * SLOW);
         pacing.setRate(SLOW);
         CompletableFuture<Void> outcome = send(7, data);
@@ -210,7 +210,7 @@ class SnapshotUploadTest {
     }
 
     @Test
-    void shouldTakeASnapshotWhenEarlierProcessesOfItsSenderHaveAbandonedAllSlots() {
+    void shouldAcceptSnapshotWhenAbandonedUploadsFillAllSlots() {
         for (int index = 10; index < 10 + SnapshotDelivery.MAX_PER_GROUP; index++) {
             receiver.uploads.handle(receiver.sender, new UploadRequest.Offer(0, 0, index, -1, false), response -> {});
         }
@@ -222,7 +222,7 @@ class SnapshotUploadTest {
     }
 
     @Test
-    void shouldQueueWhenAnotherSnapshotOfTheGroupIsUnderWay() {
+    void shouldQueueWhenGroupHasSnapshotInFlight() {
         pacing.setRate(SLOW);
         List<CompletableFuture<Void>> outcomes = Stream.of(1, 1, 2, 3)
                 .map(index -> send(index, data(index, 20 * SLOW)))
@@ -238,9 +238,9 @@ class SnapshotUploadTest {
     }
 
     @Test
-    void shouldBeginAgainWhenSeekableDataHasChanged() throws IOException {
+    void shouldRestartWhenSeekableSourceDiffersFromPartialFile() throws IOException {
         ByteString data = data(1, 10 << 20);
-        leave(1, data(2, 9 << 20));
+        writePartialFile(1, data(2, 9 << 20));
         Path file = Files.write(receiver.store.directory().resolveSibling("data"), data.toByteArray());
 
         CompletableFuture<Void> outcome = send(1, SnapshotSource.of(file));
@@ -251,9 +251,9 @@ class SnapshotUploadTest {
     }
 
     @Test
-    void shouldFailOnceWhenAStreamHasChangedBeyondItsBuffer() throws IOException {
+    void shouldFailOnceWhenStreamSourceCannotRewind() throws IOException {
         ByteString data = data(1, 10 << 20);
-        leave(1, data(2, 9 << 20));
+        writePartialFile(1, data(2, 9 << 20));
 
         CompletableFuture<Void> first = send(1, data);
         CompletableFuture<Void> second = send(1, data);
@@ -267,7 +267,7 @@ class SnapshotUploadTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void shouldNotDeliverTwiceWhenTheLastResponseIsLost(boolean restarts) {
+    void shouldNotDeliverTwiceWhenFinalResponseIsLost(boolean restarts) {
         losesResponse = request -> {
             if (request instanceof Complete) {
                 losesResponse = later -> false;
@@ -287,8 +287,8 @@ class SnapshotUploadTest {
     }
 
     @Test
-    void shouldDeleteAPartialFileWhenItIsAnHourOld() throws IOException {
-        Path file = leave(1, data(1, 100));
+    void shouldDeletePartialFileAfterOneHour() throws IOException {
+        Path file = writePartialFile(1, data(1, 100));
 
         receiver.pass(ofMinutes(59));
         assertThat(file).exists();
@@ -298,10 +298,10 @@ class SnapshotUploadTest {
     }
 
     @Test
-    void shouldDeleteTheOldestPartialFileWhenItsSpaceIsNeeded() throws IOException {
-        leave(3, data(1, 200));
+    void shouldEvictOldestPartialFileWhenSpaceIsNeeded() throws IOException {
+        writePartialFile(3, data(1, 200));
         receiver.pass(ofSeconds(1));
-        Path newer = leave(2, data(1, 200));
+        Path newer = writePartialFile(2, data(1, 200));
         Path stored = Files.write(receiver.store.path(new Key(0, 1, 1)), new byte[QUOTA - 400]);
 
         CompletableFuture<Void> outcome = send(1, data(1, 100));
@@ -312,8 +312,8 @@ class SnapshotUploadTest {
     }
 
     @Test
-    void shouldDeleteAFileThatWasBeingHandedOverWhenItStarts() throws IOException {
-        Path file = leave(1, data(1, 100));
+    void shouldDeleteTemporaryFileOnStartup() throws IOException {
+        Path file = writePartialFile(1, data(1, 100));
         Files.move(file, new StagingDirectory(receiver.store).newTemporary());
 
         receiver.restart();
@@ -323,7 +323,7 @@ class SnapshotUploadTest {
     }
 
     @Test
-    void shouldRefuseAndLeaveNothingWhenDataOfUnknownSizeExceedsTheQuota() throws IOException {
+    void shouldRejectAndCleanUpWhenUnsizedUploadExceedsQuota() throws IOException {
         Path stored = Files.write(receiver.store.path(new Key(0, 1, 1)), new byte[QUOTA - 50_000]);
 
         CompletableFuture<Void> outcome = send(1, data(1, 100_000).newInput(), -1);

@@ -38,7 +38,7 @@ final class UploadFixture implements AutoCloseable {
     /** The data of each delivered snapshot. */
     final List<ByteString> received = new ArrayList<>();
 
-    CompletionStage<Void> taken = RaftCallback.ACCEPTED;
+    CompletionStage<Void> accepted = RaftCallback.ACCEPTED;
     Uploads uploads;
 
     UploadFixture(long quota) {
@@ -61,7 +61,7 @@ final class UploadFixture implements AutoCloseable {
                 List.of(URI.create("http://10.0.0.2:2380")),
                 Dialect.PUSH,
                 false,
-                (url, message, outcome) -> outcome.failed(new IOException("nothing is posted here")));
+                (url, message, outcome) -> outcome.failed(new IOException("unexpected post")));
     }
 
     private Uploads start() {
@@ -80,7 +80,7 @@ final class UploadFixture implements AutoCloseable {
             public CompletionStage<Void> receive(
                     Envelope snapshot, Path data, Function<Envelope, CompletionStage<Void>> raft) throws IOException {
                 received.add(ByteString.copyFrom(Files.readAllBytes(data)));
-                return taken;
+                return accepted;
             }
         });
         started.start();

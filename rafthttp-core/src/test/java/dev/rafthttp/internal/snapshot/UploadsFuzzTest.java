@@ -45,7 +45,7 @@ public class UploadsFuzzTest {
 
     @ParameterizedTest
     @ArgumentsSource(FuzzCorpus.class)
-    void shouldRespondOnceAndHandOverOnlyWhatWasStoredWhateverArrives(byte[] input) {
+    void shouldRespondOnceAndDeliverOnlyStoredData(byte[] input) {
         fuzzerTestOneInput(input);
     }
 

@@ -14,12 +14,12 @@ class ActivityTest {
     private final Activity activity = new Activity(clock, metrics::activeChanged);
 
     @Test
-    void shouldBeInactiveAtFirst() {
+    void shouldBeInactiveInitially() {
         assertThat(activity.since()).isEmpty();
     }
 
     @Test
-    void shouldBeActiveSinceTheFirstStreamWasAttached() {
+    void shouldBeActiveSinceFirstAttach() {
         Instant attached = clock.now();
         activity.attached();
         clock.advance(Duration.ofSeconds(1));
@@ -32,7 +32,7 @@ class ActivityTest {
     }
 
     @Test
-    void shouldBeInactiveWhenTheLastStreamIsDetached() {
+    void shouldBecomeInactiveWhenLastStreamDetaches() {
         activity.attached();
         activity.attached();
         activity.detached();
@@ -44,7 +44,7 @@ class ActivityTest {
     }
 
     @Test
-    void shouldBeActiveSinceTheFirstPostAfterAFailedOne() {
+    void shouldResetActiveSinceAfterFailedPost() {
         activity.posted();
         activity.postFailed();
         clock.advance(Duration.ofSeconds(1));
@@ -57,7 +57,7 @@ class ActivityTest {
     }
 
     @Test
-    void shouldStayActiveWhenAPostFailsBesideAStream() {
+    void shouldStayActiveWhenPostFailsWhileStreamIsAttached() {
         activity.attached();
 
         activity.postFailed();
@@ -66,7 +66,7 @@ class ActivityTest {
     }
 
     @Test
-    void shouldStayInactiveWhenAPostSucceedsAfterClose() {
+    void shouldStayInactiveAfterClose() {
         activity.attached();
         activity.close();
 

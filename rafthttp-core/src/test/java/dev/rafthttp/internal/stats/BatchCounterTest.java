@@ -15,7 +15,7 @@ class BatchCounterTest {
             (lane, type, messages, bytes) -> entries.add(lane + " " + type + " " + messages + " " + bytes));
 
     @Test
-    void shouldMakeOneEntryWhenMessagesOfOneTypeFollowEachOther() {
+    void shouldAggregateConsecutiveMessagesOfSameType() {
         counter.add(MessageType.MsgHeartbeat, 10);
         counter.add(MessageType.MsgHeartbeat, 20);
         assertThat(entries).isEmpty();
@@ -28,7 +28,7 @@ class BatchCounterTest {
     }
 
     @Test
-    void shouldMakeNoEntryWhenNothingWasCountedSinceTheLast() {
+    void shouldSkipFlushWhenNothingWasAdded() {
         counter.enter();
         counter.add(MessageType.MsgVote, 3);
         counter.enter();

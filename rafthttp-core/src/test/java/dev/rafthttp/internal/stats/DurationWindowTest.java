@@ -8,12 +8,12 @@ class DurationWindowTest {
     private final DurationWindow recent = new DurationWindow(128);
 
     @Test
-    void shouldBeZeroBeforeTheFirst() {
+    void shouldReturnZeroWhenEmpty() {
         assertThat(recent.quantile(0.5)).isZero();
     }
 
     @Test
-    void shouldTellQuantilesOfWhatWasRecorded() {
+    void shouldComputeQuantiles() {
         for (int nanos = 100; nanos >= 1; nanos--) {
             recent.record(nanos);
         }
@@ -25,7 +25,7 @@ class DurationWindowTest {
     }
 
     @Test
-    void shouldForgetTheOldestWhenThereAreMoreThanItKeeps() {
+    void shouldEvictOldestSamplesWhenFull() {
         for (int i = 0; i < 100; i++) {
             recent.record(1_000_000);
         }

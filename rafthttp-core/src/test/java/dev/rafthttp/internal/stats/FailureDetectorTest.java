@@ -24,7 +24,7 @@ class FailureDetectorTest {
     }
 
     @Test
-    void shouldUseTheFloorsWhenNothingIsMeasured() {
+    void shouldUseBaseTimeoutsWithoutMeasurements() {
         assertThat(detector.reportNanos(Dialect.PUSH)).isEqualTo(millis(1500));
         assertThat(detector.reportNanos(Dialect.ETCD))
                 .as("more than a third of the read timeout")
@@ -34,7 +34,7 @@ class FailureDetectorTest {
     }
 
     @Test
-    void shouldAddRoundTripsWhenTheLinkIsSteady() {
+    void shouldAddRoundTripsWhenLatencyIsStable() {
         measure(100, 300);
 
         assertThat(detector.reportNanos(Dialect.PUSH)).isEqualTo(millis(1500 + 3 * 300));
@@ -43,7 +43,7 @@ class FailureDetectorTest {
     }
 
     @Test
-    void shouldCloseLaterButReportAsEarlyWhenRoundTripsVary() {
+    void shouldExtendOnlyCloseTimeoutWhenLatencyVaries() {
         measure(100, 100);
 
         measure(1, 900);
@@ -53,7 +53,7 @@ class FailureDetectorTest {
     }
 
     @Test
-    void shouldForgetTheLowestRoundTripWhenTheLinkStaysSlower() {
+    void shouldRaiseMinimumRoundTripWhenLatencyStaysHigh() {
         measure(1, 1);
 
         measure(16, 200);
@@ -62,7 +62,7 @@ class FailureDetectorTest {
     }
 
     @Test
-    void shouldAddAtMostFifteenSecondsWhenARoundTripTookAnHour() {
+    void shouldCapExtensionAtFifteenSeconds() {
         measure(1, 3_600_000);
 
         assertThat(detector.reportNanos(Dialect.PUSH)).isEqualTo(millis(16_500));
@@ -71,15 +71,15 @@ class FailureDetectorTest {
     }
 
     @Test
-    void shouldReportNoLaterThanItClosesWhenTheStreamTimeoutIsShorter() {
-        FailureDetector impatient =
+    void shouldCapReportTimeoutAtStreamTimeout() {
+        FailureDetector shortTimeout =
                 new FailureDetector(PeerFixture.config(builder -> builder.streamTimeout(Duration.ofSeconds(1))));
 
-        assertThat(impatient.reportNanos(Dialect.PUSH)).isEqualTo(SECOND);
+        assertThat(shortTimeout.reportNanos(Dialect.PUSH)).isEqualTo(SECOND);
     }
 
     @Test
-    void shouldNotKeepADeadStreamForLongWhenOneRoundTripWasAnOutlier() {
+    void shouldLimitEffectOfSingleOutlier() {
         measure(3, 1);
         measure(1, 10_000);
 

@@ -26,7 +26,7 @@ class ListenersTest {
     }
 
     @Test
-    void shouldTellTheOthersAndLogOnceWhenAListenerThrows() {
+    void shouldNotifyOthersAndLogOnceWhenListenerThrows() {
         PeerListener throwing = (PeerListener) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {PeerListener.class}, (proxy, method, arguments) -> {
                     throw new IllegalStateException("broken");
@@ -49,7 +49,7 @@ class ListenersTest {
     }
 
     @Test
-    void shouldLeaveAListenerOutWhenItThrowsAtANewPeer() {
+    void shouldSkipListenerWhenForPeerThrows() {
         Listeners listeners = after(id -> {
             throw new IllegalStateException("broken");
         });

@@ -21,7 +21,7 @@ class RaftReportsTest {
     private final RaftReports reports = new RaftReports(fixture.raft, tasks::add, fixture.scheduler);
 
     @Test
-    void shouldTakeOneThreadAndKeepTheOrderWhenAllPeersFailTogether() {
+    void shouldReportInOrderOnOneThreadWhenAllPeersFail() {
         List<MemberId> peers = LongStream.range(2, 258).mapToObj(MemberId::new).toList();
 
         peers.forEach(reports::unreachable);
@@ -32,7 +32,7 @@ class RaftReportsTest {
     }
 
     @Test
-    void shouldTakeAThreadAgainWhenAllHasBeenReported() {
+    void shouldSubmitNewTaskAfterQueueIsDrained() {
         reports.unreachable(A);
         tasks.remove(0).run();
 
@@ -43,7 +43,7 @@ class RaftReportsTest {
     }
 
     @Test
-    void shouldReportASnapshotWhenReportsAboutPeersWait() {
+    void shouldReportSnapshotWhileUnreachableReportsArePending() {
         reports.unreachable(A);
         reports.snapshot(new Envelope(B, 0, Message.getDefaultInstance()), SnapshotStatus.FAILURE);
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 class SlowPeerDetectorTest {
     private static final Duration STEP = Duration.ofMillis(500);
 
-    private final SlowPeerDetector link = new SlowPeerDetector(PeerFixture.config(builder -> builder), 0);
+    private final SlowPeerDetector detector = new SlowPeerDetector(PeerFixture.config(builder -> builder), 0);
     private final List<Change> changes = new ArrayList<>();
     private long now;
 
@@ -35,18 +35,18 @@ class SlowPeerDetectorTest {
         while (now - start < time.toNanos()) {
             now += STEP.toNanos();
             long millis = TimeUnit.NANOSECONDS.toMillis(now);
-            link.roundTrip(Lane.MSGAPP, millis(1));
-            link.roundTrip(Lane.MESSAGE, millis(roundTripMillis.applyAsLong(millis)));
+            detector.roundTrip(Lane.MSGAPP, millis(1));
+            detector.roundTrip(Lane.MESSAGE, millis(roundTripMillis.applyAsLong(millis)));
             evaluate(start);
         }
     }
 
     private void evaluate(long start) {
-        link.evaluate(now).ifPresent(status -> changes.add(new Change(status.slow(), Duration.ofNanos(now - start))));
+        detector.evaluate(now).ifPresent(status -> changes.add(new Change(status.slow(), Duration.ofNanos(now - start))));
     }
 
     private LinkStatus status() {
-        return link.status().orElseThrow();
+        return detector.status().orElseThrow();
     }
 
     private static long millis(long millis) {
@@ -54,14 +54,14 @@ class SlowPeerDetectorTest {
     }
 
     @Test
-    void shouldSayNothingBeforeThereAreEnoughRoundTrips() {
+    void shouldHaveNoStatusUntilEnoughSamples() {
         run(Duration.ofSeconds(3), at -> 1);
 
-        assertThat(link.status()).isEmpty();
+        assertThat(detector.status()).isEmpty();
     }
 
     @Test
-    void shouldNotBeSlowWhenThePeerPausesFor300MillisecondsEveryFewSeconds() {
+    void shouldNotBeSlowWhenPeerPausesBriefly() {
         run(Duration.ofMinutes(10), at -> at % 3_000 == 0 ? 300 : 2);
 
         assertThat(changes).isEmpty();
@@ -69,7 +69,7 @@ class SlowPeerDetectorTest {
     }
 
     @Test
-    void shouldBeSlowWhenEveryRoundTripTakes50MillisecondsMoreFor10Seconds() {
+    void shouldBeSlowWhenLatencyIncreaseIsSustained() {
         run(Duration.ofMinutes(1), at -> 2);
         run(Duration.ofSeconds(10), at -> 52);
 
@@ -79,7 +79,7 @@ class SlowPeerDetectorTest {
     }
 
     @Test
-    void shouldNotBeSlowWhenRoundTripsTakeLongerForThreeSeconds() {
+    void shouldNotBeSlowWhenLatencySpikeIsShort() {
         run(Duration.ofMinutes(1), at -> 2);
         run(Duration.ofSeconds(3), at -> 500);
         run(Duration.ofSeconds(10), at -> 2);
@@ -89,7 +89,7 @@ class SlowPeerDetectorTest {
     }
 
     @Test
-    void shouldBeWellAgainWhenRoundTripsAreAsUsualAgain() {
+    void shouldRecoverWhenLatencyReturnsToBaseline() {
         run(Duration.ofMinutes(1), at -> 2);
         run(Duration.ofSeconds(10), at -> 100);
         run(Duration.ofSeconds(10), at -> 2);
@@ -99,7 +99,7 @@ class SlowPeerDetectorTest {
     }
 
     @Test
-    void shouldNotBeSlowWhenThePeerIsFarAway() {
+    void shouldNotBeSlowWhenLatencyIsConsistentlyHigh() {
         Random random = new Random(1);
 
         run(Duration.ofHours(3), at -> 180 + random.nextInt(20));
@@ -108,7 +108,7 @@ class SlowPeerDetectorTest {
     }
 
     @Test
-    void shouldNotChangeTheVerdictAllTheTimeWhenTheDelayVariesAroundTheLimit() {
+    void shouldNotFlapWhenLatencyVariesAroundThreshold() {
         run(Duration.ofMinutes(1), at -> 2);
 
         run(Duration.ofMinutes(20), at -> at / 10_000 % 2 == 0 ? 38 : 46);
@@ -117,7 +117,7 @@ class SlowPeerDetectorTest {
     }
 
     @Test
-    void shouldTakeALongerDelayAsUsualAfterAnHour() {
+    void shouldAdoptHigherBaselineAfterOneHour() {
         run(Duration.ofMinutes(5), at -> 2);
         run(Duration.ofMinutes(65), at -> 90);
 
@@ -127,14 +127,14 @@ class SlowPeerDetectorTest {
     }
 
     @Test
-    void shouldBeSlowWhenMessagesWaitInTheQueue() {
+    void shouldBeSlowWhenQueueDelayIsHigh() {
         run(Duration.ofMinutes(1), at -> 2);
 
         for (int i = 0; i < 20; i++) {
             now += STEP.toNanos();
-            link.roundTrip(Lane.MESSAGE, millis(2));
-            link.waited(Lane.MSGAPP, millis(400));
-            link.waited(Lane.MSGAPP, 0);
+            detector.roundTrip(Lane.MESSAGE, millis(2));
+            detector.waited(Lane.MSGAPP, millis(400));
+            detector.waited(Lane.MSGAPP, 0);
             evaluate(now);
         }
 
@@ -143,15 +143,15 @@ class SlowPeerDetectorTest {
     }
 
     @Test
-    void shouldBeSlowWhenStreamsAreLostAgainAndAgain() {
+    void shouldBeSlowWhenStreamsAreLostRepeatedly() {
         run(Duration.ofMinutes(1), at -> 2);
         for (int i = 0; i < 3; i++) {
             // One outage closes the streams of both lanes.
-            link.lost(now);
-            link.lost(now + 1);
-            link.detached(Lane.MSGAPP);
-            link.detached(Lane.MESSAGE);
-            assertThat(link.status().orElseThrow().slow()).isFalse();
+            detector.lost(now);
+            detector.lost(now + 1);
+            detector.detached(Lane.MSGAPP);
+            detector.detached(Lane.MESSAGE);
+            assertThat(detector.status().orElseThrow().slow()).isFalse();
             run(Duration.ofSeconds(5), at -> 2);
         }
 
@@ -164,11 +164,11 @@ class SlowPeerDetectorTest {
     }
 
     @Test
-    void shouldKeepTheVerdictWhenThePeerHasNoStream() {
+    void shouldKeepStatusWhileDisconnected() {
         run(Duration.ofMinutes(1), at -> 2);
         run(Duration.ofSeconds(10), at -> 100);
-        link.detached(Lane.MSGAPP);
-        link.detached(Lane.MESSAGE);
+        detector.detached(Lane.MSGAPP);
+        detector.detached(Lane.MESSAGE);
 
         now += Duration.ofHours(2).toNanos();
         evaluate(now);
@@ -178,13 +178,13 @@ class SlowPeerDetectorTest {
 
     /** Replays round trips recorded between two processes on two cores that were saturated by a build. */
     @Test
-    void shouldNotBeSlowWhenTheMachineIsBusyAndBeSlowWhenItsRoundTripsTake50MillisecondsMore() throws IOException {
+    void shouldDistinguishBusyMachineFromSlowPeer() throws IOException {
         long[] micros = recorded();
         int[] next = {0};
 
         for (long roundTrip : micros) {
             now += STEP.toNanos();
-            link.roundTrip(Lane.MESSAGE, TimeUnit.MICROSECONDS.toNanos(roundTrip));
+            detector.roundTrip(Lane.MESSAGE, TimeUnit.MICROSECONDS.toNanos(roundTrip));
             evaluate(0);
         }
         assertThat(changes).isEmpty();

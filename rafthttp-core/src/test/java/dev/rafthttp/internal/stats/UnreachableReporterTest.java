@@ -11,17 +11,17 @@ class UnreachableReporterTest {
     private static final MemberId PEER = new MemberId(2);
 
     private final PeerFixture fixture = new PeerFixture();
-    private final UnreachableReporter outage = new UnreachableReporter(
+    private final UnreachableReporter reporter = new UnreachableReporter(
             fixture.scheduler,
             PEER,
             fixture.metrics::unreachable,
             new RaftReports(fixture.raft, fixture.executor, fixture.scheduler));
 
     @Test
-    void shouldReportOnceWhenAnOutageBegins() {
-        outage.lost();
-        outage.lost();
-        outage.lost();
+    void shouldReportOnceWhenOutageBegins() {
+        reporter.lost();
+        reporter.lost();
+        reporter.lost();
 
         assertReports(1);
         assertThat(fixture.raft.unreachable()).containsExactly(PEER);
@@ -29,8 +29,8 @@ class UnreachableReporterTest {
     }
 
     @Test
-    void shouldNotReportOnTheThreadThatNotices() {
-        outage.lost();
+    void shouldNotReportOnCallerThread() {
+        reporter.lost();
 
         assertThat(fixture.raft.unreachable()).isEmpty();
         assertThat(fixture.executor.pending()).isEqualTo(1);
@@ -39,7 +39,7 @@ class UnreachableReporterTest {
     @Test
     void shouldReportOncePerSecondWhenMessagesAreLost() {
         for (int i = 0; i < 35; i++) {
-            outage.lost();
+            reporter.lost();
             fixture.scheduler.advance(Duration.ofMillis(100));
         }
 
@@ -47,10 +47,10 @@ class UnreachableReporterTest {
     }
 
     @Test
-    void shouldReportLossThatFollowsPreviousReportWithinASecond() {
-        outage.lost();
+    void shouldDeferReportWhenLossFollowsWithinOneSecond() {
+        reporter.lost();
         fixture.scheduler.advance(Duration.ofMillis(500));
-        outage.lost();
+        reporter.lost();
 
         fixture.scheduler.advance(Duration.ofSeconds(10));
 
@@ -58,8 +58,8 @@ class UnreachableReporterTest {
     }
 
     @Test
-    void shouldNotReportWhenNobodyNoticesAnything() {
-        outage.lost();
+    void shouldNotRepeatReportWithoutNewLoss() {
+        reporter.lost();
 
         fixture.scheduler.advance(Duration.ofSeconds(10));
 
@@ -67,23 +67,23 @@ class UnreachableReporterTest {
     }
 
     @Test
-    void shouldReportAtOnceWhenAnotherOutageBeginsMuchLater() {
-        outage.lost();
-        outage.ended();
+    void shouldReportImmediatelyWhenNewOutageBeginsAfterInterval() {
+        reporter.lost();
+        reporter.ended();
         fixture.scheduler.advance(Duration.ofSeconds(1));
 
-        outage.lost();
+        reporter.lost();
 
         assertReports(2);
     }
 
     @Test
-    void shouldReportAtTheEndOfTheSecondWhenAnotherOutageBeginsWithinIt() {
-        outage.lost();
+    void shouldDeferReportWhenNewOutageBeginsWithinInterval() {
+        reporter.lost();
         fixture.scheduler.advance(Duration.ofMillis(300));
-        outage.ended();
-        outage.lost();
-        outage.lost();
+        reporter.ended();
+        reporter.lost();
+        reporter.lost();
         assertReports(1);
 
         fixture.scheduler.advance(Duration.ofMillis(699));
@@ -94,22 +94,22 @@ class UnreachableReporterTest {
     }
 
     @Test
-    void shouldNotReportLaterWhenThePeerHasBeenRemovedMeanwhile() {
-        outage.lost();
-        outage.ended();
-        outage.lost();
+    void shouldCancelDeferredReportWhenClosed() {
+        reporter.lost();
+        reporter.ended();
+        reporter.lost();
 
-        outage.close();
+        reporter.close();
         fixture.scheduler.advance(Duration.ofSeconds(2));
 
         assertReports(1);
     }
 
     @Test
-    void shouldReportOnceASecondWhenOutagesFollowEachOtherQuickly() {
+    void shouldReportOncePerSecondWhenLinkFlaps() {
         for (int i = 0; i < 2500; i++) {
-            outage.lost();
-            outage.ended();
+            reporter.lost();
+            reporter.ended();
             fixture.scheduler.advance(Duration.ofMillis(1));
         }
 
@@ -117,9 +117,9 @@ class UnreachableReporterTest {
     }
 
     @Test
-    void shouldReportOnceWhenAPeerIsOnlyDialledInVain() {
+    void shouldReportOnceWhenDialsKeepFailing() {
         for (int dial = 0; dial < 200; dial++) {
-            outage.dialFailed();
+            reporter.dialFailed();
             fixture.scheduler.advance(Duration.ofMillis(225));
         }
 
@@ -127,24 +127,24 @@ class UnreachableReporterTest {
     }
 
     @Test
-    void shouldReportMessagesThatAreLostWhileDialsFail() {
-        outage.dialFailed();
+    void shouldReportAgainWhenMessagesAreLostDuringOutage() {
+        reporter.dialFailed();
         fixture.scheduler.advance(Duration.ofSeconds(30));
-        outage.lost();
-        outage.dialFailed();
+        reporter.lost();
+        reporter.dialFailed();
         fixture.scheduler.advance(Duration.ofSeconds(1));
-        outage.dialFailed();
+        reporter.dialFailed();
 
         assertReports(2);
     }
 
     @Test
-    void shouldReportADialThatFailsAfterThePeerWasReachable() {
-        outage.dialFailed();
-        outage.ended();
+    void shouldReportAgainWhenDialFailsAfterRecovery() {
+        reporter.dialFailed();
+        reporter.ended();
         fixture.scheduler.advance(Duration.ofSeconds(1));
 
-        outage.dialFailed();
+        reporter.dialFailed();
 
         assertReports(2);
     }

@@ -37,7 +37,7 @@ class AllowedPeersTest {
                 "first,O=org,CN=last | last",
                 "a+OU=unit | a",
             })
-    void shouldAllowACertificateWhenItsCommonNameIsOnTheList(String subject, String name) {
+    void shouldAllowCertificateWhenCommonNameIsListed(String subject, String name) {
         X509Certificate certificate = certificate(subject, "127.0.0.1");
 
         assertThat(AllowedPeers.ofCommonNames("other", name).rejectionReason(certificate))
@@ -58,7 +58,7 @@ class AllowedPeersTest {
                 "x\\,CN\\=member-1 | member-1",
                 "x,1.2.3.4=member-1 | member-1",
             })
-    void shouldRefuseACertificateWhenItsCommonNameIsNotOnTheList(String subject, String name) {
+    void shouldRejectCertificateWhenCommonNameIsNotListed(String subject, String name) {
         X509Certificate certificate = certificate(subject, "member-1", "member", "127.0.0.1");
 
         assertThat(AllowedPeers.ofCommonNames(name).rejectionReason(certificate))
@@ -79,7 +79,7 @@ class AllowedPeersTest {
         "2001:db8::1, 2001:db8:0:0::1",
         "2001:db8::1, [2001:DB8::1]",
     })
-    void shouldAllowACertificateWhenItIsForAHostOnTheList(String certified, String host) {
+    void shouldAllowCertificateWhenHostIsListed(String certified, String host) {
         X509Certificate certificate = certificate("any", certified);
 
         assertThat(AllowedPeers.ofHostnames("other.example.org", host).rejectionReason(certificate))
@@ -105,27 +105,27 @@ class AllowedPeersTest {
         "*.0.2.1, 192.0.2.1",
         "host, subject",
     })
-    void shouldRefuseACertificateWhenItIsForNoHostOnTheList(String certified, String host) {
+    void shouldRejectCertificateWhenNoHostIsListed(String certified, String host) {
         X509Certificate certificate = certificate("subject", certified);
 
         assertThat(AllowedPeers.ofHostnames(host).rejectionReason(certificate)).isPresent();
     }
 
     @Test
-    void shouldNotTakeADnsNameForAnAddressWhenItLooksLikeOne() {
+    void shouldNotMatchDnsSanAgainstIpAddress() {
         X509Certificate named = ca.issueForDns("any", "192.0.2.1").certificate();
 
         assertThat(AllowedPeers.ofHostnames("192.0.2.1").rejectionReason(named)).isPresent();
     }
 
     @Test
-    void shouldAllowAnyWhenThereIsNoList() {
+    void shouldAllowAnyCertificateWithoutAllowlist() {
         assertThat(AllowedPeers.ANY.isAny()).isTrue();
         assertThat(AllowedPeers.ANY.rejectionReason(certificate("any", "host"))).isEmpty();
     }
 
     @Test
-    void shouldNameCertificateAndListWhenItRefuses() {
+    void shouldReportCertificateAndAllowlistWhenRejected() {
         X509Certificate certificate = certificate("evil", "192.0.2.1", "*.example.org");
         String described =
                 " is in the certificate of \"CN=evil\" (serial number 2, SANs IP:192.0.2.1, DNS:*.example.org)";
@@ -137,7 +137,7 @@ class AllowedPeersTest {
     }
 
     @Test
-    void shouldTellLittleWhenNamesAreLongOrNotPrintable() {
+    void shouldTruncateAndSanitizeNamesInRejectionReason() {
         String[] hosts = Stream.iterate(1, i -> i + 1)
                 .limit(1000)
                 .map(i -> "host-" + i + ".example.org")
@@ -152,7 +152,7 @@ class AllowedPeersTest {
     }
 
     @Test
-    void shouldRefuseListsWhenBothHaveEntriesOrOneIsEmpty() {
+    void shouldRejectConflictingListsAndEmptyNames() {
         assertThatThrownBy(() -> new AllowedPeers(List.of("a"), List.of("b.example.org")))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("allowed CNs [a] and allowed host names [b.example.org] are mutually exclusive");
@@ -162,7 +162,7 @@ class AllowedPeersTest {
     }
 
     @Test
-    void shouldAskTheIssuersFirstWhenACertificateIsCheckedInAnyWay() throws Exception {
+    void shouldVerifyIssuerBeforeAllowlist() throws Exception {
         X509Certificate allowed = certificate("allowed", "127.0.0.1");
         X509Certificate other = certificate("other", "127.0.0.1");
         X509Certificate foreign =

@@ -40,14 +40,14 @@ class PeerTlsTest {
     private final Issued issued = ca.issue("member", "127.0.0.1");
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private PeerTls files(String certificate, String key, String trusted) throws IOException {
         return PeerTls.mutual(write("cert.pem", certificate), write("key.pem", key), write("ca.pem", trusted));
     }
 
     private Path write(String name, String content) throws IOException {
-        return Files.writeString(folder.resolve(name), content);
+        return Files.writeString(directory.resolve(name), content);
     }
 
     private record KeyFormat(String name, KeyPair keys, UnaryOperator<String> changes, boolean pkcs8) {
@@ -62,22 +62,22 @@ class PeerTlsTest {
         KeyPair p256 = ec("secp256r1");
         KeyPair p521 = ec("secp521r1");
         KeyPair edwards = KeyPairGenerator.getInstance("Ed25519").generateKeyPair();
-        UnaryOperator<String> asItIs = UnaryOperator.identity();
+        UnaryOperator<String> unchanged = UnaryOperator.identity();
         return Stream.of(
-                new KeyFormat("RSA, PKCS#8", rsa, asItIs, true),
-                new KeyFormat("RSA, PKCS#1", rsa, asItIs, false),
-                new KeyFormat("RSA of 4096 bits, PKCS#1", keys("RSA", 4096), asItIs, false),
-                new KeyFormat("P-256, PKCS#8", p256, asItIs, true),
-                new KeyFormat("P-256, SEC1", p256, asItIs, false),
-                new KeyFormat("P-521, SEC1", p521, asItIs, false),
+                new KeyFormat("RSA, PKCS#8", rsa, unchanged, true),
+                new KeyFormat("RSA, PKCS#1", rsa, unchanged, false),
+                new KeyFormat("RSA of 4096 bits, PKCS#1", keys("RSA", 4096), unchanged, false),
+                new KeyFormat("P-256, PKCS#8", p256, unchanged, true),
+                new KeyFormat("P-256, SEC1", p256, unchanged, false),
+                new KeyFormat("P-521, SEC1", p521, unchanged, false),
                 new KeyFormat(
                         "P-256, SEC1 after parameters, as openssl ecparam writes it",
                         p256,
                         key -> "-----BEGIN EC PARAMETERS-----\nBggqhkjOPQMBBw==\n-----END EC PARAMETERS-----\n" + key,
                         false),
-                new KeyFormat("P-256 with lines of Windows", p256, key -> key.replace("\n", "\r\n"), true),
-                new KeyFormat("P-256 amid text", p256, key -> "Private-Key: (256 bit)\n" + key + "bye\n", true),
-                new KeyFormat("Ed25519, PKCS#8", edwards, asItIs, true));
+                new KeyFormat("P-256 with CRLF line endings", p256, key -> key.replace("\n", "\r\n"), true),
+                new KeyFormat("P-256 with surrounding text", p256, key -> "Private-Key: (256 bit)\n" + key + "bye\n", true),
+                new KeyFormat("Ed25519, PKCS#8", edwards, unchanged, true));
     }
 
     private static KeyPair keys(String algorithm, int bits) throws GeneralSecurityException {
@@ -94,7 +94,7 @@ class PeerTlsTest {
 
     @ParameterizedTest
     @MethodSource("keyFormats")
-    void shouldTakeAKeyWhenItIsInAnyOfOpensslsFormats(KeyFormat format) throws Exception {
+    void shouldAcceptAllOpensslKeyFormats(KeyFormat format) throws Exception {
         Issued one = ca.issue("member", format.keys, "127.0.0.1");
         String key = format.pkcs8 ? one.keyPem() : TestCa.pem(one.key());
 
@@ -106,20 +106,20 @@ class PeerTlsTest {
     }
 
     @Test
-    void shouldTakeOneFileWhenItHoldsBothCertificateAndKey() throws Exception {
+    void shouldAcceptCombinedCertificateAndKeyFile() throws Exception {
         Path both = write("both.pem", issued.keyPem() + issued.certificatePem());
 
         assertThat(TlsErrors.in(PeerTls.of(both, both))).isEmpty();
     }
 
     @Test
-    void shouldTakeAChainWhenTheIssuerFollows() throws Exception {
+    void shouldAcceptCertificateChain() throws Exception {
         assertThat(TlsErrors.in(files(issued.certificatePem() + ca.pem(), issued.keyPem(), ca.pem())))
                 .isEmpty();
     }
 
     @Test
-    void shouldNameEveryFileAtOnceWhenNoneCanBeUsed() throws Exception {
+    void shouldReportAllInvalidFiles() throws Exception {
         PeerTls tls = files(issued.keyPem(), "nothing", ca.pem().substring(0, 100));
 
         assertThat(TlsErrors.in(tls))
@@ -134,7 +134,7 @@ class PeerTlsTest {
     }
 
     @Test
-    void shouldSayWhatIsWrongWhenAKeyDoesNotBelongToTheCertificate() throws Exception {
+    void shouldReportCauseWhenKeyIsInvalidOrMismatched() throws Exception {
         assertProblem(
                 TestCa.pem(ca.issue("other", "127.0.0.1").key()), "holds a private key that does not belong to the");
         assertProblem(
@@ -146,7 +146,7 @@ class PeerTlsTest {
     }
 
     @Test
-    void shouldSayHowToDecryptItWhenAKeyIsEncrypted() throws Exception {
+    void shouldSuggestDecryptionWhenKeyIsEncrypted() throws Exception {
         KeyPair rsa = keys("RSA", 2048);
         PEMEncryptor openssl = new JcePEMEncryptorBuilder("AES-256-CBC")
                 .setProvider(new BouncyCastleProvider())
@@ -176,7 +176,7 @@ class PeerTlsTest {
     }
 
     @Test
-    void shouldSayThatItIsDamagedWhenACertificateIs() throws Exception {
+    void shouldReportCorruptCertificate() throws Exception {
         String damaged = issued.certificatePem().replaceFirst("-----\nMII.{20}", "-----\nMIIBAAAAAAAAAAAAAAAAAAA");
 
         assertThat(TlsErrors.in(files(damaged, issued.keyPem(), ca.pem())))
@@ -185,10 +185,10 @@ class PeerTlsTest {
     }
 
     @Test
-    void shouldRefuseItWhenAFolderOrAFileOfAnySizeIsGiven() throws Exception {
+    void shouldRejectDirectoryAndOversizedFile() throws Exception {
         Path large = write("large.pem", "x".repeat((1 << 20) + 1));
 
-        assertThat(TlsErrors.in(PeerTls.of(folder, large)))
+        assertThat(TlsErrors.in(PeerTls.of(directory, large)))
                 .extracting(TlsValidationError::problem)
                 .satisfiesExactly(
                         problem -> assertThat(problem).startsWith("cannot be read: "),
@@ -196,8 +196,8 @@ class PeerTlsTest {
     }
 
     @Test
-    void shouldRefuseToAskForCertificatesWhenThereIsNoTrustedCa() {
-        Path any = folder.resolve("any");
+    void shouldRejectClientAuthWithoutTrustedCa() {
+        Path any = directory.resolve("any");
 
         assertThatThrownBy(() -> new PeerTls(
                         any,
@@ -214,8 +214,8 @@ class PeerTlsTest {
     }
 
     @Test
-    void shouldRefuseToAllowSomeWhenNoCertificateIsAskedFor() {
-        Path any = folder.resolve("any");
+    void shouldRejectAllowlistWithoutClientAuth() {
+        Path any = directory.resolve("any");
 
         assertThatThrownBy(() -> PeerTls.of(any, any).withAllowedPeers(AllowedPeers.ofCommonNames("a", "b")))
                 .isInstanceOf(IllegalArgumentException.class)

@@ -22,7 +22,7 @@ class PeerTrustTest {
         "2001-01-01T00:00:00Z, 2002-01-01T00:00:00Z, expired at 2002-01-01T00:00:00Z",
         "2201-01-01T00:00:00Z, 2202-01-01T00:00:00Z, is not valid before 2201-01-01T00:00:00Z"
     })
-    void shouldNameTheDatesWhenACertificateIsNotValidNow(Instant from, Instant until, String reason) {
+    void shouldReportDatesWhenCertificateIsOutsideValidityPeriod(Instant from, Instant until, String reason) {
         X509Certificate[] chain = {
             ca.issueValid("peer", "127.0.0.1", from, until).certificate()
         };
@@ -33,7 +33,7 @@ class PeerTrustTest {
 
     @ParameterizedTest
     @CsvSource({"other, is not trusted", "ca, has another key than the trusted CA of this name"})
-    void shouldNameTheCaWhenItIsNotTrusted(String name, String reason) {
+    void shouldReportIssuerWhenUntrusted(String name, String reason) {
         X509Certificate[] chain = {new TestCa(name).issue("peer", "127.0.0.1").certificate()};
 
         assertThatThrownBy(() -> trust.checkServerTrusted(chain, "UNKNOWN"))
@@ -43,7 +43,7 @@ class PeerTrustTest {
 
     /** An open connection survives the expiry of its certificate, but not the removal of its CA. */
     @Test
-    void shouldRefuseAnOpenConnectionWhenItsUntrustedChainIsPaddedWithTrustedAndExpiredCertificates() {
+    void shouldRejectOpenConnectionWhenUntrustedChainIsPadded() {
         X509Certificate[] chain = {
             new TestCa("removed").issue("peer", "127.0.0.1").certificate(),
             ca.issueExpired("padding", "127.0.0.1").certificate(),

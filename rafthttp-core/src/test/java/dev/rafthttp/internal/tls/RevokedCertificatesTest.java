@@ -45,7 +45,7 @@ class RevokedCertificatesTest {
     }
 
     @Test
-    void shouldReadOneListOrSeveralWhenTheyAreInPemOrDer() throws Exception {
+    void shouldReadSingleOrMultipleCrlsInPemOrDer() throws Exception {
         X509CRL list = ca.revoke(one);
         X509CRL ofOther = other.revoke();
         ByteArrayOutputStream both = new ByteArrayOutputStream();
@@ -59,7 +59,7 @@ class RevokedCertificatesTest {
     }
 
     @Test
-    void shouldNotTakeACertificateForRevokedWhenAnotherCaHasRevokedItsNumber() throws Exception {
+    void shouldIgnoreSameSerialRevokedByOtherCa() throws Exception {
         X509Certificate ofOther = other.issue("any", "127.0.0.1").certificate();
         RevokedCertificates revoked = read(pem(other.revoke(ofOther)));
 
@@ -69,7 +69,7 @@ class RevokedCertificatesTest {
     }
 
     @Test
-    void shouldNameTheCertificateAndTheListWhenItIsRevoked() throws Exception {
+    void shouldReportCertificateAndIssuerWhenRevoked() throws Exception {
         assertThat(read(pem(ca.revoke(one))).refusal(one))
                 .hasValueSatisfying(text -> assertThat(text)
                         .startsWith(
@@ -78,7 +78,7 @@ class RevokedCertificatesTest {
     }
 
     @Test
-    void shouldSayWhatIsWrongWhenAFileCannotBeUsed() throws Exception {
+    void shouldReportCauseWhenCrlFileIsInvalid() throws Exception {
         byte[] der = ca.revoke(one).getEncoded();
         X509CRL forged = new TestCa("ca").revoke();
 
@@ -96,9 +96,9 @@ class RevokedCertificatesTest {
     }
 
     @Test
-    void shouldBeReadAgainWhenTheFileHasChanged(@TempDir Path folder) throws Exception {
-        Path file = Files.write(folder.resolve("revoked.crl"), ca.revoke().getEncoded());
-        PeerTls tls = ca.mutual(folder, "member", "127.0.0.1").withCrl(file);
+    void shouldDetectCrlFileChange(@TempDir Path directory) throws Exception {
+        Path file = Files.write(directory.resolve("revoked.crl"), ca.revoke().getEncoded());
+        PeerTls tls = ca.mutual(directory, "member", "127.0.0.1").withCrl(file);
         TlsMaterial material = TlsMaterial.load(tls);
 
         assertThat(material.isCurrent()).isTrue();
@@ -113,35 +113,35 @@ class RevokedCertificatesTest {
 
     /** Connections stay open when certificates expire, so that a cluster survives a forgotten renewal. */
     @Test
-    void shouldRefuseAnOpenConnectionWhenItsCertificateHasExpiredAndIsRevoked(@TempDir Path folder) throws Exception {
+    void shouldRejectOpenConnectionWhenExpiredCertificateIsRevoked(@TempDir Path directory) throws Exception {
         X509Certificate expired = ca.issueExpired("forgotten", "127.0.0.1").certificate();
         X509Certificate revoked = ca.issueExpired("stolen", "127.0.0.1").certificate();
         Path file =
-                Files.write(folder.resolve("revoked.crl"), ca.revoke(revoked).getEncoded());
+                Files.write(directory.resolve("revoked.crl"), ca.revoke(revoked).getEncoded());
         TlsMaterial material =
-                TlsMaterial.load(ca.mutual(folder, "member", "127.0.0.1").withCrl(file));
+                TlsMaterial.load(ca.mutual(directory, "member", "127.0.0.1").withCrl(file));
 
         assertThat(material.refusal(new X509Certificate[] {expired}, false)).isEmpty();
         assertThat(material.refusal(new X509Certificate[] {revoked}, false))
-                .hasValueSatisfying(why -> assertThat(why).contains("has been revoked since"));
+                .hasValueSatisfying(reason -> assertThat(reason).contains("has been revoked since"));
     }
 
     @ParameterizedTest
     @CsvSource({"true, true", "true, false", "false, true"})
-    void shouldRefuseACertificateWhenItsIntermediateCaIsRevoked(
-            boolean isTrusted, boolean isShown, @TempDir Path folder) throws Exception {
+    void shouldRejectCertificateWhenIntermediateCaIsRevoked(
+            boolean isTrusted, boolean isPresented, @TempDir Path directory) throws Exception {
         TestCa intermediate = ca.intermediate("intermediate");
         X509Certificate leaf = intermediate.issue("leaf", "127.0.0.1").certificate();
         X509Certificate[] chain =
-                isShown ? new X509Certificate[] {leaf, intermediate.certificate()} : new X509Certificate[] {leaf};
-        PeerTls tls = ca.mutual(folder, "member", "127.0.0.1");
+                isPresented ? new X509Certificate[] {leaf, intermediate.certificate()} : new X509Certificate[] {leaf};
+        PeerTls tls = ca.mutual(directory, "member", "127.0.0.1");
         Files.writeString(tls.trustedCaFile().orElseThrow(), ca.pem() + (isTrusted ? intermediate.pem() : ""));
-        Path file = Files.write(folder.resolve("revoked.crl"), pem(ca.revoke(intermediate.certificate())));
+        Path file = Files.write(directory.resolve("revoked.crl"), pem(ca.revoke(intermediate.certificate())));
 
         TlsMaterial revoking = TlsMaterial.load(tls.withCrl(file));
 
         assertThat(TlsMaterial.load(tls).refusalOfNewClient(chain)).isEmpty();
         assertThat(List.of(revoking.refusalOfNewClient(chain), revoking.refusal(chain, true)))
-                .allSatisfy(why -> assertThat(why.orElseThrow()).contains("CN=intermediate", "has been revoked"));
+                .allSatisfy(reason -> assertThat(reason.orElseThrow()).contains("CN=intermediate", "has been revoked"));
     }
 }

@@ -16,8 +16,8 @@ public class TlsFilesFuzzTest {
     private static final int ALLOCATED_PER_BYTE = 2_000;
     private static final PublicKey PUBLIC_KEY = publicKey();
 
-    private interface Reading {
-        Object of(byte[] content) throws InvalidPemException;
+    private interface Parser {
+        Object parse(byte[] content) throws InvalidPemException;
     }
 
     /** Jazzer entry point. */
@@ -27,7 +27,7 @@ public class TlsFilesFuzzTest {
 
     @ParameterizedTest
     @ArgumentsSource(FuzzCorpus.class)
-    void shouldReadOrSayWhatIsWrongWhateverTheFileHolds(byte[] input) {
+    void shouldParseOrReportErrorForCorpusInput(byte[] input) {
         fuzzerTestOneInput(input);
     }
 
@@ -37,9 +37,9 @@ public class TlsFilesFuzzTest {
         read(input, content -> RevokedCertificates.read(content, List.of()));
     }
 
-    private static void read(byte[] content, Reading reading) {
+    private static void read(byte[] content, Parser parser) {
         try {
-            assertThat(reading.of(content)).isNotNull();
+            assertThat(parser.parse(content)).isNotNull();
         } catch (InvalidPemException documented) {
             assertThat(documented.problem()).isNotBlank();
         }
@@ -49,7 +49,7 @@ public class TlsFilesFuzzTest {
         try {
             return KeyPairGenerator.getInstance("EC").generateKeyPair().getPublic();
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("every JVM has EC keys", e);
+            throw new IllegalStateException("EC key generation is not available", e);
         }
     }
 }

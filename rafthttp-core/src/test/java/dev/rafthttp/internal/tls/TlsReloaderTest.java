@@ -31,14 +31,14 @@ class TlsReloaderTest {
     private final List<SSLContext> contexts = new ArrayList<>();
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private PeerTls files;
     private TlsReloader reloader;
 
     @BeforeEach
     void start() throws Exception {
-        files = ca.mutual(folder, "member", "127.0.0.1");
+        files = ca.mutual(directory, "member", "127.0.0.1");
         reloader = new TlsReloader(files, scheduler, executor);
         reloader.follow(contexts::add);
         reloader.start();
@@ -69,7 +69,7 @@ class TlsReloaderTest {
     }
 
     @Test
-    void shouldGiveNoOtherContextWhenNothingChanges() throws Exception {
+    void shouldNotReloadWhenFilesAreUnchanged() throws Exception {
         write(files.certFile(), Files.readString(files.certFile()));
 
         pass();
@@ -79,8 +79,8 @@ class TlsReloaderTest {
     }
 
     @Test
-    void shouldGiveOneNewContextWhenCertificateAndKeyChange() {
-        ca.mutual(folder, "member", "127.0.0.1");
+    void shouldReloadOnceWhenCertificateAndKeyChange() {
+        ca.mutual(directory, "member", "127.0.0.1");
 
         pass();
 
@@ -92,9 +92,9 @@ class TlsReloaderTest {
     }
 
     @Test
-    void shouldGiveANewContextWhenALinkPointsElsewhere() throws Exception {
+    void shouldReloadWhenSymlinkTargetChanges() throws Exception {
         // Mimic a Kubernetes secret mount: each file links to ..data/FILE, and the ..data symlink is swapped.
-        Path mounted = Files.createDirectory(folder.resolve("mounted"));
+        Path mounted = Files.createDirectory(directory.resolve("mounted"));
         for (String version : List.of("1", "2")) {
             ca.mutual(Files.createDirectory(mounted.resolve(version)), "m", "127.0.0.1");
         }
@@ -118,7 +118,7 @@ class TlsReloaderTest {
     }
 
     @Test
-    void shouldKeepTheOldOneAndComplainOnceWhenOnlyTheCertificateIsThereYet() throws Exception {
+    void shouldKeepOldContextAndLogOnceWhenOnlyCertificateChanges() throws Exception {
         Issued renewed = ca.issue("member", "127.0.0.1");
         write(files.certFile(), renewed.certificatePem());
 
@@ -140,7 +140,7 @@ class TlsReloaderTest {
     }
 
     @Test
-    void shouldComplainAgainWhenFilesAreWrongAgain() throws Exception {
+    void shouldLogAgainWhenFilesBecomeInvalidAgain() throws Exception {
         String whole = Files.readString(files.certFile());
         write(files.certFile(), whole.substring(0, 50));
         pass();
@@ -162,8 +162,8 @@ class TlsReloaderTest {
     }
 
     @Test
-    void shouldReadNoMoreWhenItIsClosed() {
-        ca.mutual(folder, "member", "127.0.0.1");
+    void shouldStopReloadingWhenClosed() {
+        ca.mutual(directory, "member", "127.0.0.1");
 
         reloader.close();
         pass();
@@ -173,7 +173,7 @@ class TlsReloaderTest {
     }
 
     @Test
-    void shouldNameTheFileWhenItCannotBeReadAtFirst() throws Exception {
+    void shouldReportPathWhenInitialLoadFails() throws Exception {
         Files.delete(files.keyFile());
 
         assertThatThrownBy(() -> new TlsReloader(files, scheduler, executor))
@@ -182,7 +182,7 @@ class TlsReloaderTest {
     }
 
     @Test
-    void shouldWarnOnceWithTheDateWhenItsOwnCertificateHasExpired() throws Exception {
+    void shouldWarnOnceWhenOwnCertificateIsExpired() throws Exception {
         Issued expired = ca.issueExpired("member", "127.0.0.1");
         write(files.certFile(), expired.certificatePem());
         write(files.keyFile(), expired.keyPem());

@@ -17,7 +17,7 @@ class BackoffTest {
     private final Random random = new Random(seed);
 
     @Test
-    void shouldDoubleFromTheMinimumToTheMaximumWithinHalfAndTheWhole() {
+    void shouldDoubleUpToMaximumWithJitter() {
         long[] ceilings = {MIN, 2 * MIN, 4 * MIN, 8 * MIN, 16 * MIN, MAX, MAX, MAX};
         for (int round = 0; round < 1000; round++) {
             Backoff backoff = new Backoff(MIN, MAX, random);
@@ -28,7 +28,7 @@ class BackoffTest {
     }
 
     @Test
-    void shouldStartFromTheMinimumWhenReset() {
+    void shouldRestartFromMinimumWhenReset() {
         Backoff backoff = new Backoff(MIN, MAX, random);
         for (int i = 0; i < 10; i++) {
             backoff.nextNanos();
@@ -40,7 +40,7 @@ class BackoffTest {
     }
 
     @Test
-    void shouldDifferBetweenDiallersWhenTheyFailTogether() {
+    void shouldRandomizeDelaysAcrossInstances() {
         long distinct = LongStream.generate(() -> new Backoff(MIN, MAX, random).nextNanos())
                 .limit(100)
                 .distinct()
@@ -50,7 +50,7 @@ class BackoffTest {
     }
 
     @Test
-    void shouldNotOverflowWhenTheMaximumIsTheLargestNumber() {
+    void shouldNotOverflowWhenMaximumIsLongMaxValue() {
         Backoff backoff = new Backoff(Long.MAX_VALUE / 3, Long.MAX_VALUE, random);
 
         for (int i = 0; i < 5; i++) {
@@ -60,7 +60,7 @@ class BackoffTest {
 
     @ParameterizedTest
     @ValueSource(longs = {0, 1, 2, 3})
-    void shouldJitterWithinHalfAndTheWholeWhenTheTimeIsTiny(long nanos) {
+    void shouldKeepJitterInRangeWhenDelayIsTiny(long nanos) {
         for (int i = 0; i < 100; i++) {
             assertThat(Backoff.jitter(nanos, random)).as(Seed.howToRepeat(seed)).isBetween(nanos / 2, nanos);
         }

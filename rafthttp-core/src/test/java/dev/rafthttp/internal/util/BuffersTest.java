@@ -12,7 +12,7 @@ class BuffersTest {
 
     @ParameterizedTest
     @CsvSource({"0, 1", "1, 1", "131072, 1", "131073, 2", "393216, 3"})
-    void shouldGiveTheRemainingBytesInFewPartsWhenABufferIsSplit(int size, int count) {
+    void shouldSplitRemainingBytesIntoBoundedParts(int size, int count) {
         byte[] bytes = new byte[size + 10];
         new Random(1).nextBytes(bytes);
         ByteBuffer whole = ByteBuffer.wrap(bytes, 7, size);

@@ -12,7 +12,7 @@ class CloseDeadlineTest {
     private final AtomicLong nanos = new AtomicLong(7);
 
     @Test
-    void shouldGiveAllPartsTogetherNoMoreThanThereIsWhenEachTakesAllItMay() {
+    void shouldStayWithinDeadlineWhenEveryStepTimesOut() {
         CloseDeadline deadline = new CloseDeadline(5_000, nanos::get);
         long sum = 0;
         for (int part = 0; part < 5; part++) {
@@ -25,7 +25,7 @@ class CloseDeadlineTest {
     }
 
     @Test
-    void shouldLeaveOneMillisecondWhenItIsOver() {
+    void shouldReturnOneMillisecondWhenExpired() {
         CloseDeadline deadline = new CloseDeadline(5_000, nanos::get);
         nanos.addAndGet(TimeUnit.MINUTES.toNanos(1));
 
@@ -34,7 +34,7 @@ class CloseDeadlineTest {
     }
 
     @Test
-    void shouldGoOnAndSayWhichWhenAPartHangsOrThrows() {
+    void shouldLogAndContinueWhenStepHangsOrThrows() {
         try (LogLines lines = LogLines.of(CloseDeadline.class)) {
             CloseDeadline deadline = new CloseDeadline(100, System::nanoTime);
             CountDownLatch never = new CountDownLatch(1);

@@ -38,12 +38,12 @@ class FailuresTest {
 
     @ParameterizedTest
     @MethodSource("failures")
-    void shouldSayWhatHappened(Throwable failure, String expected) {
+    void shouldDescribeFailure(Throwable failure, String expected) {
         assertThat(Failures.brief(failure)).isEqualTo(expected);
     }
 
     @Test
-    void shouldSayWhereItWasThrownWhenThereIsNoMessage() {
+    void shouldIncludeThrowSiteWhenMessageIsNull() {
         assertThat(Failures.brief(new IllegalStateException()))
                 .startsWith("unexpected IllegalStateException at ")
                 .contains("FailuresTest.java:");

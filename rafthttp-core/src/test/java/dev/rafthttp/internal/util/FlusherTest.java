@@ -18,7 +18,7 @@ class FlusherTest {
     }
 
     @Test
-    void shouldRunOneStepWhenSignalledOftenBeforeItRuns() {
+    void shouldCoalesceSignalsBeforeStepRuns() {
         flusher.signalLater();
         flusher.signalLater();
         flusher.signal();
@@ -30,7 +30,7 @@ class FlusherTest {
     }
 
     @Test
-    void shouldRunAgainWhenSignalledDuringTheStep() {
+    void shouldRunAgainWhenSignaledDuringStep() {
         first = () -> {
             flusher.signal();
             return false;
@@ -42,7 +42,7 @@ class FlusherTest {
     }
 
     @Test
-    void shouldRunOnlyAtResumeWhenTheStepWaits() {
+    void shouldWaitForResumeWhenStepIsSuspended() {
         first = () -> true;
         flusher.signal();
         flusher.signal();
@@ -54,7 +54,7 @@ class FlusherTest {
     }
 
     @Test
-    void shouldRunAtTheNextSignalWhenTheStepHasThrown() {
+    void shouldRunOnNextSignalAfterStepThrows() {
         first = () -> {
             throw new IllegalStateException("broken");
         };

@@ -14,7 +14,7 @@ class LimitedExecutorTest {
     private final List<Integer> ran = new ArrayList<>();
 
     @Test
-    void shouldRunInOrderOnTheLimitOfThreadsWhenMoreTasksWait() {
+    void shouldRunTasksInOrderWithinThreadLimit() {
         for (int round = 0; round < 2; round++) {
             ran.clear();
             List.of(1, 2, 3, 4).forEach(task -> executor.execute(() -> ran.add(task)));
@@ -26,7 +26,7 @@ class LimitedExecutorTest {
     }
 
     @Test
-    void shouldLogAndContinueWhenATaskThrows() {
+    void shouldLogAndContinueWhenTaskThrows() {
         try (LogLines log = LogLines.of(LimitedExecutor.class)) {
             executor.execute(() -> {
                 throw new IllegalStateException("broken");

@@ -11,12 +11,12 @@ class LogLimiterTest {
     private final LogLimiter limiter = new LogLimiter(clock::nanoTime);
 
     @Test
-    void shouldLetTheFirstLineThrough() {
+    void shouldAllowFirstLine() {
         assertThat(limiter.acquire()).isZero();
     }
 
     @Test
-    void shouldSuppressLinesWithinTheInterval() {
+    void shouldSuppressLinesWithinInterval() {
         limiter.acquire();
         clock.advance(Duration.ofMillis(4_999));
 
@@ -24,7 +24,7 @@ class LogLimiterTest {
     }
 
     @Test
-    void shouldTellHowManyLinesWereBackpressuredWhenTheIntervalIsOver() {
+    void shouldReturnSuppressedCountAfterInterval() {
         limiter.acquire();
         limiter.acquire();
         limiter.acquire();

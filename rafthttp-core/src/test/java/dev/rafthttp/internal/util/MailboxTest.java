@@ -14,7 +14,7 @@ class MailboxTest {
     private final List<Integer> ran = new ArrayList<>();
 
     @Test
-    void shouldRunAnEventAfterThePresentOneWhenThatPostsIt() {
+    void shouldRunNestedEventsAfterCurrentEvent() {
         mailbox.execute(() -> {
             mailbox.execute(() -> ran.add(2));
             mailbox.executeLater(() -> ran.add(3));
@@ -26,7 +26,7 @@ class MailboxTest {
     }
 
     @Test
-    void shouldKeepTheOrderWhenAnEventWasLeftToTheExecutor() {
+    void shouldPreserveOrderWhenEventIsDeferred() {
         mailbox.executeLater(() -> ran.add(1));
         mailbox.execute(() -> ran.add(2));
         assertThat(ran).isEmpty();
@@ -36,7 +36,7 @@ class MailboxTest {
     }
 
     @Test
-    void shouldContinueOnTheExecutorWhenATurnIsUsedUp() {
+    void shouldContinueOnExecutorWhenTurnLimitIsReached() {
         mailbox.execute(() -> {
             for (int i = 0; i < Mailbox.TURN_EVENTS; i++) {
                 mailbox.execute(() -> ran.add(0));
@@ -49,7 +49,7 @@ class MailboxTest {
     }
 
     @Test
-    void shouldContinueOnTheExecutorWhenAnEventEndsTheTurn() {
+    void shouldContinueOnExecutorWhenEventEndsTurn() {
         mailbox.execute(() -> {
             mailbox.execute(() -> ran.add(1));
             mailbox.endTurn();
@@ -61,7 +61,7 @@ class MailboxTest {
     }
 
     @Test
-    void shouldLogAndContinueWhenAnEventThrows() {
+    void shouldLogAndContinueWhenEventThrows() {
         try (LogLines log = LogLines.of(Mailbox.class)) {
             mailbox.execute(() -> {
                 mailbox.execute(() -> ran.add(1));

@@ -15,30 +15,30 @@ class SafeFilesTest {
     private static final Path ENDLESS = Path.of("/dev/zero");
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @Test
-    void shouldReadAFileOnlyWhenItIsWithinTheLimit() throws IOException {
-        Path file = Files.write(folder.resolve("file"), new byte[10]);
+    void shouldReadFileOnlyWhenWithinSizeLimit() throws IOException {
+        Path file = Files.write(directory.resolve("file"), new byte[10]);
 
         assertThat(SafeFiles.read(file, 10).orElseThrow()).hasSize(10);
         assertThat(SafeFiles.read(file, 9)).isEmpty();
     }
 
     @Test
-    void shouldRejectADeviceAsATlsFile() {
+    void shouldRejectDeviceAsTlsFile() {
         assertThat(TlsErrors.in(PeerTls.mutual(ENDLESS, ENDLESS, ENDLESS)))
                 .hasSize(3)
                 .allSatisfy(error -> assertThat(error.toString()).contains("not a regular file"));
     }
 
     @Test
-    void shouldCreateParentsWhenTheFolderIsBelowALink() throws IOException {
-        Path link = Files.createSymbolicLink(folder.resolve("link"), Files.createDirectory(folder.resolve("real")));
+    void shouldCreateParentDirectoriesBelowSymlink() throws IOException {
+        Path link = Files.createSymbolicLink(directory.resolve("link"), Files.createDirectory(directory.resolve("real")));
 
         SafeFiles.createFolder(link);
         SafeFiles.createFolder(link.resolve("a/b"));
 
-        assertThat(folder.resolve("real/a/b")).isDirectory();
+        assertThat(directory.resolve("real/a/b")).isDirectory();
     }
 }

@@ -25,7 +25,7 @@ class SystemSchedulerTest {
     }
 
     @Test
-    void shouldRunATaskOnItsOneThreadBeforeAnEarlierOneWhoseTimeIsLater() throws InterruptedException {
+    void shouldRunTasksInDueOrderOnSchedulerThread() throws InterruptedException {
         Queue<String> ran = new ConcurrentLinkedQueue<>();
         CountDownLatch done = new CountDownLatch(1);
         scheduler.schedule(() -> ran.add("in an hour"), TimeUnit.HOURS.toNanos(1));
@@ -41,7 +41,7 @@ class SystemSchedulerTest {
     }
 
     @Test
-    void shouldLogWhatATaskThrowsAndGoOn() throws InterruptedException {
+    void shouldLogAndContinueWhenTaskThrows() throws InterruptedException {
         try (LogLines lines = LogLines.of(SystemScheduler.class)) {
             CountDownLatch done = new CountDownLatch(1);
             scheduler.schedule(
@@ -62,7 +62,7 @@ class SystemSchedulerTest {
     }
 
     @Test
-    void shouldNotRunATaskWhenItIsCancelled() throws InterruptedException {
+    void shouldNotRunCanceledTask() throws InterruptedException {
         Queue<String> ran = new ConcurrentLinkedQueue<>();
         CountDownLatch cancelled = new CountDownLatch(1);
         CountDownLatch done = new CountDownLatch(1);
@@ -78,7 +78,7 @@ class SystemSchedulerTest {
     }
 
     @Test
-    void shouldEndItsThreadAndTakeNoTaskWhenClosed() {
+    void shouldStopThreadAndIgnoreTasksWhenClosed() {
         scheduler.schedule(() -> {}, LATER.toNanos());
         await().until(() -> isAlive("system-scheduler-test"));
 
