@@ -32,7 +32,7 @@ class GoldenRelayIT {
     private static final MemberId WRITER = new MemberId(GoldenStream.WRITER);
     private static final MemberId READER = new MemberId(GoldenStream.READER);
 
-    static final List<String> FOLDERS = GoldenStream.FOLDERS;
+    static final List<String> DIRECTORIES = GoldenStream.DIRECTORIES;
 
     private final ScriptedOrigin writer = new ScriptedOrigin();
     private final URI frontendOfWriter = Relays.freeUrl();
@@ -131,13 +131,13 @@ class GoldenRelayIT {
     }
 
     @ParameterizedTest
-    @FieldSource("FOLDERS")
+    @FieldSource("DIRECTORIES")
     void shouldForwardCapturedPostUnchanged(String directory) {
         assertForwardedUnchanged("/raft", GoldenStream.read(directory + "/raft.bin"));
     }
 
     @ParameterizedTest
-    @FieldSource("FOLDERS")
+    @FieldSource("DIRECTORIES")
     void shouldForwardCapturedSnapshotUnchanged(String directory) {
         assertForwardedUnchanged("/raft/snapshot", GoldenStream.read(directory + "/raft-snapshot.bin"));
     }
