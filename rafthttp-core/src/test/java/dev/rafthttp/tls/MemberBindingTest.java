@@ -93,8 +93,7 @@ class MemberBindingTest {
         X509Certificate old = ca.issueForUri("urn:any", "alpha.example.org").certificate();
 
         assertThat(MemberBinding.BY_HOST.rejectionReason(old, ALPHA, URLS)).isEmpty();
-        assertThat(MemberBinding.BY_HOST.rejectionReason(old, BETA, BETA_URLS))
-                .isPresent();
+        assertThat(MemberBinding.BY_HOST.rejectionReason(old, BETA, BETA_URLS)).isPresent();
     }
 
     @Test

@@ -85,7 +85,7 @@ class CodecAllocationTest {
         Runnable decoding = () -> {
             for (int start = 0; start < stream.length; start += INPUT_BYTES) {
                 decoder.decode(
-                        input.limit( Math.min(stream.length, start + INPUT_BYTES))
+                        input.limit(Math.min(stream.length, start + INPUT_BYTES))
                                 .position(start),
                         IGNORE);
             }

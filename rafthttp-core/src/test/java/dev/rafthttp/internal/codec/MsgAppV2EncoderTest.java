@@ -89,7 +89,8 @@ class MsgAppV2EncoderTest {
 
     @Test
     void shouldPreserveEntryFieldsInAppEntries() {
-        Entry unusual = Entry.newBuilder().setIndex(99).setUnknownFields(UNKNOWN).build();
+        Entry unusual =
+                Entry.newBuilder().setIndex(99).setUnknownFields(UNKNOWN).build();
         Entry empty = Entry.getDefaultInstance();
         Message message = msgApp(7, 10).addEntries(unusual).addEntries(empty).build();
 

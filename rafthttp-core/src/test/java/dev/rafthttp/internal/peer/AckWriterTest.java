@@ -30,8 +30,7 @@ class AckWriterTest {
     private static final Duration ACTIVE = Duration.ofMillis(100);
     private static final Duration IDLE = Duration.ofMillis(500);
 
-    private static final TransportConfig CONFIG =
-            PeerFixture.config(builder -> builder.acknowledgements(ACTIVE, IDLE));
+    private static final TransportConfig CONFIG = PeerFixture.config(builder -> builder.acknowledgements(ACTIVE, IDLE));
 
     private final PeerBench bench = new PeerBench(builder -> builder.acknowledgements(ACTIVE, IDLE), false);
     private final Output out = new Output();
@@ -166,7 +165,9 @@ class AckWriterTest {
         out.failing = false;
         pass(IDLE.multipliedBy(3));
 
-        assertThat(failures).singleElement().satisfies(cause -> assertThat(cause).hasMessage("reset"));
+        assertThat(failures)
+                .singleElement()
+                .satisfies(cause -> assertThat(cause).hasMessage("reset"));
         assertThat(out.written).isEmpty();
     }
 

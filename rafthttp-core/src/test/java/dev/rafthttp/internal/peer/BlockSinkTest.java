@@ -23,7 +23,8 @@ class BlockSinkTest {
         PeerEnvironment environment = new PeerFixture().environment();
         Peer peer =
                 new Peer(environment, PeerBench.ID, List.of(PeerBench.URL), Dialect.PUSH, false, new ScriptedPoster());
-        Extensions extensions = new Extensions(true, false, false, Optional.empty(), Optional.of(new EndingCompressor()));
+        Extensions extensions =
+                new Extensions(true, false, false, Optional.empty(), Optional.of(new EndingCompressor()));
         sink = new BlockSink(new ScriptedSink(), extensions, environment, peer.stats(), Lane.MESSAGE);
     }
 

@@ -36,7 +36,11 @@ class ExtensionsTest {
         "OFF, false, OFF, false, false"
     })
     void shouldUseChecksumsWhenEitherSideRequestsThem(
-            Checksums writerChecksums, boolean writerHasTls, Checksums readerChecksums, boolean readerHasTls, boolean expected) {
+            Checksums writerChecksums,
+            boolean writerHasTls,
+            Checksums readerChecksums,
+            boolean readerHasTls,
+            boolean expected) {
         writer.checksums(writerChecksums);
         reader.checksums(readerChecksums);
 

@@ -356,7 +356,9 @@ class FailureTest {
         assertThat(lane(peer, Lane.MESSAGE).attached())
                 .as("attached after the ack timeout")
                 .isFalse();
-        assertThat(lane(peer, Lane.MSGAPP).attached()).as("attached after the ack timeout").isFalse();
+        assertThat(lane(peer, Lane.MSGAPP).attached())
+                .as("attached after the ack timeout")
+                .isFalse();
     }
 
     @Test

@@ -37,7 +37,6 @@ class PeerSendTest {
     private final ScriptedSink msgApp = new ScriptedSink();
     private final ScriptedSink message = new ScriptedSink();
 
-
     @Test
     @Timeout(20)
     void shouldNeitherBlockNorThrowWhenAllLanesAreStalled() {
@@ -64,7 +63,6 @@ class PeerSendTest {
         assertThat(queued).isEqualTo(3 * 4096 + 64);
         assertThat(sent + queued + dropped).isEqualTo(40_000);
     }
-
 
     @Test
     void shouldRouteByMessageTypeWhenBothLanesAreAttached() {
@@ -140,7 +138,6 @@ class PeerSendTest {
         assertThat(bench.status(Lane.MSGAPP).queuedMessages()).isEqualTo(1);
     }
 
-
     @Test
     void shouldSendHeartbeatsBeforeBulkMessages() {
         bench.attach(StreamType.MESSAGE, message.completeManually());
@@ -170,7 +167,6 @@ class PeerSendTest {
         assertThat(bench.metrics.count("dropped", Lane.MESSAGE, MessageType.MsgHeartbeat, DropReason.QUEUE_FULL))
                 .isZero();
     }
-
 
     @Test
     void shouldDropAndCountWhenQueueIsFull() {
@@ -338,7 +334,6 @@ class PeerSendTest {
         assertThat(bench.raft.unreachable()).hasSize(1);
     }
 
-
     @Test
     void shouldReportSnapshotFinishWhenDelivered() {
         bench.send(snapshot(1));
@@ -418,7 +413,6 @@ class PeerSendTest {
         assertThat(bench.raft.snapshots()).extracting(SnapshotReport::status).containsExactly(statuses);
     }
 
-
     @Test
     void shouldRateLimitDropLogAndCountSuppressedLines() {
         PeerBench small = new PeerBench(builder -> builder.maxMessageBytes(1 << 20), false);
@@ -439,7 +433,6 @@ class PeerSendTest {
             assertThat(lines.warnings().get(1)).endsWith("in Java); 999 more since the last such line");
         }
     }
-
 
     @Test
     void shouldDropSilentlyWhilePausedAndSendAfterResume() {

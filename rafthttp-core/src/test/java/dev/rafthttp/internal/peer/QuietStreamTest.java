@@ -104,7 +104,8 @@ class QuietStreamTest {
         "MESSAGE, 100, 750",
         "MESSAGE, 2500, 750"
     })
-    void shouldNotReportUnreachableWhenStreamIsIdleOrBackpressured(StreamType type, long heartbeatMillis, long ackMillis) {
+    void shouldNotReportUnreachableWhenStreamIsIdleOrBackpressured(
+            StreamType type, long heartbeatMillis, long ackMillis) {
         configure(builder -> defaults(builder)
                 .linkHeartbeatInterval(Duration.ofMillis(heartbeatMillis))
                 .acknowledgements(Duration.ofMillis(100), Duration.ofMillis(ackMillis)));

@@ -44,10 +44,7 @@ public final class WriterBench {
 
     /** Creates a harness. The flag is true if the local member dials the lane's streams. */
     public WriterBench(UnaryOperator<TestConfig> changes, boolean dialled) {
-        this(
-                changes,
-                dialled,
-                env -> new RecordingStats(env.raft, env.metrics, env.scheduler, Runnable::run));
+        this(changes, dialled, env -> new RecordingStats(env.raft, env.metrics, env.scheduler, Runnable::run));
     }
 
     /** Creates a harness with custom stats. */

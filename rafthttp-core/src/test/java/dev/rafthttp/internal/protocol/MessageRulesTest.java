@@ -106,7 +106,8 @@ class MessageRulesTest {
         Message own = message(MessageType.MsgVote, REMOVED, LOCAL);
         assertThat(rules.checkReceived(own, REMOVED, Lane.MESSAGE)).isEqualTo(DropReason.FROM_REMOVED);
         Message forwardedByRemoved = message(MessageType.MsgProp, OTHER, LOCAL);
-        assertThat(rules.checkReceived(forwardedByRemoved, REMOVED, Lane.MESSAGE)).isEqualTo(DropReason.FROM_REMOVED);
+        assertThat(rules.checkReceived(forwardedByRemoved, REMOVED, Lane.MESSAGE))
+                .isEqualTo(DropReason.FROM_REMOVED);
         Message proposedByRemoved = message(MessageType.MsgProp, REMOVED, LOCAL);
         assertThat(onMessageStream(proposedByRemoved)).isEqualTo(DropReason.FROM_REMOVED);
         assertThat(rules.checkSent(proposedByRemoved)).isEqualTo(DropReason.FROM_REMOVED);

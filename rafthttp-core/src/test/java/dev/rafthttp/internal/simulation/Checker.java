@@ -132,7 +132,9 @@ final class Checker {
         int number = (int) message.getCommit();
         Sent original = sent.get(number);
         world.note(number);
-        world.require(original.link.to.equals(receiver.id), () -> describe(number) + " was delivered to member " + receiver.id);
+        world.require(
+                original.link.to.equals(receiver.id),
+                () -> describe(number) + " was delivered to member " + receiver.id);
         world.require(
                 withDefaults(original.message).equals(withDefaults(message)), () -> describe(number) + " was altered");
         world.require(original.group == group, () -> describe(number) + " was delivered to group " + group);
@@ -151,7 +153,8 @@ final class Checker {
                             group == Envelope.NO_GROUP ? message.getType() : null),
                     number);
             world.require(
-                    before == null || before <= number, () -> describe(number) + " was delivered after number " + before);
+                    before == null || before <= number,
+                    () -> describe(number) + " was delivered after number " + before);
         }
     }
 
@@ -177,8 +180,7 @@ final class Checker {
                 .filter(number -> sent.get(number).missing.get() > 0 && groups.test(sent.get(number).group))
                 .forEach(number -> world.require(
                         sent.get(number).link.mayHaveLost(),
-                        () -> describe(number) + " was lost without a fault: "
-                                + sent.get(number).link.peer));
+                        () -> describe(number) + " was lost without a fault: " + sent.get(number).link.peer));
     }
 
     private String describe(int number) {

@@ -223,9 +223,7 @@ final class Link implements PeerListener {
                     (hasGroups || status.queuedMessages() <= 2 * maxMessages + 1)
                             && status.queuedBytes() <= owner.config.memory().maxBytes(),
                     "queue exceeds its limits");
-            require(
-                    status.delivered() + status.inDoubt() <= status.sent(),
-                    "delivered + in doubt exceeds sent");
+            require(status.delivered() + status.inDoubt() <= status.sent(), "delivered + in doubt exceeds sent");
         }
         long posts = Objects.requireNonNull(lanes.get(Lane.PIPELINE)).inFlight();
         require(posts <= owner.config.capacities().pipelineInFlight(), "too many posts are in flight");
@@ -286,7 +284,7 @@ final class Link implements PeerListener {
     private void require(boolean condition, String message) {
         world.require(
                 condition,
-                () -> message + ": " + offered + " offered and " + dropped + " dropped by member " + owner.id
-                        + " for " + peer.status());
+                () -> message + ": " + offered + " offered and " + dropped + " dropped by member " + owner.id + " for "
+                        + peer.status());
     }
 }

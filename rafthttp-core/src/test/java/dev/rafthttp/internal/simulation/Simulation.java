@@ -159,8 +159,7 @@ final class Simulation {
         checker.requireArrived(first);
         allLinks.forEach(link -> world.require(
                 link.lostStreams == 0,
-                () -> "stream lost at a round trip of " + roundTrip / World.MILLIS + " ms: "
-                        + link.peer.status()));
+                () -> "stream lost at a round trip of " + roundTrip / World.MILLIS + " ms: " + link.peer.status()));
 
         members.forEach(member -> member.unreachable.clear());
         network.isolate(members.get(0), 100 * World.SECONDS);
@@ -565,8 +564,8 @@ final class Simulation {
         members.forEach(Member::stop);
         pass(10 * World.SECONDS);
         allLinks.forEach(Link::checkClosed);
-        allProcesses.forEach(member ->
-                world.require(member.received.usedBytes() == 0, () -> "memory leaked: " + member.received));
+        allProcesses.forEach(
+                member -> world.require(member.received.usedBytes() == 0, () -> "memory leaked: " + member.received));
         world.require(network.openEnds() == 0, () -> network.openEnds() + " sockets leaked");
         world.require(
                 compression.nativeBytes() == 0,

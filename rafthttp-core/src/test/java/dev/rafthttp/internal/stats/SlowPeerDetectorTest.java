@@ -42,7 +42,8 @@ class SlowPeerDetectorTest {
     }
 
     private void evaluate(long start) {
-        detector.evaluate(now).ifPresent(status -> changes.add(new Change(status.slow(), Duration.ofNanos(now - start))));
+        detector.evaluate(now)
+                .ifPresent(status -> changes.add(new Change(status.slow(), Duration.ofNanos(now - start))));
     }
 
     private LinkStatus status() {

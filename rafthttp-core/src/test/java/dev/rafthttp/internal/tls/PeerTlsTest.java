@@ -76,7 +76,8 @@ class PeerTlsTest {
                         key -> "-----BEGIN EC PARAMETERS-----\nBggqhkjOPQMBBw==\n-----END EC PARAMETERS-----\n" + key,
                         false),
                 new KeyFormat("P-256 with CRLF line endings", p256, key -> key.replace("\n", "\r\n"), true),
-                new KeyFormat("P-256 with surrounding text", p256, key -> "Private-Key: (256 bit)\n" + key + "bye\n", true),
+                new KeyFormat(
+                        "P-256 with surrounding text", p256, key -> "Private-Key: (256 bit)\n" + key + "bye\n", true),
                 new KeyFormat("Ed25519, PKCS#8", edwards, unchanged, true));
     }
 

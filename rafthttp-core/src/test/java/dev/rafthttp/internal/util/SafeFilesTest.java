@@ -34,7 +34,8 @@ class SafeFilesTest {
 
     @Test
     void shouldCreateParentDirectoriesBelowSymlink() throws IOException {
-        Path link = Files.createSymbolicLink(directory.resolve("link"), Files.createDirectory(directory.resolve("real")));
+        Path link =
+                Files.createSymbolicLink(directory.resolve("link"), Files.createDirectory(directory.resolve("real")));
 
         SafeFiles.createFolder(link);
         SafeFiles.createFolder(link.resolve("a/b"));
