@@ -6,7 +6,7 @@ import dev.rafthttp.internal.eventloop.EventLoop;
 import dev.rafthttp.internal.relay.StreamCoupler;
 import dev.rafthttp.internal.server.BuilderInternals;
 
-/** Adds the settings that are not API to the builder. */
+/** Extends the builder with internal settings. */
 final class InternalBuilder extends JettyRaftTransport.Builder implements BuilderInternals {
     InternalBuilder(MemberId member, ClusterId cluster) {
         super(member, cluster);

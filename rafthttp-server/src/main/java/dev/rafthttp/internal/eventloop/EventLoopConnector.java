@@ -164,7 +164,7 @@ public final class EventLoopConnector extends AbstractConnector {
             }
             loop.register(accepted, this);
         } catch (IOException e) {
-            // Some systems reject options after a reset. This must not pause the acceptor, or any client could.
+            // Some systems reject options after a reset. Propagating this would let any client pause the acceptor.
             LOG.debug("failed to configure {}", accepted, e);
             IO.close(accepted);
         }

@@ -11,12 +11,12 @@ import org.eclipse.jetty.util.BufferUtil;
 import org.eclipse.jetty.util.Callback;
 
 /**
- * An error handler that keeps a malformed request from corrupting the input of other connections. Any thread.
+ * An error handler that prevents a malformed request from corrupting the input of other connections. Thread-safe.
  *
- * <p>Jetty (up to 12.1.15 at least) responds to a request that its parser rejects on a second thread. Completing that
- * exchange reads the connection again, even if the first thread is still there. One of them then returns the input
- * buffer to the pool while the other fills it, and another connection may have it by then. So such an exchange is never
- * completed: its connection is closed after the response, which is all that the second read would have led to.
+ * <p>Jetty (as of 12.1.15) responds to a parse error on a second thread. Completing that exchange reads from the
+ * connection again, even if the first thread is still reading. One thread can then release the input buffer to the
+ * pool, and so to another connection, while the other fills it. This handler therefore never completes such an
+ * exchange. It closes the connection after the response, as the second read would have done.
  */
 final class MalformedRequestGuard implements Request.Handler {
     private static final String PARSED = MalformedRequestGuard.class.getName() + ".parsed";
@@ -43,7 +43,7 @@ final class MalformedRequestGuard implements Request.Handler {
         HttpConfiguration http = factory.getHttpConfiguration();
         if (!http.getCustomizers().contains(MARK_PARSED)) {
             List<HttpConfiguration.Customizer> customizers = new ArrayList<>(http.getCustomizers());
-            // First, because the others may reject the request.
+            // Run first, because other customizers may reject the request.
             customizers.add(0, MARK_PARSED);
             http.setCustomizers(customizers);
         }
@@ -61,7 +61,7 @@ final class MalformedRequestGuard implements Request.Handler {
         }
         EndPoint endPoint = request.getConnectionMetaData().getConnection().getEndPoint();
         Callback close = Callback.from(endPoint::close, endPoint::close);
-        // An error handler may leave the last write to the exchange.
+        // An error handler may rely on the exchange's completion for the last write.
         Callback finish = Callback.from(() -> response.write(true, BufferUtil.EMPTY_BUFFER, close), close::failed);
         if (!errors.handle(request, response, finish)) {
             finish.succeeded();

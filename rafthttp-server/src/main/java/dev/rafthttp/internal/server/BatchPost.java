@@ -17,14 +17,14 @@ import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One finite post of a stream: collects its body, gives it to the stream's receiver, and responds. */
+/** Handles one batch of a stream: buffers the request body, passes it to the stream's receiver, and responds. */
 final class BatchPost {
 
     private static final Logger LOG = LoggerFactory.getLogger(BatchPost.class);
     private static final Pattern ID = Pattern.compile("[A-Za-z0-9-]{1,64}");
     private static final Pattern OFFSET = Pattern.compile("\\d{1,18}");
 
-    /** What the headers of a post say about its batch. */
+    /** The batch headers of a request. */
     record Headers(String id, long offset, Position position) {
 
         static Headers of(HttpServletRequest request) throws RefusedException {
@@ -62,7 +62,7 @@ final class BatchPost {
 
     private BatchPost() {}
 
-    /** @param charge pays for the body until the stream has it, which keeps at most this one batch */
+    /** @param charge accounts for the body until it is passed to the stream, which retains at most one batch */
     static void read(
             PeerEnvironment environment,
             ClusterGuard guard,
@@ -87,7 +87,7 @@ final class BatchPost {
         return new RefusedException(Refusal.INVALID_BATCH, why, why);
     }
 
-    /** Responds to the post of a batch. */
+    /** Returns a responder that writes the result of a batch to the exchange. */
     static BatchReceiver.Responder responder(ClusterGuard guard, AsyncContext exchange) {
         return new BatchReceiver.Responder() {
             @Override
@@ -116,7 +116,7 @@ final class BatchPost {
         };
     }
 
-    /** The stream must go on when a post that waited has been given up, as by a reset of HTTP/2. */
+    /** Ignores a request that was aborted while waiting, such as by an HTTP/2 reset, so that the stream survives. */
     private static void unlessOver(Runnable respond) {
         try {
             respond.run();

@@ -17,12 +17,12 @@ import java.util.function.Consumer;
 import org.eclipse.jetty.util.BufferUtil;
 
 /**
- * Collects the body of a post, a batch or a part of an upload, within a size limit, a minimum data rate and the memory
- * budget. It grows with the bytes that arrive, so a length that is only announced takes no memory from others. Belongs
- * to the thread that reads the body.
+ * Buffers the body of a post, batch or upload part, enforcing a size limit, a minimum data rate and the memory budget.
+ * Memory is reserved as bytes arrive, so a large Content-Length alone reserves none. Confined to the thread that reads
+ * the body.
  */
 final class BodyBuffer {
-    /** Below the size at which a small heap gives an array regions of its own. */
+    /** Small enough to avoid humongous allocations in a small heap. */
     private static final int MAX_PIECE_BYTES = 128 << 10;
 
     private final int limit;
@@ -35,7 +35,7 @@ final class BodyBuffer {
 
     /**
      * @param announcedBytes the Content-Length, at most the limit; -1 if the body is chunked
-     * @param charge pays for the memory, and is closed by the caller
+     * @param charge accounts for the buffer's memory; the caller must close it
      */
     BodyBuffer(PeerEnvironment environment, int limit, long announcedBytes, Quota.Charge charge) {
         this.limit = limit;
@@ -44,7 +44,7 @@ final class BodyBuffer {
         this.pace = new MinDataRate(environment.config().access(), environment.scheduler()::nanoTime);
     }
 
-    /** Rejects a body of which so many bytes are announced, or have arrived. */
+    /** Rejects a body whose declared or received length exceeds the limit. */
     static void checkLength(long bytes, int limit) throws RefusedException {
         if (bytes > limit) {
             throw new RefusedException(
@@ -55,11 +55,11 @@ final class BodyBuffer {
     }
 
     /**
-     * Takes all bytes of a buffer.
+     * Appends the remaining bytes of a buffer.
      *
      * @throws IOException if the body arrives too slowly
-     * @throws RefusedException if it is above the limit
-     * @throws dev.rafthttp.internal.error.MemoryLimitException if the budget has no room for it now
+     * @throws RefusedException if the body exceeds the size limit
+     * @throws dev.rafthttp.internal.error.MemoryLimitException if the memory budget is exhausted
      */
     void add(ByteBuffer arrived) throws IOException, RefusedException {
         pace.arrived(arrived.remaining());
@@ -78,10 +78,10 @@ final class BodyBuffer {
     }
 
     /**
-     * Reads the whole body of a request, without blocking.
+     * Reads the entire request body asynchronously.
      *
-     * @param whole run when it has arrived
-     * @param failed gets what {@link #add} throws, or the failure of the connection
+     * @param whole run when the body is complete
+     * @param failed called with an exception from {@link #add} or a connection failure
      */
     void read(HttpServletRequest request, Executor executor, Runnable whole, Consumer<Throwable> failed) {
         ContentReader.Sink sink = new ContentReader.Sink() {
@@ -104,12 +104,12 @@ final class BodyBuffer {
         new ContentReader(Exchanges.body(request), executor, sink).start();
     }
 
-    /** How many bytes have arrived. */
+    /** Returns the number of bytes received. */
     int size() {
         return size;
     }
 
-    /** Hands the bytes over, and keeps no reference to them. */
+    /** Transfers ownership of the buffered bytes to the caller. */
     List<ByteBuffer> takePieces() {
         List<ByteBuffer> taken = pieces;
         pieces = new ArrayList<>();
@@ -118,7 +118,7 @@ final class BodyBuffer {
         return taken;
     }
 
-    /** As {@link #takePieces}, without a copy. */
+    /** Like {@link #takePieces}, but wraps the buffers in a {@code ByteString} without copying. */
     ByteString take() {
         return ByteString.copyFrom(takePieces().stream()
                 .map(piece -> UnsafeByteOperations.unsafeWrap(piece.array(), piece.arrayOffset(), piece.limit()))

@@ -48,14 +48,13 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Decides by a request's headers whether its sender may talk to this member, and by a posted message whether the sender
- * may send it. The checks and their order are those of etcd's {@code checkClusterCompatibilityFromHeader} and of its
- * handlers. Its only state is the limits of its log. Any thread.
+ * Validates the headers of incoming requests and the messages in posts. The checks and their order match etcd's {@code
+ * checkClusterCompatibilityFromHeader} and its handlers. Thread-safe; the only mutable state is in the log limiters.
  */
 final class ClusterGuard {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterGuard.class);
 
-    /** The log shows this many characters of a value from the network. */
+    /** Maximum logged length of an untrusted value. */
     private static final int SHOWN_CHARACTERS = 64;
 
     private final PeerEnvironment environment;
@@ -63,7 +62,7 @@ final class ClusterGuard {
     private final RemovalCheck removed;
     private final PeerRegistry registry;
 
-    /** Decides which members the certificates of dialling peers may speak for. */
+    /** Maps client certificates to members. */
     private final MemberBinding binding;
 
     private final ClientTrust trust;
@@ -86,9 +85,10 @@ final class ClusterGuard {
     }
 
     /**
-     * Refuses a sender that is not trusted, of another cluster, or of an incompatible version. The first check of every request.
+     * Rejects a sender that is untrusted, belongs to another cluster, or has an incompatible version. Runs before all
+     * other checks.
      *
-     * @return the version that the sender announces
+     * @return the sender's version
      */
     ServerVersion checkCluster(HttpServletRequest request) throws RefusedException {
         if (!registry.isRunning()) {
@@ -117,7 +117,7 @@ final class ClusterGuard {
         try {
             return ServerVersion.ofHeader(request.getHeader(header));
         } catch (IllegalArgumentException malformed) {
-            // WIRE: etcd panics here, and cuts the connection.
+            // WIRE: etcd panics here and drops the connection.
             throw incompatible(header + " " + quoted(request.getHeader(header)) + " is not major.minor.patch");
         }
     }
@@ -133,7 +133,7 @@ final class ClusterGuard {
         }
     }
 
-    /** Refuses an encoded body, because bodies are not decoded. */
+    /** Rejects a request with a Content-Encoding other than identity. */
     static void checkNotEncoded(HttpServletRequest request) throws RefusedException {
         for (String encoding : Collections.list(request.getHeaders("Content-Encoding"))) {
             if (!encoding.strip().equalsIgnoreCase("identity")) {
@@ -144,10 +144,10 @@ final class ClusterGuard {
     }
 
     /**
-     * Finds the sender of a stream request. Rejects one that is not a peer and does not become a remote, that has
-     * another member's certificate, or that wants to reach another member.
+     * Returns the sender of a stream request. Rejects the request if the sender is neither a peer nor accepted as a
+     * remote, presents another member's certificate, or addresses another member.
      *
-     * @param from the sender's own ID, from the place where its dialect puts it
+     * @param from the sender's ID, taken from the path or a header depending on the dialect
      */
     Peer streamSender(@Nullable String from, Dialect dialect, HttpServletRequest request) throws RefusedException {
         MemberId id = parse(from)
@@ -176,7 +176,7 @@ final class ClusterGuard {
         }
     }
 
-    /** Finds the sender of an upload, as {@link #postSender} does. It must name itself, and this member. */
+    /** Returns the sender of an upload like {@link #postSender}, but requires the sender and recipient headers. */
     Peer uploadSender(HttpServletRequest request) throws RefusedException {
         Peer peer =
                 postSender(request).orElseThrow(() -> new RefusedException(Refusal.INVALID_FROM, "it names no sender"));
@@ -188,7 +188,7 @@ final class ClusterGuard {
         return new RefusedException(Refusal.SENDER_NOT_FOUND, "member " + id + " is not a peer of this member");
     }
 
-    /** Refuses a sender that is not trusted, or that names itself as a peer and does not have the certificate of that peer. */
+    /** Rejects a sender that is untrusted, or that claims a peer's ID without that peer's certificate. */
     void checkName(HttpServletRequest request) throws RefusedException {
         checkTrusted(request);
         Optional<Peer> peer = parse(request.getHeader(Protocol.SERVER_FROM)).flatMap(registry::find);
@@ -198,8 +198,8 @@ final class ClusterGuard {
     }
 
     /**
-     * Returns the member that a request claims to come from, if it names this cluster and its certificate does not
-     * contradict the claim. The member may be unknown or removed.
+     * Returns the claimed sender if the cluster ID matches and the certificate is consistent with the claim. The member
+     * may be unknown or removed.
      */
     Optional<MemberId> authenticate(HttpServletRequest request) {
         ConnectionMetaData connection = Exchanges.metaData(request);
@@ -213,17 +213,16 @@ final class ClusterGuard {
                         .isEmpty());
     }
 
-    /** Marks a response as that of a member of this cluster. */
     void addClusterId(HttpServletResponse response) {
         response.setHeader(Protocol.CLUSTER_ID, config.clusterId().toString());
     }
 
-    /** Refuses a sender whose certificate is not that of the member for which it speaks. */
+    /** Rejects a sender whose certificate does not match its member ID. */
     private void checkCertificate(MemberId id, List<URI> urls, HttpServletRequest request) throws RefusedException {
         Optional<String> refusal = mismatch(id, urls, ClientTrust.chainOf(Exchanges.metaData(request)));
         if (refusal.isPresent()) {
             registry.find(id).ifPresent(peer -> peer.stats().impersonated());
-            // The names stay out of the response: in a relay they are those of the next hops.
+            // Omit the expected names from the response, because in a relay they would reveal the next hops.
             throw new RefusedException(Refusal.CERTIFICATE_MISMATCH, refusal.get(), "it is not that of member " + id);
         }
     }
@@ -236,10 +235,9 @@ final class ClusterGuard {
     }
 
     /**
-     * Closes a stream that a peer has dialled as soon as its certificate is no longer trusted, or no longer the peer's.
+     * Closes an accepted stream as soon as its certificate is no longer trusted or no longer matches the peer.
      *
-     *
-     * @param over completed when the request is over
+     * @param over completes when the request ends
      */
     void closeWhenUntrusted(
             Peer peer, ConnectionMetaData connection, CompletionStage<Void> over, Consumer<Throwable> close) {
@@ -252,7 +250,7 @@ final class ClusterGuard {
         }
     }
 
-    /** Refuses a peer that has too many connections; otherwise this one is the peer's from now on. */
+    /** Assigns the connection to the peer, or rejects the request if the peer is at its connection limit. */
     void checkConnectionLimit(Peer peer, HttpServletRequest request) throws RefusedException {
         if (!ConnectionLimiter.admit(peer.id(), Exchanges.metaData(request))) {
             throw new RefusedException(
@@ -263,8 +261,8 @@ final class ClusterGuard {
     }
 
     /**
-     * Refuses a stream of another dialect than the one that is configured for the peer. If the sender could choose,
-     * anybody who knows a member's ID could fetch the messages to that member with one GET.
+     * Rejects a stream whose dialect differs from the peer's configured dialect. If the sender could choose, any client
+     * that knows a member's ID could read the messages for that member with one GET.
      */
     static void checkDialect(Peer peer, Dialect needed) throws RefusedException {
         if (peer.dialect() != needed) {
@@ -282,14 +280,14 @@ final class ClusterGuard {
         }
     }
 
-    /** Rejects a stream or post without checksums if they are required. A relay's etcd side cannot have any. */
+    /** Rejects a stream or post that lacks required checksums. A relay's etcd side is exempt. */
     void checkChecksums(Peer peer, boolean hasChecksums) throws RefusedException {
         if (!hasChecksums && config.checksums() == Checksums.ON && peer.dialect() == Dialect.PUSH) {
             throw new RefusedException(Refusal.CHECKSUMS_REQUIRED, "checksums are on, but the request has none");
         }
     }
 
-    /** Refuses a sender while another process, which uses the same member ID, has the peer's streams. */
+    /** Rejects a sender while another process with the same member ID holds the peer's streams. */
     void checkNotDuplicate(Peer peer, StreamType type, HttpServletRequest request) throws RefusedException {
         StreamOrigin origin = origin(request);
         refuseRivalOf(peer, origin, peer.duplicates().claimStream(type, origin));
@@ -306,7 +304,7 @@ final class ClusterGuard {
     private static void refuseRivalOf(Peer peer, StreamOrigin origin, Optional<StreamOrigin> rival)
             throws RefusedException {
         if (rival.isPresent()) {
-            // Without ports, because each dial has another one, and the sender logs each change of the text.
+            // Omit the ports from the response: they change with every dial, and the sender logs each new text.
             throw new RefusedException(
                     Refusal.DUPLICATE_MEMBER,
                     "two processes say that they are member " + peer.id() + ": at " + rival.get() + " and " + origin,
@@ -315,18 +313,17 @@ final class ClusterGuard {
     }
 
     /**
-     * Finds the sender of a post. Refuses one that is not a peer and does not become a remote, that has been removed, or that has
-     * another member's certificate.
+     * Returns the sender of a post. Rejects the request if the sender is neither a peer nor accepted as a remote, has
+     * been removed, or presents another member's certificate.
      *
-     * @return empty if the headers do not name the sender
+     * @return empty if the headers do not identify the sender
      */
     Optional<Peer> postSender(HttpServletRequest request) throws RefusedException {
         String header = request.getHeader(Protocol.SERVER_FROM);
         if (header == null && binding.templates().isEmpty()) {
             return Optional.empty();
         }
-        // Where certificates are bound to members, the name is needed now, so that no unauthenticated client's body is
-        // read.
+        // With member binding, require the ID now to avoid reading a body from an unauthenticated client.
         MemberId id = parse(header)
                 .orElseThrow(() ->
                         new RefusedException(Refusal.INVALID_FROM, "its ID " + quoted(header) + " is not a member ID"));
@@ -336,7 +333,7 @@ final class ClusterGuard {
     /**
      * Checks the headers of {@code POST /raft} or {@code POST /raft/snapshot}.
      *
-     * @return the sender; empty if the headers do not name it
+     * @return the sender, or empty if the headers do not identify it
      */
     Optional<Peer> checkPost(HttpServletRequest request, HttpServletResponse response) throws RefusedException {
         if (!request.getMethod().equals("POST")) {
@@ -354,13 +351,13 @@ final class ClusterGuard {
         return sender;
     }
 
-    /** Opens the account of the memory that a post takes, of a sender that {@link #postSender} has found. */
+    /** Opens a memory charge for a post from the sender that {@link #postSender} returned. */
     Quota.Charge charge(Optional<Peer> sender) {
         Optional<MemberId> proved = binding.templates().isEmpty() ? Optional.empty() : sender.map(Peer::id);
         return environment.memory().requests().of(proved).open();
     }
 
-    /** An account for a part of an upload. Also without certificates, one peer's parts leave memory for the others. */
+    /** Opens a memory charge for an upload part. The per-peer quota applies even without certificates. */
     Quota.Charge uploadCharge(Peer sender) {
         Quota budget = binding.templates().isEmpty()
                 ? environment.memory().requests().of(Optional.empty())
@@ -385,10 +382,9 @@ final class ClusterGuard {
     }
 
     /**
-     * Refuses a message that was posted without data, if it breaks a rule.
+     * Validates a message posted without snapshot data.
      *
-     * @param named the sender, if the headers of the request name it; otherwise the message's {@code from} counts as the
-     *     sender
+     * @param named the sender according to the headers; if empty, the message's {@code from} field is used
      * @return the peer that sent the message
      */
     Peer checkMessage(Message m, Optional<Peer> named, HttpServletRequest request) throws RefusedException {
@@ -397,7 +393,7 @@ final class ClusterGuard {
         return check(m, sender, sender.inbox().checkPost(m));
     }
 
-    /** Refuses a message that was posted with data, if it breaks a rule; otherwise as {@link #checkMessage}. */
+    /** Validates a message posted with snapshot data, like {@link #checkMessage}. */
     Peer checkSnapshot(Message m, Optional<Peer> named, HttpServletRequest request) throws RefusedException {
         Peer sender = senderOf(m, named, request);
         return check(m, sender, sender.inbox().checkSnapshot(Envelope.NO_GROUP, m));
@@ -405,7 +401,7 @@ final class ClusterGuard {
 
     private Peer senderOf(Message m, Optional<Peer> named, HttpServletRequest request) throws RefusedException {
         if (named.isPresent()) {
-            // Again, because the peer may have been moved, removed or revoked while the body arrived.
+            // Recheck, because the peer may have been updated, removed or revoked while the body was read.
             MemberId id = named.get().id();
             checkTrusted(request);
             checkNotRemoved(id);
@@ -435,9 +431,9 @@ final class ClusterGuard {
     }
 
     /**
-     * Offers a sender that is not a peer to the registry as a remote. This member may have missed its addition.
+     * Tries to register an unknown sender as a remote, because the local member may have missed its addition.
      *
-     * @param shown the dialect that the request shows; empty for a post
+     * @param shown the dialect of the request; empty for a post
      */
     private void introduce(MemberId id, Optional<Dialect> shown, HttpServletRequest request) throws RefusedException {
         Optional<Peer> present = registry.find(id);
@@ -456,7 +452,9 @@ final class ClusterGuard {
         }
     }
 
-    /** Returns the sender's usable URLs. With TLS, nothing may be sent to it before its certificate is verified. */
+    /**
+     * Returns the sender's advertised URLs. With TLS, only https URLs are used, so that its certificate is verified.
+     */
     private List<URI> advertisedUrls(MemberId id, HttpServletRequest request) {
         String header = request.getHeader(Protocol.PEER_URLS);
         if (header == null || header.isEmpty()) {
@@ -474,7 +472,7 @@ final class ClusterGuard {
         }
     }
 
-    /** The refusal of a stream whose peer was removed, or closed with the transport, after the checks. */
+    /** Returns the rejection for a stream whose peer was removed or closed after the checks passed. */
     RefusedException peerIsGone(PeerUnreachableException cause) {
         return new RefusedException(
                 registry.isRunning() ? Refusal.SENDER_NOT_FOUND : Refusal.NOT_RUNNING, cause.getMessage(), cause);
@@ -489,14 +487,14 @@ final class ClusterGuard {
     }
 
     /**
-     * Responds with a refusal, without blocking. Logs it too, unless its limit is exceeded.
+     * Sends a rejection asynchronously and logs it, subject to rate limiting.
      *
-     * @param then run when the response has been written, or cannot be
+     * @param then run when the write succeeds or fails
      */
     void refuse(AsyncContext exchange, RefusedException refused, Runnable then) {
         HttpServletRequest request = (HttpServletRequest) exchange.getRequest();
         Refusal refusal = refused.refusal();
-        // Both are routine while this member starts or stops. The sidecar logs once that its node has detached.
+        // Both are routine during startup and shutdown. The sidecar logs once when its node detaches.
         LogLimiter limiter = refusal == Refusal.NO_NODE || refusal == Refusal.NOT_RUNNING ? null : logs.get(refusal);
         long suppressed = limiter == null ? -1 : limiter.acquire();
         if (suppressed >= 0) {
@@ -515,7 +513,9 @@ final class ClusterGuard {
         refused.respond(exchange, then);
     }
 
-    /** Ends an exchange whose body was not read. Without a refusal it gets no response, so its sender repeats it. */
+    /**
+     * Ends an exchange whose body could not be read. Failures other than rejections abort it, so the sender retries.
+     */
     void refuseOrAbort(AsyncContext exchange, Throwable cause) {
         if (cause instanceof RefusedException refused) {
             refuse(exchange, refused);
@@ -524,18 +524,18 @@ final class ClusterGuard {
         }
     }
 
-    /** Responds with a refusal, and ends the exchange. */
+    /** Sends a rejection and completes the exchange. */
     void refuse(AsyncContext exchange, RefusedException refused) {
         try {
             refuse(exchange, refused, () -> Exchanges.complete(exchange));
         } catch (RuntimeException e) {
-            // Jetty has ended the request. The sender must not wait.
+            // Jetty has already ended the request. Abort so that the sender does not hang.
             Exchanges.abort(exchange);
             throw e;
         }
     }
 
-    /** The part of a header that is kept and logged, on one line; empty if there is none. */
+    /** Truncates a header value to one short line. Returns an empty string for a missing header. */
     private static String plain(@Nullable String header) {
         return header == null ? "" : LogText.shortened(header, SHOWN_CHARACTERS);
     }

@@ -11,8 +11,8 @@ import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.thread.Invocable.InvocationType;
 
 /**
- * Returns the few bytes of a long request in its response, as they arrive, so that a peer can try whether streams pass. Only the
- * reader ends the request, and it does not read while a write is under way.
+ * Echoes a small streaming request body as it arrives, which lets a peer test whether a proxy buffers streams. Only the
+ * reader completes the request, and it pauses while a write is in flight.
  */
 final class Echo implements ContentReader.Sink {
 
@@ -50,7 +50,7 @@ final class Echo implements ContentReader.Sink {
         }
         writing = true;
         ByteBuffer copy = ByteBuffer.allocate(arrived.remaining()).put(arrived).flip();
-        // If the write fails, so does the next read.
+        // If the write fails, the next read also fails.
         Exchanges.response(exchange)
                 .write(false, copy, Callback.from(InvocationType.NON_BLOCKING, this::written, cause -> written()));
         return false;

@@ -11,8 +11,8 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Ends the exchange of a request that an {@link Error} interrupts. Jetty only logs the error.
- * If the request continues after its servlet has returned, the sender could then wait for ever. Any thread.
+ * Ends the exchange when a servlet throws an {@link Error}. Jetty only logs the error, which would leave the sender of
+ * an asynchronous request waiting forever. Thread-safe.
  */
 final class ErrorGuard extends HttpServlet {
     private static final Logger LOG = LoggerFactory.getLogger(ErrorGuard.class);

@@ -19,15 +19,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Requests that continue after their servlet has returned. All responses are written here, beneath the servlet's own output,
- * which blocks while a client does not read.
+ * Utilities for asynchronous requests. Responses are written through Jetty's core API, because the servlet output
+ * stream blocks if the client stops reading.
  */
 final class Exchanges {
     private static final Logger LOG = LoggerFactory.getLogger(Exchanges.class);
 
     private Exchanges() {}
 
-    /** Keeps a request open, without a time limit. */
+    /** Puts a request into asynchronous mode with no timeout. */
     static AsyncContext open(HttpServletRequest request) {
         if (request.isAsyncStarted()) {
             return request.getAsyncContext();
@@ -37,17 +37,16 @@ final class Exchanges {
         return exchange;
     }
 
-    /** The body of a request, beneath the servlet's own input, which would copy and hand over to another thread. */
+    /** Returns the request body, bypassing the servlet input stream to avoid a copy and a thread handoff. */
     static Content.Source body(HttpServletRequest request) {
         return ServletContextRequest.getServletContextRequest(request);
     }
 
-    /** What Jetty knows of the connection that a request came on. */
     static ConnectionMetaData metaData(HttpServletRequest request) {
         return ServletContextRequest.getServletContextRequest(request).getConnectionMetaData();
     }
 
-    /** The response to a request, whose writes do not block. */
+    /** Returns the core response, which supports non-blocking writes. */
     static Response response(AsyncContext exchange) {
         return core(exchange).getServletContextResponse().getWrapped();
     }
@@ -57,21 +56,21 @@ final class Exchanges {
     }
 
     /**
-     * Writes the headers and the whole body of a response. Any thread; does not block.
+     * Writes a complete response asynchronously. May be called from any thread.
      *
-     * @param then run when that has succeeded or failed
+     * @param then run when the write succeeds or fails
      */
     static void respond(AsyncContext exchange, String body, Runnable then) {
         respond(exchange, StandardCharsets.UTF_8.encode(body), then);
     }
 
-    /** The same for bytes. */
+    /** Writes a complete response with a binary body asynchronously. */
     static void respond(AsyncContext exchange, ByteBuffer body, Runnable then) {
         RecordedResponse.record(exchange, body);
         write(exchange, true, body, then);
     }
 
-    /** Writes only the headers of a response; otherwise as {@link #respond}. */
+    /** Writes only the response headers, like {@link #respond}. */
     static void commit(AsyncContext exchange, Runnable then) {
         write(exchange, false, BufferUtil.EMPTY_BUFFER, then);
     }
@@ -81,7 +80,7 @@ final class Exchanges {
             try {
                 then.run();
             } catch (RuntimeException | Error e) {
-                // Jetty would only log it, and the client would wait for ever.
+                // Jetty would only log the exception, leaving the client waiting forever.
                 abort(exchange);
                 throw e;
             }
@@ -93,9 +92,9 @@ final class Exchanges {
     }
 
     /**
-     * Makes a task that breaks a request off, so that its client notices at once and its reads and writes fail. Over HTTP/1 that
-     * closes the connection; docs/adr/0002. Over HTTP/2 other requests share the connection, and only this one fails. The task
-     * may run on any thread, also after the end of the request.
+     * Returns a task that aborts a request, so that the client notices immediately and pending reads and writes fail.
+     * The task closes an HTTP/1 connection (docs/adr/0002), but resets only the stream of an HTTP/2 connection. It may
+     * run on any thread, even after the request has completed.
      */
     static Runnable cutter(AsyncContext exchange) {
         ServletContextRequest request = core(exchange);
@@ -108,7 +107,7 @@ final class Exchanges {
         return reset;
     }
 
-    /** Fails a request unless it is over, because Jetty then uses its state for another one. */
+    /** Fails a request unless it has completed, after which Jetty recycles its state. */
     private static final class StreamReset implements Runnable {
         private @Nullable ServletContextRequest request;
 
@@ -127,14 +126,13 @@ final class Exchanges {
             if (open != null) {
                 EofException cause = new EofException("closed by this member");
                 open.fail(cause);
-                // That only fails reads and writes. If the request were completed now, the client would see a proper
-                // end.
+                // fail() affects only reads and writes. Without an abort, the client would see a normal end.
                 open.getServletChannel().abort(cause);
             }
         }
     }
 
-    /** Breaks a request off, and ends it. Any thread. */
+    /** Aborts and completes a request. May be called from any thread. */
     static void abort(AsyncContext exchange) {
         try {
             RecordedResponse.recordNone(exchange);
@@ -146,7 +144,7 @@ final class Exchanges {
         }
     }
 
-    /** Ends a request. Any thread. */
+    /** Completes a request. May be called from any thread. */
     static void complete(AsyncContext exchange) {
         try {
             RecordedResponse.record(exchange, BufferUtil.EMPTY_BUFFER);

@@ -7,17 +7,18 @@ import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 
 /**
- * Gives one small response to {@code GET}, and 405 to all other methods. {@code HttpServlet} itself would echo a
- * {@code TRACE}. Anybody may ask; but a sender that says which peer it is must have the certificate of that peer.
+ * Serves a small response to {@code GET} and 405 to all other methods, including {@code TRACE}, which {@code
+ * HttpServlet} would echo. Anonymous requests are allowed, but a sender that claims a peer's ID must present that
+ * peer's certificate.
  */
 final class GetServlet extends HttpServlet {
     private final transient ClusterGuard guard;
     private final transient Responder reply;
 
-    /** Makes the response. Any thread. */
+    /** Builds the response. Must be thread-safe. */
     @FunctionalInterface
     interface Responder {
-        /** Sets the headers, and returns the body. */
+        /** Sets the headers and returns the body. */
         String to(HttpServletResponse response);
     }
 
@@ -41,7 +42,7 @@ final class GetServlet extends HttpServlet {
             guard.refuse(Exchanges.open(request), e);
             return;
         }
-        // First, so that an error in it can still result in a 503.
+        // Build the body before going asynchronous, so that an Error can still produce a 503.
         String body = reply.to(response);
         AsyncContext exchange = Exchanges.open(request);
         Exchanges.respond(exchange, body, () -> Exchanges.complete(exchange));

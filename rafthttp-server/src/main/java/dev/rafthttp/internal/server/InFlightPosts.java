@@ -10,9 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts the posts of messages and snapshots until their responses are written, so that a server that closes can wait for
- * the responses. Otherwise it would cut the connections, and the senders would not learn why. Streams do not end by
- * themselves and are not counted. Any thread.
+ * Counts in-flight message and snapshot posts, so that a closing server can write their responses before it closes the
+ * connections. Streams are not counted because they run indefinitely. Thread-safe.
  */
 final class InFlightPosts extends Handler.Wrapper {
     private static final Logger LOG = LoggerFactory.getLogger(InFlightPosts.class);
@@ -39,9 +38,7 @@ final class InFlightPosts extends Handler.Wrapper {
         notifyAll();
     }
 
-    /**
-     * Waits until all responses are written. Returns early when the time is over, which is logged, or when interrupted.
-     */
+    /** Waits until all responses are written, the timeout expires, or the thread is interrupted. */
     synchronized void await(long millis) {
         long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
         try {

@@ -19,10 +19,10 @@ import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.thread.Invocable.InvocationType;
 
 /**
- * One stream that a peer sends as the body of a {@code POST}: reads it, and acknowledges it in the response.
+ * Reads a push stream from a {@code POST} body and writes acknowledgements to the response.
  *
- * <p>Any thread may close the stream, through its receiver. The reader then fails, and only the
- * reader completes the request.
+ * <p>Any thread may close the stream through its receiver, which fails the reader. Only the reader completes the
+ * request.
  */
 final class InboundPushStream implements ContentReader.Sink {
 
@@ -35,7 +35,9 @@ final class InboundPushStream implements ContentReader.Sink {
     private final AckWriter acks;
     private final ContentReader reader;
 
-    /** Whether the response's headers have been flushed. Nothing is taken before, because a message might end the stream. */
+    /**
+     * Whether the response headers are flushed. No input is consumed earlier, because a message could close the stream.
+     */
     private volatile boolean opened;
 
     InboundPushStream(
@@ -51,7 +53,7 @@ final class InboundPushStream implements ContentReader.Sink {
         this.receiver = receiver;
 
         Response response = request.getServletContextResponse().getWrapped();
-        // Beneath the servlet's own output, which would hand over to another thread.
+        // Bypass the servlet output stream to avoid a thread handoff.
         this.acks = receiver.acknowledgeTo(
                 (bytes, ended) -> response.write(
                         false, bytes, Callback.from(InvocationType.NON_BLOCKING, ended::succeeded, ended::failed)),
@@ -61,13 +63,15 @@ final class InboundPushStream implements ContentReader.Sink {
     }
 
     /**
-     * Accepts the stream: asks for the body, and flushes the response's headers. Any thread; does not block.
+     * Accepts the stream by requesting the body and flushing the response headers. Non-blocking; any thread may call
+     * it.
      */
     void open() {
 
-        // WIRE: a sender or a proxy may wait for 100, which the first read causes. Only 200 accepts the stream.
+        // WIRE: a sender or proxy may wait for 100 Continue, which the first read triggers. Only 200 accepts the
+        // stream.
         reader.start();
-        // If this fails, the reader fails for the same reason, and ends the request.
+        // If the commit fails, the reader also fails and completes the request.
         Exchanges.commit(exchange, () -> {
             opened = true;
             acks.start();
@@ -89,7 +93,7 @@ final class InboundPushStream implements ContentReader.Sink {
             return;
         }
         connection.release();
-        // A member ends its body to reopen the stream or to shut down. On a failure it closes the connection.
+        // A peer ends the body to reopen the stream or to shut down. On failure, it closes the connection instead.
         over(new Reopening());
     }
 
@@ -98,7 +102,7 @@ final class InboundPushStream implements ContentReader.Sink {
         if (cause instanceof CorruptFrameException || cause instanceof FrameTooLargeException) {
             ConnectionLimiter.unusable(request.getConnectionMetaData());
         }
-        // Jetty's messages describe its own state at length. The stack trace still has them.
+        // Omit Jetty's verbose state dump from the message. It remains available in the cause.
         over(
                 cause instanceof IOException
                         ? new PeerUnreachableException("the connection was lost: " + Failures.brief(cause), cause)

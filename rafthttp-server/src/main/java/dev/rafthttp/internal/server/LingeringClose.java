@@ -13,16 +13,15 @@ import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.IO;
 
 /**
- * The rest of a body whose request got a response before its end. It is read and discarded until the sender has sent it
- * all, or has closed the connection, or the time is over. If a connection were closed with unread bytes, it would be
- * reset, and a client that writes its whole body before it reads would lose the response.
+ * Discards the rest of a request body after an early response, until the body ends, the connection closes or a timeout
+ * expires. Closing a connection with unread bytes resets it, so a client that writes its entire body before reading
+ * would lose the response.
  *
- * <p>Holds no thread while nothing arrives. Ends the exchange once, and only on the thread that reads. Jetty
- * itself reads when an exchange ends. If another thread read at that moment, a buffer would return to the pool twice, and
- * two connections would share it.
+ * <p>Reads are non-blocking. The exchange is completed once, and only on the reading thread: Jetty reads when an
+ * exchange completes, and a concurrent read would release a pooled buffer twice, so that two connections share it.
  */
 final class LingeringClose implements ContentReader.Sink {
-    /** With the pause, about what a link of 1 Gbit/s brings. */
+    /** Together with the pause, limits reads to about 1 Gbit/s. */
     static final int PORTION_BYTES = 1 << 20;
 
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
@@ -32,10 +31,10 @@ final class LingeringClose implements ContentReader.Sink {
     private final AtomicBoolean isOver = new AtomicBoolean();
 
     /**
-     * Makes a sink for a body that is being read already. Call after the response was written.
+     * Creates a sink for a body that is already being read. Call after writing the response.
      *
-     * @param connection closed when the time is over, so that the reader fails
-     * @param exchange ended when nothing more is read
+     * @param connection closed on timeout, which fails the reader
+     * @param exchange completed when reading stops
      */
     LingeringClose(Closeable connection, Callback exchange) {
         this.connection = connection;
@@ -43,9 +42,9 @@ final class LingeringClose implements ContentReader.Sink {
     }
 
     /**
-     * Reads a body that has no reader, with pauses. A sender that never stops would otherwise get a whole core.
+     * Starts discarding the body at a limited rate, so that an endless sender cannot saturate a core.
      *
-     * @param timer runs a task after so many nanoseconds
+     * @param timer schedules a task with a delay in nanoseconds
      */
     void readSlowly(Content.Source body, Executor executor, ObjLongConsumer<Runnable> timer) {
         new Portions(body, executor, timer).reader.start();
@@ -83,7 +82,7 @@ final class LingeringClose implements ContentReader.Sink {
         }
     }
 
-    /** Closes the connection, unless the exchange has ended. The reader then fails, and ends it. Any thread. */
+    /** Closes the connection unless the exchange is complete. The reader then fails and completes it. Thread-safe. */
     void giveUp() {
         if (!isOver.get()) {
             IO.close(connection);
@@ -105,7 +104,7 @@ final class LingeringClose implements ContentReader.Sink {
         }
     }
 
-    /** The response has been written. Only the end of the exchange remains to be told. */
+    /** Only completes the exchange, because the response has already been written. */
     @Override
     public void failed(Throwable cause) {
         if (isOver.compareAndSet(false, true)) {

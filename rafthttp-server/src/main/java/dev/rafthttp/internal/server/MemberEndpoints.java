@@ -15,9 +15,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Serves what etcd members ask each other besides Raft, from the configuration and the present peers; etcd's
- * {@code NewPeerHandler}. If an etcd leader gets no {@code /version} from a member, it keeps the cluster at version
- * 3.0. Any thread.
+ * Serves etcd's non-Raft peer endpoints, like etcd's {@code NewPeerHandler}. An etcd leader keeps the cluster at
+ * version 3.0 if a member does not serve {@code /version}. Thread-safe.
  */
 final class MemberEndpoints {
     private final TransportConfig config;
@@ -32,34 +31,36 @@ final class MemberEndpoints {
         this.registry = registry;
     }
 
-    /** {@code GET /raft/probing}: that this member is alive, and its time; as the {@code probing} library's handler. */
+    /**
+     * Serves {@code GET /raft/probing}: liveness and the current time, in the format of Go's {@code probing} library.
+     */
     String probing(HttpServletResponse response) {
-        // WIRE: etcd sends none of these, and ignores them.
+        // WIRE: etcd neither sends nor reads these headers.
         response.setHeader(Protocol.CLUSTER_ID, config.clusterId().toString());
         response.setHeader(Protocol.SERVER_FROM, config.memberId().toString());
         response.setHeader(
                 Protocol.INSTANCE_DIGEST,
                 StreamOrigin.digestOf(registry.instance().toString()));
         response.setContentType("application/json");
-        // WIRE: an Instant prints as RFC 3339, in UTC, which Go's time.Time reads.
+        // WIRE: Instant.toString() is RFC 3339 in UTC, which Go's time.Time can parse.
         return "{\"OK\":true,\"Now\":\"" + environment.scheduler().now() + "\"}\n";
     }
 
     /**
-     * {@code GET /version}. Members agree on the cluster's version through Raft's log, which the transport does not
-     * know. An etcd member that joins refuses a cluster above its own version. The response is therefore the lowest
-     * version that this member accepts of a peer: the cluster's version is at least that.
+     * Serves {@code GET /version}. The actual cluster version is in the Raft log, which the transport cannot read, and
+     * a joining etcd member rejects a cluster newer than itself. The response therefore reports a lower bound: the
+     * minimum supported peer version.
      */
     String version(HttpServletResponse response) {
         response.setContentType("application/json");
-        // WIRE: "storage" is the version of etcd's database file. etcd itself returns "unknown" before it has one.
+        // WIRE: "storage" is the version of etcd's database file. etcd also reports "unknown" until that file exists.
         return "{\"etcdserver\":\"" + environment.announcedVersion() + "\",\"etcdcluster\":\""
                 + ServerVersion.MIN_CLUSTER + "\",\"storage\":\"unknown\"}";
     }
 
     /**
-     * {@code GET /members}: this member and its peers, by ID. Without remotes, which may not be members yet or any
-     * longer.
+     * Serves {@code GET /members}: the local member and its peers, sorted by ID. Remotes may not be members and are
+     * omitted.
      */
     String members(HttpServletResponse response) {
         response.setHeader(Protocol.CLUSTER_ID, config.clusterId().toString());
@@ -74,13 +75,13 @@ final class MemberEndpoints {
     }
 
     private static String json(Member member) {
-        // WIRE: the ID is a decimal number here, and a hexadecimal string in headers.
+        // WIRE: the ID is decimal here, but hexadecimal in headers.
         return "{\"id\":" + Long.toUnsignedString(member.id.value()) + ",\"peerURLs\":"
                 + member.urls.stream().map(url -> '"' + url.toString() + '"').collect(Collectors.joining(",", "[", "]"))
                 + "}";
     }
 
-    /** {@code GET /downgrade/enabled}: this member never takes part in a downgrade. */
+    /** Serves {@code GET /downgrade/enabled}. Downgrades are not supported. */
     String downgradeEnabled(HttpServletResponse response) {
         response.setHeader(Protocol.CLUSTER_ID, config.clusterId().toString());
         response.setContentType("text/plain");

@@ -30,7 +30,7 @@ import java.util.concurrent.RejectedExecutionException;
 import org.eclipse.jetty.server.ConnectionMetaData;
 import org.jspecify.annotations.Nullable;
 
-/** One message that arrives by {@code POST /raft}: collects it, validates it, passes it on, and responds. */
+/** Handles one {@code POST /raft} request: buffers, validates and delivers the message, then responds. */
 final class MessagePost implements ContentReader.Sink {
 
     private final PeerEnvironment environment;
@@ -41,13 +41,13 @@ final class MessagePost implements ContentReader.Sink {
     private final Quota.Charge charge;
     private final BodyBuffer body;
 
-    /** Takes the rest of the body after the post was refused before its end; null before. */
+    /** Discards the rest of the body after an early rejection; null until then. */
     private @Nullable LingeringClose rest;
 
     /**
-     * @param sender the sender of the message, if the headers of the request name it
-     * @param charge closed at the end of the exchange
-     * @param announcedBytes the length of the body; -1 if it is chunked
+     * @param sender the sender, if the request headers identify it
+     * @param charge closed when the exchange ends
+     * @param announcedBytes the Content-Length, or -1 if the body is chunked
      */
     MessagePost(
             PeerEnvironment environment,
@@ -76,8 +76,7 @@ final class MessagePost implements ContentReader.Sink {
         } catch (RefusedException e) {
             refuseEarly(e);
         } catch (MemoryLimitException e) {
-            // Its sender has more posts under way than it may. If it could go on at once, reading them would take all
-            // CPU time.
+            // The sender has too many posts in flight. Throttle it, or reading its retries would saturate the CPU.
             boolean isTooFast = ConnectionLimiter.unusable(connection);
             refuseEarly(outOfMemory(e));
             if (isTooFast) {
@@ -105,7 +104,7 @@ final class MessagePost implements ContentReader.Sink {
         if (rest != null) {
             rest.end();
         } else if (body.size() > ContentReader.TURN_BYTES) {
-            // This may be the selector's thread, and to decode a megabyte of small entries takes tens of milliseconds.
+            // Leave the selector thread: decoding a megabyte of small entries takes tens of milliseconds.
             environment.executor().execute(this::take);
         } else {
             take();
@@ -116,7 +115,7 @@ final class MessagePost implements ContentReader.Sink {
         try {
             Message message = parse();
             CompletionStage<Void> taken = deliver(message);
-            // No thread waits for Raft, and nothing more is read.
+            // Respond asynchronously, so that no thread waits for Raft.
             taken.whenComplete((done, failure) -> {
                 if (failure == null) {
                     taken();
@@ -166,7 +165,7 @@ final class MessagePost implements ContentReader.Sink {
                 throw new RefusedException(
                         Refusal.CHECKSUM_MISMATCH, "its " + encoded.size() + " bytes were altered on their way");
             }
-            // Copied into one array, which the parsed message then references.
+            // Copy the body into one array, which the parsed message aliases.
             charge.reserve(2L * encoded.size());
             encoded = UnsafeByteOperations.unsafeWrap(encoded.toByteArray());
             charge.reserve(

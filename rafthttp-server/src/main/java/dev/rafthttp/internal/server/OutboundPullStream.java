@@ -14,12 +14,12 @@ import org.eclipse.jetty.util.thread.Invocable.InvocationType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One stream of etcd's dialect that a peer has asked for. This member's frames are the body of the response to the peer's
- * {@code GET}; etcd's {@code outgoingConn}.
+ * An outbound stream in etcd's dialect, written as the response body of the peer's {@code GET}. Corresponds to etcd's
+ * {@code outgoingConn}.
  *
- * <p>The lane's writer writes, beneath the servlet's own output, which would copy. Any thread may close the stream.
- * Jetty recycles the response as soon as the request is completed. If a write is under way, the request is therefore
- * completed after its end, and no write begins afterwards.
+ * <p>The lane's writer bypasses the servlet output stream to avoid a copy. Any thread may close the stream. Jetty
+ * recycles the response as soon as the request completes, so completion waits for an in-flight write, and later writes
+ * are rejected.
  */
 final class OutboundPullStream implements StreamSink, Callback {
     private final AsyncContext exchange;
@@ -31,16 +31,16 @@ final class OutboundPullStream implements StreamSink, Callback {
     private enum State {
         IDLE,
         WRITING,
-        /** Closed, but a write is under way, and the connection is not cut yet. The second of both completes the request. */
+        /** Closed, with both a write and the abort pending. Whichever finishes last completes the request. */
         CLOSING,
-        /** The connection is cut, and the end of the write completes the request. */
+        /** The connection is aborted. The pending write completes the request when it finishes. */
         CUT,
         CLOSED
     }
 
     /**
-     * @param response the response, whose headers have been sent
-     * @param cutter breaks the request off; see {@link Exchanges#cutter}
+     * @param response a committed response
+     * @param cutter aborts the request; see {@link Exchanges#cutter}
      */
     OutboundPullStream(AsyncContext exchange, Response response, Runnable cutter) {
         this.exchange = exchange;
@@ -53,7 +53,7 @@ final class OutboundPullStream implements StreamSink, Callback {
         write(false, piece, completion);
     }
 
-    /** Also closes the connection after the last chunk, so that the next stream has one with the present certificates. */
+    /** Writes the last chunk and closes the connection, so that the next stream uses the current certificates. */
     @Override
     public void end() {
         write(true, BufferUtil.EMPTY_BUFFER, new WriteCompletion() {
@@ -78,12 +78,12 @@ final class OutboundPullStream implements StreamSink, Callback {
         try {
             response.write(isLast, piece, this);
         } catch (RuntimeException | Error e) {
-            // Jetty itself has ended the request, because of its connection; or there is no memory for the write.
+            // Jetty has already ended the request after a connection failure, or the write ran out of memory.
             failed(e);
         }
     }
 
-    /** Closes the connection, so that the reader notices at once, even in the middle of a frame; docs/adr/0002. */
+    /** Closes the connection so that the peer notices immediately, even mid-frame. See docs/adr/0002. */
     @Override
     public void close(Throwable cause) {
         State before = state.getAndUpdate(now -> switch (now) {
@@ -95,7 +95,7 @@ final class OutboundPullStream implements StreamSink, Callback {
             try {
                 cutter.run();
             } finally {
-                // Not before, or the reader would see a proper end.
+                // Complete only after the abort, or the peer would see a normal end.
                 if (!state.compareAndSet(State.CLOSING, State.CUT)) {
                     complete();
                 }
@@ -120,9 +120,9 @@ final class OutboundPullStream implements StreamSink, Callback {
     }
 
     /**
-     * Notes that a write has ended.
+     * Marks the current write as finished.
      *
-     * @return its completion; null if the write had ended before
+     * @return its completion, or null if it had already finished
      */
     private @Nullable WriteCompletion written() {
         WriteCompletion written = write.getAndSet(null);

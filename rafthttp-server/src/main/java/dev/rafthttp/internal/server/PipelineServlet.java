@@ -11,12 +11,16 @@ import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 
-/** {@code POST /raft}: takes one message, and responds when Raft has taken it; etcd's {@code pipelineHandler}. */
+/**
+ * Serves {@code POST /raft}, responding once Raft accepts the message. Corresponds to etcd's {@code pipelineHandler}.
+ */
 final class PipelineServlet extends HttpServlet {
     private final transient PeerEnvironment environment;
     private final transient ClusterGuard guard;
 
-    /** Goes on with long bodies. To read does not block, so more threads would only take the cores from the streams. */
+    /**
+     * Continues reading large bodies. Reads never block, so more threads would only compete with the streams for CPU.
+     */
     private final transient Executor readers;
 
     PipelineServlet(PeerEnvironment environment, ClusterGuard guard) {

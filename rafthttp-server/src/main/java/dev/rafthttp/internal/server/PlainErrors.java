@@ -9,13 +9,15 @@ import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
-/** Responds to unknown paths, and to requests that Jetty refuses, with one line of plain text, as Go's server does. */
+/**
+ * An error handler that responds to unknown paths and malformed requests with one line of plain text, like Go's server.
+ */
 public final class PlainErrors implements Request.Handler {
     @Override
     public boolean handle(Request request, Response response, Callback callback) {
         int status = response.getStatus();
         String text = status + " " + HttpStatus.getMessage(status) + "\n";
-        // Jetty's default servlet gives 405 to a POST, where Go's server gives 404 to every method.
+        // Jetty's default servlet returns 405 for a POST, whereas Go's server returns 404 for every method.
         if (status == HttpStatus.NOT_FOUND_404 || status == HttpStatus.METHOD_NOT_ALLOWED_405) {
             Refusal unknown =
                     Refusal.ofUnknownPath(String.valueOf(request.getHttpURI().getPath()));

@@ -15,11 +15,11 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 import org.jspecify.annotations.Nullable;
 
-/** Recognizes the requests that have passed a proxy. */
+/** Detects proxied requests and works around proxy quirks. */
 final class Proxies {
     private Proxies() {}
 
-    /** Proxies name the client, or, as HAProxy and all that speak HTTP/2 do, write the names of headers in lower case. */
+    /** Detects a proxy by forwarding headers, or by lowercase header names as sent by HAProxy and HTTP/2 proxies. */
     static boolean hasPassedOne(HttpFields headers) {
         return headers.contains(HttpHeader.X_FORWARDED_FOR)
                 || headers.contains(HttpHeader.FORWARDED)
@@ -33,16 +33,15 @@ final class Proxies {
     }
 
     /**
-     * WIRE: if HAProxy 2.6 reads {@code 100 Continue} and the headers of a chunked response together, it often ends that response at
-     * once. So what may be HAProxy gets only the 200. Call before the first read of a request that is accepted.
+     * WIRE: HAProxy 2.6 often truncates a chunked response if it reads the headers together with {@code 100 Continue}.
+     * Suppresses the 100 if the client may be HAProxy. Call before the first read of an accepted request.
      */
     static void omitContinueForHaproxy(Request request, Response response) {
         if (request.getConnectionMetaData().getHttpVersion() != HttpVersion.HTTP_1_1
                 || !hasChangedNames(request.getHeaders())) {
             return;
         }
-        // Without 100, Jetty does not keep the connection, and would end the body by closing it, which looks like a
-        // cut.
+        // Without a 100, Jetty would delimit the body by closing the connection, which looks like an abort.
         response.getHeaders().put(HttpHeader.TRANSFER_ENCODING, HttpHeaderValue.CHUNKED);
         request.addHttpStreamWrapper(stream -> new HttpStream.Wrapper(stream) {
             @Override

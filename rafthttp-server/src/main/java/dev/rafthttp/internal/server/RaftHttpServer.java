@@ -31,9 +31,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A Jetty server that serves only {@link RaftServlets}, at any number of addresses. Without an address it does nothing.
+ * A Jetty server that serves {@link RaftServlets} on zero or more addresses.
  *
- * <p>Its own lock guards its state, and is held while the server starts and closes.
+ * <p>State is guarded by this object's monitor.
  */
 public final class RaftHttpServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RaftHttpServer.class);
@@ -41,15 +41,13 @@ public final class RaftHttpServer implements AutoCloseable {
     /** Responses are one line, or eight bytes per acknowledgement. */
     private static final int OUTPUT_BUFFER_BYTES = 4 << 10;
 
-    /** How long a connection for posts may stay open unused. */
+    /** Minimum idle timeout of a connection. */
     private static final long IDLE_MILLIS = 30_000;
 
-    /**
-     * The idle timeout is at least this many times the stream timeout. A stream in use is never silent for that long.
-     */
+    /** Minimum ratio of the idle timeout to the stream timeout, so that Jetty never closes a live stream. */
     private static final int IDLE_STREAM_TIMEOUTS = 4;
 
-    /** WIRE: members do not name their cluster when they ask for these. */
+    /** WIRE: members send no cluster ID to these paths. */
     private static final Set<String> ANONYMOUS_PATHS = Set.of(
             Protocol.PROBING_PATH, Protocol.VERSION_PATH, Protocol.MEMBERS_PATH, Protocol.DOWNGRADE_ENABLED_PATH);
 
@@ -69,10 +67,10 @@ public final class RaftHttpServer implements AutoCloseable {
     private List<URI> urls = List.of();
 
     /**
-     * Makes a server; it listens nowhere before {@link #bind}.
+     * Creates an unbound server.
      *
      * @param runtime must be running from {@link #start} to {@link #close}
-     * @param addresses where to listen; port 0 takes a free one
+     * @param addresses the listen addresses; port 0 selects an ephemeral port
      */
     public RaftHttpServer(
             TransportRuntime runtime, EventLoop loop, RaftServlets servlets, List<InetSocketAddress> addresses) {
@@ -95,9 +93,9 @@ public final class RaftHttpServer implements AutoCloseable {
     }
 
     /**
-     * Binds every address, and handles no request yet: connections wait until {@link #start}.
+     * Binds all addresses. Connections wait in the backlog until {@link #start}.
      *
-     * @throws UncheckedIOException if an address cannot be bound. Then no address stays bound
+     * @throws UncheckedIOException if an address cannot be bound, in which case all addresses are released
      */
     public synchronized void bind() {
         if (addresses.isEmpty()) {
@@ -119,7 +117,7 @@ public final class RaftHttpServer implements AutoCloseable {
         bound = List.copyOf(taken);
     }
 
-    /** Begins to handle requests at the addresses that are bound. The thread pool must be running. */
+    /** Starts handling requests on the bound addresses. The thread pool must be running. */
     public synchronized void start() {
         Server server = jetty;
         if (server == null) {
@@ -166,7 +164,7 @@ public final class RaftHttpServer implements AutoCloseable {
             String host = address.getHostString();
             EventLoopConnector connector = connectors.open(server, loop, host, address.getPort());
             server.addConnector(connector);
-            // URI's constructor for parts would refuse some hosts that peers may have, by RFC 2396.
+            // The multi-argument URI constructor follows RFC 2396 and would reject some valid peer host names.
             return URI.create(connectors.scheme() + "://" + (host.indexOf(':') < 0 ? host : "[" + host + "]") + ":"
                     + connector.getLocalPort());
         } catch (IOException e) {
@@ -176,7 +174,7 @@ public final class RaftHttpServer implements AutoCloseable {
         }
     }
 
-    /** Where the server listens, with the ports that were taken. Empty before the start and after the close. */
+    /** Returns the listen URLs with the bound ports, or an empty list if the server is not running. */
     public synchronized List<URI> urls() {
         return urls;
     }
@@ -186,27 +184,27 @@ public final class RaftHttpServer implements AutoCloseable {
         return bound;
     }
 
-    /** How many connections were closed because of {@link TransportConfig#access}, by reason. */
+    /** Returns the number of connections closed by {@link TransportConfig#access}, by reason. */
     public SortedMap<String, Long> refusedConnections() {
         return connectors.refused();
     }
 
-    /** How many responses had a status of 400 or above, by status. */
+    /** Returns the number of responses with a status of 400 or above, by status. */
     public SortedMap<Integer, Long> refusedRequests() {
         return connectors.refusedRequests();
     }
 
-    /** The loop's thread, by a description; none unless the server runs. */
+    /** Returns the event loop by name, or an empty map if the server is not running. */
     public Map<String, Executor> selectors() {
         return jetty == null ? Map.of() : Map.of("event loop", loop);
     }
 
-    /** How many connections of peers are open now. */
+    /** Returns the number of open connections. */
     int connections() {
         return connectors.connections();
     }
 
-    /** Closes every connection, within the configured time. Later calls do nothing. */
+    /** Closes all connections within the close timeout. Idempotent. */
     @Override
     public void close() {
         close(ownDeadline());
@@ -217,9 +215,9 @@ public final class RaftHttpServer implements AutoCloseable {
     }
 
     /**
-     * Closes every connection, within a part of the deadline. Later calls do nothing.
+     * Closes all connections. Idempotent.
      *
-     * @param deadline shared with the other parts of the transport
+     * @param deadline shared with the transport's other components
      */
     public void close(CloseDeadline deadline) {
         Server running;
@@ -228,9 +226,9 @@ public final class RaftHttpServer implements AutoCloseable {
             jetty = null;
             urls = List.of();
         }
-        // Without the lock, because stopping calls the user's code and waits for it.
+        // Stop outside the lock, because stopping waits for application callbacks.
         if (running != null) {
-            // At most half of what is left, so that a Raft that holds a post leaves time to the other parts.
+            // Wait at most half the remaining time, so that a blocked post leaves time for the other components.
             responses.await(deadline.leftMillis() / 2);
             stop(running, deadline);
         }
@@ -240,7 +238,7 @@ public final class RaftHttpServer implements AutoCloseable {
         deadline.stop(
                 "rafthttp-" + config.memberId() + "-stop", "the server of member " + config.memberId(), server::stop);
         for (Connector connector : server.getConnectors()) {
-            // Stopping a server that never started does not close the connectors that were opened for it.
+            // Stopping a server that never started does not close its bound connectors.
             ((EventLoopConnector) connector).unbind();
         }
     }

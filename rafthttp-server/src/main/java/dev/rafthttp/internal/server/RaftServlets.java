@@ -16,12 +16,11 @@ import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
 import org.eclipse.jetty.ee11.servlet.ServletHolder;
 
 /**
- * Everything that a member serves to its peers, as servlets to be mounted into a Jetty server: {@code /raft},
- * {@code /raft/stream/…}, {@code /raft/snapshot} and {@code /raft/probing}; and {@code /version}, {@code /members} and
- * {@code /downgrade/enabled}, for which etcd members ask.
+ * The servlets for all peer endpoints: {@code /raft}, {@code /raft/stream/…}, {@code /raft/snapshot} and {@code
+ * /raft/probing}, plus etcd's {@code /version}, {@code /members} and {@code /downgrade/enabled}.
  *
- * <p>The servlets hold no thread and no timer while there is no request, and need not be closed: streams are closed
- * with the peers of the registry, and with the server.
+ * <p>Idle servlets hold no threads or timers and need not be closed. Streams are closed with their peer or with the
+ * server.
  */
 public final class RaftServlets {
     private final ClusterGuard guard;
@@ -33,10 +32,10 @@ public final class RaftServlets {
     private final LogLimiter errors;
 
     /**
-     * @param environment what the peers in the registry share
+     * @param environment the services shared by all peers
      * @param registry the peers whose streams and posts are accepted
-     * @param uploads started and closed by the caller; empty if snapshots with data are rejected
-     * @param tls the files by which the certificates of clients are checked; empty if there is no TLS
+     * @param uploads started and closed by the caller; empty to reject snapshots with data
+     * @param tls the files used to verify client certificates; empty without TLS
      */
     public RaftServlets(
             PeerEnvironment environment, PeerRegistry registry, Optional<Uploads> uploads, Optional<TlsReloader> tls) {
@@ -56,9 +55,9 @@ public final class RaftServlets {
     /**
      * Mounts the servlets.
      *
-     * @param context at the root of its server, because peers expect {@code /raft} there. The server's idle timeout
-     *     must be longer than the configured stream timeout, or the server cuts streams. Filters before the servlets
-     *     must support asynchronous requests, and must not wrap the request or the response
+     * @param context a context at the root path, where peers expect {@code /raft}. The server's idle timeout must
+     *     exceed the stream timeout. Filters must support asynchronous requests, and must not wrap the request or
+     *     response
      */
     public void addTo(ServletContextHandler context) {
         mount(context, pipeline, Protocol.PIPELINE_PATH);

@@ -12,23 +12,23 @@ import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 
-/** A response that {@link ReplayGuard} can send again. {@link Exchanges} records it just before it is written. */
+/** A response that {@link ReplayGuard} can replay. {@link Exchanges} records it just before writing it. */
 record RecordedResponse(int status, HttpFields headers, ByteString body) {
     private static final String ATTRIBUTE = RecordedResponse.class.getName();
 
-    /** Bounds the history's memory. A member's own responses are one line. */
+    /** Bounds the history's memory use. Locally generated responses are a single line. */
     private static final int MAX_BODY_BYTES = 1024;
 
     private record Recording(CompletableFuture<Optional<RecordedResponse>> result) {}
 
-    /** @param result completes with the response to the request; empty if there was none, or it was too large */
+    /** @param result completed with the response, or with empty if there was none or it was too large */
     static void startRecording(HttpServletRequest request, CompletableFuture<Optional<RecordedResponse>> result) {
         request.setAttribute(ATTRIBUTE, new Recording(result));
         Request.addCompletionListener(
                 ServletContextRequest.getServletContextRequest(request), failure -> result.complete(Optional.empty()));
     }
 
-    /** Records the response of an exchange, if it is being recorded. Only the first call counts. */
+    /** Records the response if recording was started for this exchange. Only the first call has an effect. */
     static void record(AsyncContext exchange, ByteBuffer body) {
         if (exchange.getRequest().getAttribute(ATTRIBUTE) instanceof Recording recording
                 && !recording.result.isDone()) {
@@ -50,7 +50,7 @@ record RecordedResponse(int status, HttpFields headers, ByteString body) {
         }
     }
 
-    /** Writes this response; {@code then} is as in {@link Exchanges#respond}. */
+    /** Writes this response like {@link Exchanges#respond}. */
     void replay(AsyncContext exchange, Runnable then) {
         Response response = Exchanges.response(exchange);
         response.setStatus(status);

@@ -14,11 +14,11 @@ import org.eclipse.jetty.server.ConnectionMetaData;
 import org.eclipse.jetty.util.Callback;
 
 /**
- * Lets a sender see that its request was refused, by reading the rest of the body; {@link LingeringClose} says why. The request is
- * broken off if the body has not ended when the time is over.
+ * Drains the body of a rejected request so that the sender receives the response; see {@link LingeringClose}. Aborts
+ * the request if the body does not end in time.
  */
 final class RefusedBody {
-    /** Go's server waits for the same time, its {@code rstAvoidanceDelay}. */
+    /** Matches {@code rstAvoidanceDelay} in Go's HTTP server. */
     private static final long LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final PeerEnvironment environment;
@@ -29,18 +29,18 @@ final class RefusedBody {
         this.guard = guard;
     }
 
-    /** Refuses a post whose body has no reader yet, and then reads the body. */
+    /** Rejects a post and then discards its unread body. */
     void refusePost(HttpServletRequest request, RefusedException refused) {
         discard(request, (exchange, then) -> guard.refuse(exchange, refused, then));
     }
 
-    /** Responds to a post whose body has no reader yet, and then discards the body. */
+    /** Responds to a post and then discards its unread body. */
     void discard(HttpServletRequest request, BiConsumer<AsyncContext, Runnable> responder) {
         Content.Source body = Exchanges.body(request);
         respond(request, responder, rest -> new ContentReader(body, environment.executor(), rest).start());
     }
 
-    /** As {@link #refusePost}, but reads with pauses: a stream never ends in time, however fast it is read. */
+    /** Like {@link #refusePost}, but throttles reads, because a stream body never ends. */
     void refuseStream(HttpServletRequest request, RefusedException refused) {
         Content.Source body = Exchanges.body(request);
         respond(
@@ -53,7 +53,7 @@ final class RefusedBody {
             HttpServletRequest request, BiConsumer<AsyncContext, Runnable> responder, Consumer<LingeringClose> read) {
         AsyncContext exchange = Exchanges.open(request);
         if (request.getHeader("Expect") != null) {
-            // Its sender waits for 100 Continue, and sends no body.
+            // The sender is waiting for 100 Continue and will not send a body.
             responder.accept(exchange, () -> Exchanges.complete(exchange));
             return;
         }
@@ -63,9 +63,9 @@ final class RefusedBody {
     }
 
     /**
-     * Makes a sink for the rest of a body.
+     * Creates a sink that discards the rest of a body.
      *
-     * @param ended run when nothing more is read
+     * @param ended run when reading stops
      */
     static LingeringClose linger(AsyncContext exchange, Scheduler scheduler, Runnable ended) {
         ConnectionMetaData connection = Exchanges.metaData((HttpServletRequest) exchange.getRequest());
@@ -73,7 +73,7 @@ final class RefusedBody {
         LingeringClose body = new LingeringClose(
                 () -> {
                     cut.run();
-                    // To read for half a second may have taken as much of a core.
+                    // Penalize the sender, because draining may have used half a second of CPU time.
                     ConnectionLimiter.unusable(connection);
                 },
                 Callback.from(ended));

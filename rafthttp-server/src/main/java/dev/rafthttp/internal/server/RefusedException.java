@@ -14,12 +14,12 @@ import java.util.Optional;
 import org.eclipse.jetty.http.HttpStatus;
 import org.jspecify.annotations.Nullable;
 
-/** A request is refused. The message is for this member's log; the sender gets the {@link #body}. */
+/** Signals that a request is rejected. The message is logged locally, and the {@link #body} is sent to the client. */
 final class RefusedException extends Exception {
     private final Refusal refusal;
     private final String body;
 
-    /** Another member's refusal, which a relay passes on as it is. */
+    /** The next hop's rejection, which a relay forwards unchanged. */
     private final @Nullable RefusalResponse passedOn;
 
     RefusedException(Refusal refusal, String detail) {
@@ -36,7 +36,7 @@ final class RefusedException extends Exception {
         this.passedOn = null;
     }
 
-    /** @param why is sent too, in parentheses, on one line */
+    /** @param why appended to the response body in parentheses */
     RefusedException(Refusal refusal, String detail, String why) {
         super(LogText.oneLine(detail));
         this.refusal = refusal;
@@ -44,7 +44,7 @@ final class RefusedException extends Exception {
         this.passedOn = null;
     }
 
-    /** @param why is sent too, in parentheses, on one line */
+    /** @param why appended to the response body in parentheses */
     RefusedException(Refusal refusal, String detail, String why, Throwable cause) {
         super(LogText.oneLine(detail), cause);
         this.refusal = refusal;
@@ -53,8 +53,8 @@ final class RefusedException extends Exception {
     }
 
     /**
-     * @param refusal what the response means
-     * @param reply is passed on
+     * @param refusal the classification of the response
+     * @param reply the response to forward
      */
     private RefusedException(Refusal refusal, RefusalResponse reply, RaftTransportException cause) {
         super(LogText.oneLine(cause.getMessage()), cause);
@@ -63,13 +63,15 @@ final class RefusedException extends Exception {
         this.passedOn = reply;
     }
 
-    /** What a relay responds when its next hop has not taken a request: the same as the next hop, if that is safe. */
+    /**
+     * Returns a relay's rejection for a request that failed at the next hop. Forwards the next hop's response if safe.
+     */
     static RefusedException ofNextHop(Refusal.Asked asked, RaftTransportException cause) {
         Refusal refusal = Refusal.of(asked, cause).orElse(Refusal.PEER_UNREACHABLE);
         if (!(cause.getCause() instanceof RefusalResponse reply)) {
             return new RefusedException(refusal, cause.getMessage(), cause);
         }
-        // WIRE: etcd takes any 403 or 410 for its removal, and any success for its peer's.
+        // WIRE: etcd treats any 403 or 410 as its own removal, and any 2xx as acceptance by its peer.
         boolean wouldMislead = HttpStatus.isSuccess(reply.status())
                 || (Refusal.mayMeanRemoval(reply.status()) && !(cause instanceof RemovedMemberException));
         if (!wouldMislead) {
@@ -80,7 +82,7 @@ final class RefusedException extends Exception {
         return new RefusedException(Refusal.NOT_A_MEMBER, cause.getMessage(), why, cause);
     }
 
-    /** The response to a post that a relay has failed to forward; empty if the next hop has not responded. */
+    /** Returns the rejection for a post that a relay failed to forward, or empty if the next hop did not respond. */
     static Optional<RefusedException> ofForwardedPost(Throwable failure) {
         return Failures.cause(failure) instanceof RaftTransportException cause
                         && cause.getCause() instanceof RefusalResponse
@@ -96,26 +98,24 @@ final class RefusedException extends Exception {
         return refusal;
     }
 
-    /** Whether a relay only reports that its next hop has rejected the request, or is down. */
+    /** Returns whether the cause is a rejection by, or an outage of, a relay's next hop. */
     boolean isOfNextHop() {
         return passedOn != null || refusal == Refusal.PEER_UNREACHABLE || refusal == Refusal.NOT_A_MEMBER;
     }
 
-    /** The HTTP status for the sender. */
     int status() {
         return passedOn == null ? refusal.status() : passedOn.status();
     }
 
-    /** The text for the sender, on one line. */
+    /** Returns the response body as a single line. */
     String body() {
         return body;
     }
 
     /**
-     * Responds as the other member did, or in the form of Go's {@code http.Error}: one line of plain text, which browsers do
-     * not interpret.
+     * Writes the forwarded response, or one line of plain text like Go's {@code http.Error}.
      *
-     * @param then as in {@link Exchanges#respond}
+     * @param then run when the write succeeds or fails
      */
     void respond(AsyncContext exchange, Runnable then) {
         HttpServletResponse response = (HttpServletResponse) exchange.getResponse();
@@ -125,10 +125,10 @@ final class RefusedException extends Exception {
             response.setHeader("X-Content-Type-Options", "nosniff");
             Exchanges.respond(exchange, body + "\n", then);
         } else {
-            // Only a stream needs it, and the refusal is passed on as it came.
+            // Only streams need this header, and the rejection must be forwarded unchanged.
             response.setHeader(Protocol.ACCEL_BUFFERING, null);
             if (passedOn.header(Protocol.CLUSTER_ID) == null && !response.containsHeader(Protocol.SERVER_VERSION)) {
-                // A post, whose sender must not mistake a proxy's response for the member's.
+                // The sender of a post must not mistake a proxy's response for the member's.
                 response.setHeader(Protocol.CLUSTER_ID, null);
             }
             passedOn.headers().forEach((name, values) -> {
@@ -136,7 +136,7 @@ final class RefusedException extends Exception {
                     response.setHeader(name, values.get(0));
                     values.stream().skip(1).forEach(value -> response.addHeader(name, value));
                 } else if (ServerVersion.isWellFormed(values.get(0))) {
-                    // WIRE: etcd reads the version before the status, and a malformed one ends its process.
+                    // WIRE: etcd parses the version before checking the status, and crashes on a malformed one.
                     response.setHeader(name, ServerVersion.withoutPrefix(values.get(0)));
                 }
             });

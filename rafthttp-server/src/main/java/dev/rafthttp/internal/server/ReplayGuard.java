@@ -16,8 +16,9 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
 /**
- * Passes each numbered request to its servlet at most once. A repeat gets the response to the original, as soon as that
- * exists. The check precedes everything but authentication, so a rejection is as final as a success. Any thread.
+ * Passes each request with a sequence number to its servlet at most once. A duplicate receives the original response as
+ * soon as it is available. Only authentication precedes this check, so rejections are as final as successes.
+ * Thread-safe.
  */
 final class ReplayGuard extends HttpServlet {
     private static final Pattern SEQUENCE = Pattern.compile("\\d{1,18}");

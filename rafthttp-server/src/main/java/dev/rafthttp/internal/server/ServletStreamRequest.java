@@ -27,7 +27,7 @@ import org.eclipse.jetty.server.ConnectionMetaData;
 import org.eclipse.jetty.server.Request;
 import org.jspecify.annotations.Nullable;
 
-/** A request for a stream, from a peer that has passed all checks, until it is accepted or refused. Any thread. */
+/** A validated stream request that is waiting to be accepted or rejected. Thread-safe. */
 final class ServletStreamRequest implements StreamRequest {
 
     private final PeerEnvironment environment;
@@ -37,7 +37,7 @@ final class ServletStreamRequest implements StreamRequest {
     private final StreamType type;
     private final Direction direction;
 
-    /** Null unless the stream comes as a series of finite posts, of which this request is the first. */
+    /** The stream ID if this request is the first batch of a stream; otherwise null. */
     private final @Nullable String batchesId;
 
     private final ServletContextRequest core;
@@ -83,14 +83,14 @@ final class ServletStreamRequest implements StreamRequest {
                 acceptPull();
             }
         } catch (RuntimeException | Error e) {
-            // The caller logs it. The peer must not wait for a stream that nobody writes.
+            // Abort so that the peer does not wait on a dead stream. The caller logs the exception.
             cutter.run();
             Exchanges.complete(exchange);
             throw e;
         }
     }
 
-    /** The request's body carries the peer's messages. */
+    /** Accepts a stream whose request body carries the peer's messages. */
     private void acceptPush() {
         StreamConnection stream = new StreamConnection(cutter, connection.getRemoteSocketAddress(), type, peer);
         Extensions extensions = extensions();
@@ -116,13 +116,13 @@ final class ServletStreamRequest implements StreamRequest {
             guard.closeWhenUntrusted(peer, connection, over, receiver::close);
             new InboundPushStream(exchange, core, stream, receiver, environment).open();
         } catch (Error e) {
-            // The peer's stream before this one was closed already. This one is counted and logged as any that ends.
+            // The previous stream is already closed. Close this one normally, so that it is counted and logged.
             receiver.close(e);
             Exchanges.complete(exchange);
         }
     }
 
-    /** Later posts carry the peer's messages. Each is checked as this one was. */
+    /** Accepts a stream whose messages arrive in subsequent posts, each of which is validated like this one. */
     private void acceptBatches(String id) {
         try {
             Extensions extensions = extensions();
@@ -140,7 +140,7 @@ final class ServletStreamRequest implements StreamRequest {
         return extensions(environment.config(), core);
     }
 
-    /** The extensions that this member selects from those that a request offers. */
+    /** Selects the extensions to use from those that the request offers. */
     static Extensions extensions(TransportConfig config, Request request) {
         return Extensions.pick(
                 config,
@@ -154,16 +154,16 @@ final class ServletStreamRequest implements StreamRequest {
         peer.ownLimits().writeTo(response::setHeader, extensions);
     }
 
-    /** The response's body carries this member's messages. */
+    /** Accepts a stream whose response body carries the local member's messages. */
     private void acceptPull() {
-        // A relay may have learned the version since the peer asked.
+        // A relay may have learned the version since the request arrived.
         response()
                 .setHeader(
                         Protocol.SERVER_VERSION, environment.announcedVersion().toString());
         peer.limitsAnnounced(StreamLimits.parse(core.getHeaders()::get));
         OutboundPullStream sink = new OutboundPullStream(exchange, Exchanges.response(exchange), cutter);
-        // WIRE: the peer waits for the headers, which must not wait for the first frame. If they cannot be written, the
-        // stream's first write fails too, and closes it in the usual way.
+        // WIRE: the peer waits for the headers, so flush them before the first frame. If that fails, the first write
+        // also fails and closes the stream.
         Exchanges.commit(exchange, () -> {
             guard.closeWhenUntrusted(peer, connection, over, peer.attach(type, sink, false)::close);
         });

@@ -17,11 +17,11 @@ import java.util.Arrays;
 import java.util.function.LongConsumer;
 
 /**
- * The body of a {@code POST /raft/snapshot}: {@code u64 length, Message}, then the snapshot data. A user of this stream
- * reads the snapshot data. One thread at a time.
+ * The body of a {@code POST /raft/snapshot}: {@code u64 length, Message}, followed by the snapshot data. Not
+ * thread-safe.
  */
 final class SnapshotBody extends InputStream {
-    /** The first size of the array for a message. */
+    /** Initial capacity of the message buffer. */
     private static final int FIRST_BYTES = 64 << 10;
 
     private final InputStream in;
@@ -35,9 +35,9 @@ final class SnapshotBody extends InputStream {
     }
 
     /**
-     * Reads the message. Call before the snapshot data is read.
+     * Reads the message. Call before reading the snapshot data.
      *
-     * @param charge pays for the message, until it is closed
+     * @param charge accounts for the message's memory until closed
      */
     Message readMessage(int limit, Quota.Charge charge) throws RefusedException {
         try {
@@ -70,14 +70,14 @@ final class SnapshotBody extends InputStream {
         return read;
     }
 
-    /** The array grows with the bytes that arrive, not with the announced length. */
+    /** Grows the array as bytes arrive instead of trusting the declared length. */
     private byte[] readGrowing(int length, Quota.Charge charge) throws IOException {
         byte[] read = {};
         int count = 0;
         while (count < length) {
             if (count == read.length) {
                 int capacity = (int) Math.min(length, Math.max(FIRST_BYTES, 2L * count));
-                // While the array is copied, its bytes exist twice.
+                // Both arrays are live during the copy.
                 charge.reserve((long) capacity + count);
                 read = Arrays.copyOf(read, capacity);
             }
@@ -91,17 +91,17 @@ final class SnapshotBody extends InputStream {
     }
 
     private EOFException endsEarly() {
-        // WIRE: Go's words.
+        // WIRE: matches Go's error strings.
         return new EOFException(bytes == 0 ? "EOF" : "unexpected EOF");
     }
 
-    /** Tells of the bytes that have been read, and of all that follow. */
+    /** Reports the bytes read so far, and all later reads, to the listener. */
     void reportTo(LongConsumer listener) {
         progress = listener;
         listener.accept(bytes);
     }
 
-    /** How many bytes of the message and the snapshot data were read. */
+    /** Returns the number of bytes read, including the message. */
     long bytes() {
         return bytes;
     }

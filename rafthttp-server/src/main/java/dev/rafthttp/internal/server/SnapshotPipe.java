@@ -9,8 +9,8 @@ import org.eclipse.jetty.util.BufferUtil;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hands the data of a posted snapshot to the transport that forwards it, one piece at a time. Only the servlet's thread
- * reads the request, so no read can outlast the exchange. The other side never blocks. Guarded by its own lock.
+ * Passes posted snapshot data to the forwarding transport, one buffer at a time. Only the servlet thread reads the
+ * request, so no read can outlive the exchange. The consumer never blocks. State is guarded by this object's monitor.
  */
 final class SnapshotPipe implements SnapshotSource {
     private static final int PIECE_BYTES = 64 << 10;
@@ -27,7 +27,7 @@ final class SnapshotPipe implements SnapshotSource {
         this.size = size;
     }
 
-    /** Copies the body until it ends or fails, or the pipe is closed. Blocks. The reader learns of a failure. */
+    /** Copies the body, blocking until it ends or fails or the pipe is closed. Failures propagate to the consumer. */
     void fillFrom(InputStream body) {
         byte[] buffer = new byte[PIECE_BYTES];
         try {

@@ -34,9 +34,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * {@code POST /raft/snapshot}: takes one message with its data, and responds when the snapshot data is stored and Raft
- * has taken the message; etcd's {@code snapshotHandler}. Holds a thread while the snapshot data arrives, and none while
- * Raft takes the message.
+ * Serves {@code POST /raft/snapshot}, responding once the data is stored and Raft accepts the message. Corresponds to
+ * etcd's {@code snapshotHandler}. Blocks a thread while reading the data, but not while waiting for Raft.
  */
 final class SnapshotServlet extends HttpServlet {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotServlet.class);
@@ -83,7 +82,7 @@ final class SnapshotServlet extends HttpServlet {
         }
     }
 
-    /** Takes the snapshot data, and gives the message to Raft. */
+    /** Stores the snapshot data and delivers the message to Raft. */
     private CompletionStage<Void> receive(HttpServletRequest request, Optional<Peer> sender)
             throws RefusedException, IOException {
         Optional<MemberId> peer = sender.map(Peer::id);
@@ -151,7 +150,7 @@ final class SnapshotServlet extends HttpServlet {
         StagedSnapshot staged = uploads.orElseThrow().stage();
         try {
             write(body, snapshot.peer(), staged);
-            // The sender may have been removed, or have moved, while its data arrived.
+            // Recheck, because the sender may have been removed or updated while the data was read.
             guard.checkSnapshot(snapshot.message(), sender, request);
             if (peer.inbox().epoch() != epoch) {
                 throw new RefusedException(Refusal.NODE_DETACHED, "the snapshot was sent to its previous process");
@@ -163,7 +162,7 @@ final class SnapshotServlet extends HttpServlet {
         }
     }
 
-    /** Returns when the data has passed, or is no longer wanted. */
+    /** Blocks until the data has been forwarded or the forwarder stops reading. */
     private static CompletionStage<Void> forward(
             PostForwarder forwarder, Envelope snapshot, SnapshotBody body, long contentLength) throws RefusedException {
         SnapshotPipe data =

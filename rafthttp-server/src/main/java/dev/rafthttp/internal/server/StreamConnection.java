@@ -10,10 +10,10 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connection of one stream from a peer, while the stream is open.
+ * The connection of an open inbound stream.
  *
- * <p>A stream is ended by closing its connection. The sender then notices at once, and the reader that waits for bytes
- * fails. If the request were completed instead, the sender would see a proper end; docs/adr/0002.
+ * <p>Closing the stream closes the connection, which notifies the sender immediately and fails a pending read.
+ * Completing the request instead would look like a normal end to the sender. See docs/adr/0002.
  */
 final class StreamConnection implements InboundStream {
 
@@ -23,10 +23,7 @@ final class StreamConnection implements InboundStream {
     private final Peer peer;
     private final AtomicReference<State> state = new AtomicReference<>(State.OPEN);
 
-    /**
-     * Set by the first of two: the thread that closes, and the reader that has finished. The second completes the
-     * request.
-     */
+    /** Set by the closing thread or the reader, whichever finishes first. The other one completes the request. */
     private final AtomicBoolean firstIsThere = new AtomicBoolean();
 
     private volatile Runnable completion = () -> {};
@@ -35,11 +32,11 @@ final class StreamConnection implements InboundStream {
     private enum State {
         OPEN,
         CLOSED,
-        /** The stream has ended. The connection is Jetty's again, and may carry another request. */
+        /** The stream has ended, and Jetty may reuse the connection. */
         RELEASED
     }
 
-    /** @param cutter breaks the request off; see {@link Exchanges#cutter} */
+    /** @param cutter aborts the request; see {@link Exchanges#cutter} */
     StreamConnection(Runnable cutter, SocketAddress address, StreamType type, Peer peer) {
         this.cutter = cutter;
         this.address = address;
@@ -79,15 +76,14 @@ final class StreamConnection implements InboundStream {
         }
     }
 
-    /** Leaves the connection to Jetty, unless it was closed. Later calls of {@link #close} then do nothing. */
+    /** Returns the connection to Jetty unless it is closed. Subsequent calls to {@link #close} have no effect. */
     void release() {
         state.compareAndSet(State.OPEN, State.RELEASED);
     }
 
     /**
-     * Completes the request. If another thread is closing the connection, that thread completes the request afterwards;
-     * otherwise the sender could see a proper end. The reader calls this once, after {@link #close} or
-     * {@link #release}.
+     * Completes the request, or defers that to a thread that is still closing the connection so that the sender cannot
+     * see a normal end. The reader calls this once, after {@link #close} or {@link #release}.
      */
     void complete(Runnable complete) {
         if (state.get() == State.RELEASED) {

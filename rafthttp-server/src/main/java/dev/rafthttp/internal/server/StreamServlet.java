@@ -28,21 +28,18 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * {@code /raft/stream} and below: accepts or refuses the streams that peers open, in either dialect; etcd's
- * {@code streamHandler}.
- */
+/** Serves stream requests of both dialects under {@code /raft/stream}. Corresponds to etcd's {@code streamHandler}. */
 final class StreamServlet extends HttpServlet {
 
     private static final Logger LOG = LoggerFactory.getLogger(StreamServlet.class);
-    /** WIRE: as in etcd, the part before the last slash names the stream, the part after it the member that asks. */
+    /** WIRE: as in etcd, the last path segment is the sender's ID, and the prefix identifies the stream type. */
     private static final Pattern PULL_PATH =
             Pattern.compile("(" + Protocol.PULL_MSGAPP_PATH + "|" + Protocol.PULL_MESSAGE_PATH + ")/([^/]*)");
 
     private final transient PeerEnvironment environment;
     private final transient ClusterGuard guard;
 
-    /** What a request asks for: which stream, and the ID of the sender, which each dialect puts in another place. */
+    /** The requested stream and the sender's ID, which comes from the path or a header depending on the dialect. */
     private record StreamSpec(
             StreamType type, Direction direction, @Nullable String from) {
         Dialect dialect() {
@@ -106,7 +103,7 @@ final class StreamServlet extends HttpServlet {
         }
     }
 
-    /** Gives a batch to its stream. Returns false if it is the first of a new one. */
+    /** Passes a batch to its stream. Returns false if the batch opens a new stream. */
     private boolean continues(
             Peer peer,
             StreamType type,

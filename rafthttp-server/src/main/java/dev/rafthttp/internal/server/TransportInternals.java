@@ -6,9 +6,9 @@ import dev.rafthttp.internal.peer.PeerRegistry;
 import dev.rafthttp.internal.relay.StreamControl;
 import java.util.UUID;
 
-/** The parts of a transport that the relay puts behind its own frontend. */
+/** Exposes the transport components that the relay mounts in its own server. */
 public interface TransportInternals extends StreamControl {
-    /** The parts of a transport that {@code JettyRaftTransport.Builder} has built. */
+    /** Returns the internals of a transport built by {@code JettyRaftTransport.Builder}. */
     static TransportInternals of(RaftTransport transport) {
         return (TransportInternals) transport;
     }
@@ -17,6 +17,6 @@ public interface TransportInternals extends StreamControl {
 
     RaftServlets servlets();
 
-    /** As {@link PeerRegistry#instance}. */
+    /** Returns {@link PeerRegistry#instance}. */
     UUID instance();
 }

@@ -31,14 +31,12 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * {@code /raft/snapshot/uploads}: the requests of resumable uploads, between HTTP and {@link Uploads}. Holds no thread.
- */
+/** Serves {@code /raft/snapshot/uploads} by translating HTTP requests into calls to {@link Uploads}. Non-blocking. */
 final class UploadServlet extends HttpServlet {
     private static final long serialVersionUID = 1;
     private static final Logger LOG = LoggerFactory.getLogger(UploadServlet.class);
 
-    /** WIRE: a sender recognizes these only by their exact words. */
+    /** WIRE: senders match these response bodies exactly, so no cause may be appended. */
     private static final Set<Refusal> WITHOUT_CAUSE = EnumSet.of(
             Refusal.POST_FROM_REMOVED_MEMBER,
             Refusal.INCOMPATIBLE_VERSION,
@@ -122,7 +120,7 @@ final class UploadServlet extends HttpServlet {
             throw refusalOf(new Refused(Refusal.INVALID_UPLOAD, String.valueOf(e.getMessage())));
         }
         BodyBuffer.checkLength(request.getContentLengthLong(), limit);
-        // A proxy may pass a body on in chunks, without its length.
+        // A proxy may forward the body chunked, without a Content-Length.
         int capacity = request.getContentLengthLong() < 0 ? limit : request.getContentLength();
         Quota.Charge charge = guard.uploadCharge(sender);
         try {
@@ -174,7 +172,7 @@ final class UploadServlet extends HttpServlet {
             }
             Exchanges.complete(exchange);
         } catch (RuntimeException e) {
-            // The upload goes on when a request that waited has been given up.
+            // The request was aborted while waiting. The upload itself continues.
             LOG.debug("Jetty has completed the request itself, because of its connection", e);
         }
     }

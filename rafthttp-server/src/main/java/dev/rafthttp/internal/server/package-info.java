@@ -1,4 +1,4 @@
-/** The servlets, and the server that runs them. */
+/** The peer servlets and their embedded server. */
 @NullMarked
 package dev.rafthttp.internal.server;
 

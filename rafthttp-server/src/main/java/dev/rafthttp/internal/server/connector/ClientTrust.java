@@ -16,9 +16,9 @@ import org.eclipse.jetty.server.SslConnectionFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Enforces the TLS settings on an incoming connection: before its first request, and again when the files have changed.
- * The handshake alone is not enough. One that resumes a session checks nothing, and an application's own server has its
- * own rules, or no TLS at all. Any thread.
+ * Enforces the TLS settings on an incoming connection before its first request, and again after the TLS files change.
+ * The handshake is not sufficient: session resumption skips verification, and an application's server may use other
+ * settings or no TLS. Thread-safe.
  */
 public final class ClientTrust {
     private static final String CHECKED_WITH = ClientTrust.class.getName();
@@ -42,14 +42,14 @@ public final class ClientTrust {
         return new ClientTrust(null, context);
     }
 
-    /** Enforces a transport's settings. If it listens without TLS, every client passes. */
+    /** Returns an instance for a transport's settings. It accepts all clients if the transport listens without TLS. */
     public static ClientTrust of(TransportConfig config, Optional<TlsReloader> files) {
         return config.isListenerPlain()
                 ? new ClientTrust(null, null)
                 : new ClientTrust(files.orElse(null), config.tlsContext().orElse(null));
     }
 
-    /** Why the client is not trusted now; empty if it is. */
+    /** Returns the reason to reject the client, or empty if it is currently trusted. */
     public Optional<String> refusal(ConnectionMetaData connection) {
         if (files != null) {
             return refusal(connection, files);
@@ -57,7 +57,7 @@ public final class ClientTrust {
         return context == null ? Optional.empty() : refusal(connection, context);
     }
 
-    /** An SSLContext does not expose its trust, so only a handshake that it has made itself proves anything. */
+    /** An SSLContext does not expose its trust managers, so require that it performed the handshake. */
     private static Optional<String> refusal(ConnectionMetaData connection, TlsContext required) {
         if (!(connection.getConnection().getEndPoint() instanceof SslConnection.SslEndPoint)) {
             return Optional.of(NO_TLS);
@@ -104,7 +104,7 @@ public final class ClientTrust {
                 : Optional.of("it uses " + session.getProtocol() + ", but the minimum is " + min);
     }
 
-    /** The certificates that a client has shown, its own first; none if it has shown none, or there is no TLS. */
+    /** Returns the client's certificate chain, leaf first, or an empty array if it presented none. */
     public static X509Certificate[] chainOf(ConnectionMetaData connection) {
         EndPoint.SslSessionData tls = connection.getConnection().getEndPoint().getSslSessionData();
         X509Certificate[] chain = tls == null ? null : tls.peerCertificates();

@@ -39,17 +39,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The connections at a member's peer port: to whom each belongs, and which are closed when there are too many.
+ * Tracks the connections to the peer port and enforces the connection and request limits. See docs/adr/0007.
  *
- * <p>A connection is an unauthenticated client's until a peer has sent a request on it. If unauthenticated clients have too
- * many, the address with the most of them loses its least recently used one. A member says who it is within a moment, and
- * therefore gets in while others hold connections open; docs/adr/0007. Jetty's own limit would accept nobody until a
- * connection is closed.
+ * <p>A connection is unauthenticated until a peer sends a request on it. When there are too many unauthenticated
+ * connections, the address with the most loses its least recently used one. Members identify themselves promptly, so
+ * they can connect even while other clients hold connections open. Jetty's own limit would stop accepting instead.
  *
- * <p>Requests that no member would send count against the rate of their address. All others count only against their own
- * connection, so that no other client can delay them; docs/adr/0007.
+ * <p>Requests that no member would send are rate-limited per address. All other requests are limited per connection, so
+ * that other clients cannot delay them.
  *
- * <p>Any thread. Guarded by its own lock, which is not held while a connection is closed.
+ * <p>Thread-safe. State is guarded by this object's monitor, which is never held while closing a connection.
  */
 public final class ConnectionLimiter implements Connection.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(ConnectionLimiter.class);
@@ -57,7 +56,7 @@ public final class ConnectionLimiter implements Connection.Listener {
     private static final String TRACKED = TrackedConnection.class.getName();
     private static final String LIMITER = ConnectionLimiter.class.getName();
 
-    /** Slow headers are noticed up to this much later than allowed. */
+    /** Resolution of the header timeout. */
     private static final long TICK_MILLIS = 500;
 
     private final AccessLimits limits;
@@ -67,7 +66,7 @@ public final class ConnectionLimiter implements Connection.Listener {
     private final Map<Reason, LongAdder> counts = new EnumMap<>(Reason.class);
     private final Map<Reason, LogLimiter> logs = new EnumMap<>(Reason.class);
 
-    // Guarded by this. The sets of unauthenticated clients have the least recently used connection first.
+    // Guarded by this. The sets of unauthenticated connections are in LRU order.
     private final Map<EndPoint, TrackedConnection> all = new HashMap<>();
     private final Set<TrackedConnection> unauthenticated = new LinkedHashSet<>();
     private final Map<String, Set<TrackedConnection>> unauthenticatedByAddress = new HashMap<>();
@@ -75,7 +74,7 @@ public final class ConnectionLimiter implements Connection.Listener {
     private boolean isTicking;
     private @Nullable Scheduler scheduler;
 
-    /** Why a connection was closed, or a request had to wait. */
+    /** The reason for closing a connection or delaying a request. */
     enum Reason {
         TOO_MANY("there are too many connections of unauthenticated clients, and its address has the most"),
         TOO_MANY_FROM_ADDRESS(
@@ -101,16 +100,16 @@ public final class ConnectionLimiter implements Connection.Listener {
         }
     }
 
-    /** Counts the connections of a connector. Called before it starts; several connectors of a server may share this. */
+    /** Tracks a connector's connections. Call before it starts. Connectors of one server may share a limiter. */
     public synchronized void addTo(AbstractConnector connector) {
         scheduler = connector.getScheduler();
         connector.addEventListener(this);
     }
 
     /**
-     * Stands before all other handlers of the server. Notes which connections are in use, and delays the requests of a sender that sends too many.
+     * Wraps the server's handler to track active connections and delay requests that exceed the rate limit.
      *
-     * @param mayBeMember whether a member could have sent a request
+     * @param mayBeMember tests whether a member could have sent a request
      */
     public Handler before(Predicate<Request> mayBeMember, Handler handler) {
         return new Entrance(mayBeMember, handler);
@@ -137,7 +136,7 @@ public final class ConnectionLimiter implements Connection.Listener {
             return true;
         }
 
-        /** Does what Jetty does around {@link #handle}. */
+        /** Handles a delayed request, replicating Jetty's error handling around {@link #handle}. */
         private void handleLate(Request request, Response response, Callback callback) {
             if (!request.getConnectionMetaData().getConnection().getEndPoint().isOpen()) {
                 callback.failed(new EofException("closed while its request waited"));
@@ -153,7 +152,7 @@ public final class ConnectionLimiter implements Connection.Listener {
         }
     }
 
-    /** With TLS, Jetty calls this twice: for the TLS connection, and for the HTTP connection within it. */
+    /** With TLS, Jetty calls this twice: once for the TLS connection and once for the nested HTTP connection. */
     @Override
     public void onOpened(Connection connection) {
         TrackedConnection tracked = enter(outermost(connection.getEndPoint()));
@@ -212,7 +211,7 @@ public final class ConnectionLimiter implements Connection.Listener {
                 .orElseThrow();
     }
 
-    /** Moves a connection to the end of the order in which those of unauthenticated clients are closed. */
+    /** Marks an unauthenticated connection as most recently used. */
     private synchronized void used(TrackedConnection tracked) {
         Set<TrackedConnection> neighbours = unauthenticatedByAddress.get(tracked.address);
         if (neighbours != null && neighbours.remove(tracked)) {
@@ -261,7 +260,7 @@ public final class ConnectionLimiter implements Connection.Listener {
                 : String.valueOf(remote);
     }
 
-    /** Notes that a connection is in use. Returns how long its request has to wait. */
+    /** Marks the connection as in use, and returns the request's delay in nanoseconds. */
     private long begun(Request request, Response response, Predicate<Request> mayBeMember) {
         if (!(request.getConnectionMetaData().getAttribute(TRACKED) instanceof TrackedConnection tracked)) {
             return 0;
@@ -287,16 +286,15 @@ public final class ConnectionLimiter implements Connection.Listener {
         if (!mayBeMember) {
             return rate.waitNanos(tracked.address, 1, now);
         }
-        // WIRE: a member posts as often as its clients write or renew leases. It needs a GET a few times per second.
+        // WIRE: a member's post rate follows client load and is unbounded, but it sends only a few GETs per second.
         boolean hasBody = HttpMethod.POST.is(request.getMethod()) || HttpMethod.PATCH.is(request.getMethod());
         return tracked.rate.waitNanos(tracked.address, hasBody ? 0 : 1, now);
     }
 
     /**
-     * The body of a request was none that a member sends: it was not decoded, or would have become too large. Its
-     * connection and its address have used up as much of their rates as with many requests.
+     * Penalizes a connection and its address for a malformed or oversized body, which counts as many requests.
      *
-     * @return whether the sender has now sent more than its rate allows
+     * @return whether the sender now exceeds its rate limit
      */
     public static boolean unusable(ConnectionMetaData connection) {
         return connection.getAttribute(LIMITER) instanceof ConnectionLimiter limiter
@@ -314,22 +312,22 @@ public final class ConnectionLimiter implements Connection.Listener {
     }
 
     /**
-     * A peer has sent a request. Its connection is the member's from now on.
+     * Assigns a connection to the member that sent a request on it.
      *
-     * @return false if the member uses all the connections that it may have. The request must then be refused
+     * @return false if the member is at its connection limit, in which case the caller must reject the request
      */
     public static boolean admit(MemberId member, ConnectionMetaData connection) {
         return !(connection.getAttribute(LIMITER) instanceof ConnectionLimiter limiter)
                 || limiter.admit(member, connection.getConnection().getEndPoint());
     }
 
-    /** The same for the connections of one server. */
+    /** Implements {@link #admit(MemberId, ConnectionMetaData)} for this limiter. */
     boolean admit(MemberId member, EndPoint endPoint) {
         Optional<TrackedConnection> unused = Optional.empty();
         synchronized (this) {
             TrackedConnection tracked = all.get(outermost(endPoint));
             if (tracked == null || member.equals(tracked.member)) {
-                // Closed meanwhile, or known already.
+                // Already closed or already assigned.
                 return true;
             }
             Set<TrackedConnection> connections = byMember.getOrDefault(member, Set.of());
@@ -361,17 +359,17 @@ public final class ConnectionLimiter implements Connection.Listener {
         Objects.requireNonNull(logs.get(reason)).warn(LOG, "{} from {}: {}", action, tracked.address, reason.text);
     }
 
-    /** How many connections were closed, or their requests refused or delayed, for a reason. */
+    /** Returns the number of connections closed, or requests rejected or delayed, for the given reason. */
     long count(Reason reason) {
         return Objects.requireNonNull(counts.get(reason)).sum();
     }
 
-    /** How many responses had a status of 400 or above, by status. */
+    /** Returns the number of responses with a status of 400 or above, by status. */
     SortedMap<Integer, Long> refusedRequests() {
         return new TreeMap<>(refusedRequests);
     }
 
-    /** How many connections were closed, or their requests refused or delayed, by reason. Reasons that never applied are absent. */
+    /** Returns the nonzero {@linkplain #count(Reason) counts} by reason. */
     public SortedMap<String, Long> refused() {
         SortedMap<String, Long> refused = new TreeMap<>();
         counts.forEach((reason, count) -> {
@@ -382,12 +380,12 @@ public final class ConnectionLimiter implements Connection.Listener {
         return refused;
     }
 
-    /** One timer serves all connections, and none runs while there is no connection. */
+    /** Schedules the timer shared by all connections, unless there are none. */
     private synchronized void tickLater() {
         Scheduler timer = scheduler;
         if (timer != null && !isTicking && !all.isEmpty()) {
             timer.schedule(this::tick, TICK_MILLIS, TimeUnit.MILLISECONDS);
-            // Not before: if there is no memory to schedule the tick, the next connection tries again.
+            // Set after scheduling, so that the next connection retries if scheduling runs out of memory.
             isTicking = true;
         }
     }
@@ -404,7 +402,7 @@ public final class ConnectionLimiter implements Connection.Listener {
         }
     }
 
-    /** Closes the connections whose headers are late. */
+    /** Closes connections that have exceeded the header timeout. */
     void closeLate() {
         long now = nanoTime.getAsLong();
         List<TrackedConnection> late;

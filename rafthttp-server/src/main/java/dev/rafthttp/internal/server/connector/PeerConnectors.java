@@ -24,12 +24,11 @@ import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Server;
 
 /**
- * Makes the connectors at which peers reach one member, or the relay that stands in for it. Sets everything that
- * applies to a connection before its request is read: buffers, timeouts and TLS. The owner starts and stops the
- * connectors with its server. Any thread.
+ * Creates the peer connectors of a member or relay, and configures their buffers, timeouts and TLS. The owner starts
+ * and stops the connectors with its server. Thread-safe.
  */
 public final class PeerConnectors {
-    /** The largest buffer that Jetty's pool keeps. A larger one would be allocated, and zeroed, for every read. */
+    /** The largest size that Jetty pools. A larger buffer would be allocated and zeroed for every read. */
     private static final int INPUT_BUFFER_BYTES = 64 << 10;
 
     private final HttpConfiguration http;
@@ -39,10 +38,10 @@ public final class PeerConnectors {
     private final ConnectionLimiter limiter;
 
     /**
-     * @param http the settings that only this owner needs; the others are set here
-     * @param idleTimeout how long a connection may be silent
-     * @param access what members and unauthenticated clients may take of all connectors together
-     * @param tls at all connectors; empty: at none
+     * @param http the owner's settings, to which the common settings are added
+     * @param idleTimeout the connection idle timeout
+     * @param access the limits, shared by all connectors
+     * @param tls the TLS files, or empty for plaintext
      */
     public PeerConnectors(
             HttpConfiguration http,
@@ -58,7 +57,7 @@ public final class PeerConnectors {
         tls.ifPresent(files -> files.watch(new TrustSweep(this::endPoints, false, files)));
     }
 
-    /** The same with a user's own context of TLS. */
+    /** Creates connectors that use the application's TLS context. */
     public PeerConnectors(
             HttpConfiguration http,
             Duration idleTimeout,
@@ -79,9 +78,9 @@ public final class PeerConnectors {
     }
 
     /**
-     * The server's first handler, which applies the limits and checks certificates.
+     * Wraps the server's handler to enforce the limits and verify certificates.
      *
-     * @param mayBeMember whether a member could have sent a request. Such a request never waits because of other clients
+     * @param mayBeMember tests whether a member could have sent a request. Other clients cannot delay such requests
      */
     public Handler before(Predicate<Request> mayBeMember, Handler handler) {
         return limiter.before(
@@ -89,9 +88,9 @@ public final class PeerConnectors {
     }
 
     /**
-     * Binds an address. Connections wait until the owner has added the connector to the server and started it.
+     * Binds an address. Connections wait until the owner adds the connector to the server and starts it.
      *
-     * @param port 0 takes a free one
+     * @param port the port, or 0 for an ephemeral port
      */
     public EventLoopConnector open(Server server, EventLoop loop, String host, int port) throws IOException {
         EventLoopConnector connector =
@@ -110,22 +109,21 @@ public final class PeerConnectors {
                 .toList();
     }
 
-    /** The scheme of the URLs at which peers reach the connectors. */
     public String scheme() {
         return tls.isPresent() ? "https" : "http";
     }
 
-    /** Whether peers that dial need a certificate, for the log; empty without TLS. */
+    /** Returns a log suffix that states whether client certificates are required, or an empty string without TLS. */
     public String asks() {
         return tls.map(ServerTls::asks).orElse("");
     }
 
-    /** How many connections of peers are open now. */
+    /** Returns the number of open connections. */
     public int connections() {
         return endPoints().size();
     }
 
-    /** How many connections were closed because of limits, by reason. Reasons that never applied are absent. */
+    /** Returns the nonzero counts of rejected connections by reason. */
     public SortedMap<String, Long> refused() {
         SortedMap<String, Long> refused = limiter.refused();
         tls.map(ServerTls::failedHandshakes)
@@ -134,7 +132,7 @@ public final class PeerConnectors {
         return refused;
     }
 
-    /** How many responses had a status of 400 or above, by status. */
+    /** Returns the number of responses with a status of 400 or above, by status. */
     public SortedMap<Integer, Long> refusedRequests() {
         return limiter.refusedRequests();
     }

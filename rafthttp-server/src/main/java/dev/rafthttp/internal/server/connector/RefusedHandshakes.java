@@ -20,20 +20,20 @@ import org.eclipse.jetty.io.ssl.SslHandshakeListener;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs why TLS handshakes with dialling clients failed: at most one line per reason and interval. Any thread. */
+/** Counts and logs failed inbound TLS handshakes, with a separate rate limit for each reason. Thread-safe. */
 final class RefusedHandshakes implements SslHandshakeListener {
     private static final Logger LOG = LoggerFactory.getLogger(RefusedHandshakes.class);
 
-    /** The log shows this many characters of a TLS error. The error may quote a certificate, which anybody can send. */
+    /** Maximum logged length of a TLS error, which may quote an untrusted certificate. */
     private static final int SHOWN_CHARACTERS = 400;
 
-    /** Matches no message. */
+    /** A pattern that never matches. */
     private static final String NEVER = "(?!)";
 
     private final LongAdder count = new LongAdder();
     private final Map<Reason, LogLimiter> logs = new EnumMap<>(Reason.class);
 
-    /** The reasons are told apart by the words of the JDK's TLS, which has no types for most of them. */
+    /** Failures are mostly classified by message, because the JDK has no exception types for them. */
     private enum Reason {
         NOT_ALLOWED("its certificate is not among those that are allowed", NEVER),
         REVOKED("its certificate is revoked", NEVER),
@@ -89,13 +89,12 @@ final class RefusedHandshakes implements SslHandshakeListener {
     @Override
     public void handshakeFailed(Event event, Throwable failure) {
         SocketAddress from = event.getEndPoint().getRemoteSocketAddress();
-        // Without an address, this side has closed the connection: it stops, or ConnectionLimiter has logged why.
+        // No address means a local close: the server is stopping, or ConnectionLimiter has logged the reason.
         if (from != null) {
             log(from, failure);
         }
     }
 
-    /** @param failure from Jetty or the JDK */
     void log(SocketAddress from, Throwable failure) {
         count.increment();
         String message = failure.getMessage();
@@ -106,7 +105,6 @@ final class RefusedHandshakes implements SslHandshakeListener {
         log.warn(LOG, "refused a TLS connection from {}: {} ({})", from, reason.text, shown);
     }
 
-    /** How many handshakes have failed. */
     long count() {
         return count.sum();
     }

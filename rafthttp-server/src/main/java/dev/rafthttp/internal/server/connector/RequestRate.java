@@ -4,31 +4,22 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Says how long each sender's next request has to wait, so that on average it sends no more per second than allowed. After
- * a pause, {@link #IN_A_ROW} requests may come at once.
- *
- * <p>Any thread. Guarded by its own lock.
- */
+/** A per-sender rate limiter that computes request delays. Allows bursts of {@link #IN_A_ROW} requests. Thread-safe. */
 final class RequestRate {
-    /** After a restart, hundreds of members at one address may dial at the same moment, and no dial should wait. */
+    /** Large enough for hundreds of members at one address to redial after a restart without delay. */
     static final int IN_A_ROW = 1000;
 
     /**
-     * No request waits longer. Otherwise an unauthenticated client who gives up each connection at once could let all later requests from
-     * its address wait for hours.
+     * Caps the delay. Otherwise a client that abandons its requests could delay later ones from its address for hours.
      */
     static final long MOST_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /**
-     * A body that no member sends counts as so many requests. To decode it may have taken a hundred times the work of a usual
-     * request, and nobody needs a response to it soon.
-     */
+    /** The cost of an invalid body, in requests. Decoding one can take a hundred times the usual work. */
     static final int UNUSABLE = IN_A_ROW / 10;
 
     private final long intervalNanos;
 
-    /** Until when each sender has used up its share. Senders that have used less than their share may be absent. */
+    /** The time at which each sender's allowance is fully replenished. Idle senders may be absent. */
     private final Map<Object, Long> usedUntil = new HashMap<>();
 
     /** @param perSecond 0 for no limit */
@@ -40,13 +31,13 @@ final class RequestRate {
         return intervalNanos > 0;
     }
 
-    /** Counts so many requests, possibly none. Returns how long the sender has to wait; 0 if it does not. */
+    /** Counts zero or more requests and returns the sender's delay in nanoseconds. */
     synchronized long waitNanos(Object sender, int requests, long now) {
         long used = use(sender, requests, now);
         return Math.min(Math.max(0, used - IN_A_ROW * intervalNanos), MOST_NANOS);
     }
 
-    /** The body of a request was unusable. The next requests of its sender wait sooner; returns whether they already must. */
+    /** Charges a sender for an invalid body, and returns whether it now exceeds the limit. */
     synchronized boolean unusable(Object sender, long now) {
         return use(sender, UNUSABLE, now) > IN_A_ROW * intervalNanos;
     }
@@ -57,7 +48,7 @@ final class RequestRate {
         return used;
     }
 
-    /** Forgets the senders that have been silent for long enough. */
+    /** Evicts senders whose allowance is fully replenished. */
     synchronized void forgetSilent(long now) {
         usedUntil.values().removeIf(until -> until - now <= 0);
     }

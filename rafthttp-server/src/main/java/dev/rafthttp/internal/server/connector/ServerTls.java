@@ -18,26 +18,26 @@ import org.eclipse.jetty.util.component.LifeCycle;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
 
 /**
- * TLS for clients that dial this process: shows them its certificate, asks for theirs if so configured, and logs the
- * handshakes that fail. {@link ConnectionLimiter} ends those that take too long. Any thread.
+ * Configures server-side TLS, optionally with client certificates, and logs failed handshakes. {@link
+ * ConnectionLimiter} times out slow handshakes. Thread-safe.
  */
 final class ServerTls {
     private final SslContextFactory.Server tls = new SslContextFactory.Server();
     private final RefusedHandshakes refused;
     private final ClientTrust trust;
 
-    /** Uses the files as they are now, and again whenever they have changed. */
+    /** Uses the given TLS files and follows their reloads. */
     ServerTls(TlsReloader files, LongSupplier nanoTime) {
         refused = new RefusedHandshakes(nanoTime);
         trust = ClientTrust.of(files);
         tls.setNeedClientAuth(files.files().clientCertAuth());
         ReloadingTls.follow(files, tls, "clients that dial");
-        // Otherwise the first connector would own it, and end the TLS of all others when that connector
-        // stops. It holds no thread.
+        // Start the factory here, or the first connector would manage it and stop TLS for all others when it stops. The
+        // factory owns no threads.
         LifeCycle.start(tls);
     }
 
-    /** Uses a user's own context. */
+    /** Uses the application's TLS context. */
     ServerTls(TransportConfig.TlsContext given, LongSupplier nanoTime) {
         refused = new RefusedHandshakes(nanoTime);
         trust = ClientTrust.of(given);
@@ -46,7 +46,7 @@ final class ServerTls {
         LifeCycle.start(tls);
     }
 
-    /** Whether clients need a certificate, for the log. */
+    /** Returns a log suffix that states whether client certificates are required. */
     String asks() {
         return tls.getNeedClientAuth()
                 ? "; peers that dial need a certificate of the trusted CA"
@@ -54,20 +54,19 @@ final class ServerTls {
     }
 
     /**
-     * Puts TLS around a connector's protocol. There is only one, so ALPN is not used. Clients that offer several
-     * protocols by ALPN get no response, and then speak HTTP/1.1.
+     * Adds TLS to a connector. ALPN is not negotiated, so clients that offer it fall back to HTTP/1.1.
      *
-     * @param connector not started yet
+     * @param connector a connector that has not started
      */
     void addTo(AbstractConnector connector) {
         SslConnectionFactory factory = new SslConnectionFactory(tls, connector.getDefaultProtocol());
-        // It would compare our certificate with the host that a request names. The clients have already done that.
+        // The customizer would check the Host header against our certificate, which clients already verify.
         factory.setEnsureSecureRequestCustomizer(false);
         connector.addFirstConnectionFactory(factory);
         connector.addBean(refused);
     }
 
-    /** Closes the connections of clients that are not {@linkplain ClientTrust trusted}, as if their handshakes had failed. */
+    /** Wraps a handler to close connections of {@linkplain ClientTrust untrusted} clients as failed handshakes. */
     Handler before(Handler handler) {
         return new Handler.Wrapper(handler) {
             @Override
@@ -86,7 +85,6 @@ final class ServerTls {
         };
     }
 
-    /** How many handshakes have failed. */
     long failedHandshakes() {
         return refused.count();
     }

@@ -9,37 +9,34 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Limits how many snapshots are received at the same time, and how often one may begin. Each snapshot may hold a
- * thread, and leave a file. No sender can take all slots from the others. Senders that do not name themselves
- * in the headers count as one.
- *
- * <p>Any thread. Guarded by its own lock.
+ * Limits the concurrency and rate of incoming snapshots, each of which may occupy a thread and leave a file. No sender
+ * can starve the others. Senders without an ID header share one limit. Thread-safe.
  */
 public final class SnapshotSlots {
     /**
-     * More than a member ever receives at once, and few of the 200 threads, which other requests need too.
-     * A sender that has none gets one beyond this.
+     * The total limit: above any legitimate load, but a small share of the 200 pooled threads. A sender that holds no
+     * slot may exceed it.
      */
     static final int ALL = 32;
 
-    /** As many as our transport sends to one peer. */
+    /** Matches the transport's limit on concurrent snapshots to one peer. */
     public static final int PER_SENDER = 8;
 
-    /** How many snapshots one sender may begin in a row. Afterwards one for each interval. */
+    /** The burst size per sender, replenished at one snapshot per interval. */
     static final int IN_A_ROW = 16;
 
     static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final LongSupplier nanoTime;
 
-    // Guarded by this. There are at most as many senders as there were peers.
+    // Guarded by this. Bounded by the number of peers ever seen.
     private final Map<Optional<MemberId>, Sender> senders = new HashMap<>();
     private int taken;
 
     private static final class Sender {
         private int taken;
 
-        /** A snapshot that begins earlier than this uses up one of those in a row. */
+        /** The time at which the burst allowance is fully replenished. */
         private long dueNanos;
 
         Sender(long nowNanos) {
@@ -47,16 +44,16 @@ public final class SnapshotSlots {
         }
     }
 
-    /** @param nanoTime as {@link System#nanoTime} */
+    /** @param nanoTime a clock like {@link System#nanoTime} */
     public SnapshotSlots(LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
     }
 
     /**
-     * Takes a slot, which is given back with {@link #free}.
+     * Acquires a slot, which must be released with {@link #free}.
      *
-     * @param peer the sender of the snapshot; empty if the headers do not name it
-     * @return why there is no slot, in words; empty if one was taken
+     * @param peer the sender, or empty if the headers do not identify it
+     * @return the reason for rejection, or empty if a slot was acquired
      */
     public synchronized Optional<String> take(Optional<MemberId> peer) {
         long now = nanoTime.getAsLong();
@@ -81,7 +78,6 @@ public final class SnapshotSlots {
         return peer.map(id -> "peer " + id).orElse("senders without a name");
     }
 
-    /** Gives a slot back. */
     public synchronized void free(Optional<MemberId> peer) {
         Objects.requireNonNull(senders.get(peer), "free() without take()").taken--;
         taken--;

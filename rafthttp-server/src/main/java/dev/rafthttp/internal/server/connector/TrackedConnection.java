@@ -5,27 +5,27 @@ import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.EndPoint;
 import org.jspecify.annotations.Nullable;
 
-/** One connection at a member's peer port, as {@link ConnectionLimiter} sees it. */
+/** The state that {@link ConnectionLimiter} keeps for one connection. */
 final class TrackedConnection {
     private static final long NOT_BEGUN = -1;
 
     final EndPoint endPoint;
 
-    /** The IP address of the other end. */
+    /** The remote IP address. */
     final String address;
 
-    /** Of this connection alone. */
+    /** The per-connection rate limiter. */
     final RequestRate rate;
 
-    /** The member that the connection belongs to; null: an unauthenticated client. Guarded by {@link ConnectionLimiter}. */
+    /** The owning member, or null if unauthenticated. Guarded by {@link ConnectionLimiter}. */
     @Nullable MemberId member;
 
-    /** Reads the requests; null before Jetty has opened it. */
+    /** The HTTP connection; null until Jetty opens it. */
     private volatile @Nullable Connection http;
 
     private volatile boolean isInUse;
 
-    // Written at the end of a request, and by the tick while there is none.
+    // Written when a request ends, and by the timer between requests.
     private volatile long bytesBefore;
     private volatile long headersBegunNanos;
     private volatile boolean haveHeadersBegun = true;
@@ -41,12 +41,12 @@ final class TrackedConnection {
         http = connection;
     }
 
-    /** The headers of a request have arrived. */
+    /** Called when the request headers have arrived. */
     void requestBegun() {
         isInUse = true;
     }
 
-    /** The request has received a response. The connection may stay unused, or bring another request. */
+    /** Called when the response is complete. */
     void requestEnded() {
         bytesBefore = bytesIn();
         haveHeadersBegun = false;
@@ -57,7 +57,7 @@ final class TrackedConnection {
         return isInUse;
     }
 
-    /** Whether the headers of the next request have taken too long. Called at each tick, by one thread. */
+    /** Returns whether the next request has exceeded the header timeout. Called only by the timer. */
     boolean areHeadersLate(long nowNanos, long timeoutNanos) {
         if (isInUse) {
             return false;

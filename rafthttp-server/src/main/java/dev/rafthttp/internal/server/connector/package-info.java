@@ -1,4 +1,4 @@
-/** Where peers connect: limits, timeouts and TLS. */
+/** Connection limits, timeouts and TLS for the peer port. */
 @NullMarked
 package dev.rafthttp.internal.server.connector;
 
