@@ -82,12 +82,12 @@ final class ListeningTransport extends PeerManager implements JettyRaftTransport
 
     @Override
     public SortedMap<String, Long> rejectedConnections() {
-        return server.refusedConnections();
+        return server.rejectedConnections();
     }
 
     @Override
     public SortedMap<Integer, Long> rejectedRequests() {
-        return server.refusedRequests();
+        return server.rejectedRequests();
     }
 
     @Override

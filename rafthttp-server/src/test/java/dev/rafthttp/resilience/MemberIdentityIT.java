@@ -133,7 +133,7 @@ class MemberIdentityIT {
 
         assertThat(responses)
                 .allSatisfy(response -> assertThat(response)
-                        .isEqualTo(REFUSED + "\ncertificate of another member (it is not that of member 2)"));
+                        .isEqualTo(REFUSED + "\ncertificate of another member (not valid for member 2)"));
         // Without a name in the headers, the certificate could be checked only after the body has taken memory.
         assertThat(List.of(
                         ask(one, three, "POST " + Protocol.PIPELINE_PATH + " HTTP/1.1\r\n", heartbeat),

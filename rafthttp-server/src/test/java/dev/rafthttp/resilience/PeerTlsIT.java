@@ -53,7 +53,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class PeerTlsIT {
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
-    private final LogLines handshakes = LogLines.named("dev.rafthttp.internal.server.connector.RefusedHandshakes");
+    private final LogLines handshakes = LogLines.named("dev.rafthttp.internal.server.connector.HandshakeFailureLog");
     private final LogLines dials = LogLines.named("dev.rafthttp.internal.stats.OutageLog");
     private final TestCa ca = new TestCa("ca");
     private final Map<Lane, Queue<Message>> received = new ConcurrentHashMap<>();
@@ -177,7 +177,7 @@ class PeerTlsIT {
         one.transport().addPeer(three.id(), List.of(three.url()));
         three.transport().addPeer(one.id(), List.of(one.url()));
 
-        awaitLine(handshakes, "its certificate is not trusted (the certificate of \"CN=unauthenticated client\"");
+        awaitLine(handshakes, "client certificate is not trusted (the certificate of \"CN=unauthenticated client\"");
         awaitLine(handshakes, "comes from the CA \"CN=other\", which is not trusted");
         awaitLine(dials, "cannot be reached at " + one.url() + ": SSL");
         awaitLine(dials, "cannot be reached at " + three.url() + ": SSLHandshakeException");
@@ -193,7 +193,7 @@ class PeerTlsIT {
         one.transport().addPeer(two.id(), List.of(two.url()));
 
         awaitLine(dials, "No subject alternative names matching IP address 127.0.0.1 found");
-        awaitLine(handshakes, "it ");
+        awaitLine(handshakes, ": client ");
     }
 
     @Test
@@ -223,7 +223,7 @@ class PeerTlsIT {
                         one.id(),
                         List.of(URI.create("http://127.0.0.1:" + one.url().getPort())));
 
-        awaitLine(handshakes, "it does not use TLS; it may have an http URL of this member instead of https");
+        awaitLine(handshakes, "client sent plaintext; check that its peer URL uses https");
         awaitLine(dials, "SSL");
         awaitLine(dials, "responded with 400");
     }
@@ -267,7 +267,7 @@ class PeerTlsIT {
 
         // As a peer that dials, as a peer that is dialled, and what the peer itself says.
         String reason = "none of the allowed CNs [one, two] is in the certificate of \"CN=three\" (serial number ";
-        awaitLine(handshakes, "its certificate is not among those that are allowed (" + reason);
+        awaitLine(handshakes, "client certificate is not allowed (" + reason);
         awaitLine(dials, "peer 3 cannot be reached at " + three.url() + ": SSLHandshakeException: " + reason);
         awaitLine(dials, "peer 1 ");
         awaitLine(handshakes, "SANs IP:127.0.0.1, DNS:three.example.org)");
@@ -299,7 +299,7 @@ class PeerTlsIT {
         three.transport().addPeer(one.id(), List.of(one.url()));
 
         String reason = "the certificate of \"CN=three\" (serial number ";
-        awaitLine(handshakes, "its certificate is revoked (" + reason);
+        awaitLine(handshakes, "client certificate is revoked (" + reason);
         awaitLine(dials, "cannot be reached at " + three.url() + ": SSLHandshakeException: " + reason);
         awaitLine(dials, "cannot be reached at " + one.url() + ": SSL");
         await().atMost(LIMIT).until(() -> areAttached(one, two) && areAttached(two, one));

@@ -356,7 +356,7 @@ class SnapshotUploadIT {
     }
 
     @ParameterizedTest
-    @CsvSource({"1, which checksums require", "2, 'checksums are required, so the snapshot must come as an upload'"})
+    @CsvSource({"1, which checksums require", "2, 'checksums require a resumable upload'"})
     void shouldFailRatherThanSendWithoutChecksumsWhenAProxyBlocksUploads(long requiring, String error) {
         checksums.put(new MemberId(requiring), Checksums.ON);
         restartBothWithoutUploads();
@@ -389,7 +389,7 @@ class SnapshotUploadIT {
             assertThat(send())
                     .failsWithin(PATIENCE)
                     .withThrowableThat()
-                    .withMessageContaining("failed to save KV snapshot (snapshots are not stored here)");
+                    .withMessageContaining("failed to save KV snapshot (no snapshot receiver is configured)");
         }
     }
 

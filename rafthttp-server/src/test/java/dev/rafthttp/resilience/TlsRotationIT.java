@@ -250,7 +250,7 @@ class TlsRotationIT {
 
     @ParameterizedTest
     @CsvSource({
-        "expired, its certificate has expired",
+        "expired, client certificate has expired",
         "foreign, comes from the CA \"CN=foreign\"",
         "of another member, 412 \"certificate of another member"
     })

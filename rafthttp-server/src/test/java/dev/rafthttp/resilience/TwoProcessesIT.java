@@ -104,7 +104,7 @@ class TwoProcessesIT {
 
     private List<String> named() {
         return refusals.texts().stream()
-                .filter(line -> line.contains("two processes say that they are member 2"))
+                .filter(line -> line.contains("two processes claim to be member 2"))
                 .toList();
     }
 

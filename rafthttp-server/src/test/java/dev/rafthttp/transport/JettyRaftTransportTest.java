@@ -90,7 +90,7 @@ class JettyRaftTransportTest {
             @Override
             protected void append(ILoggingEvent event) {
                 // The server logs this last, when it already handles requests.
-                if (event.getFormattedMessage().contains("listens at")) {
+                if (event.getFormattedMessage().contains("listening on")) {
                     throw failure;
                 }
             }

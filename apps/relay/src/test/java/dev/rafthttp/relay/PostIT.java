@@ -179,7 +179,7 @@ class PostIT extends RelayFixture {
         assertThat(responseTo403(text))
                 .startsWith("HTTP/1.1 502 ")
                 .contains("X-Etcd-Cluster-ID: cafe\n")
-                .contains("\n\nthe next hop is not a member of this cluster (it answered 403", text.strip());
+                .contains("\n\nthe next hop is not a member of this cluster (it responded with 403", text.strip());
         awaitCounts(1, 0, Map.of("refused", 1L));
     }
 
@@ -200,7 +200,7 @@ class PostIT extends RelayFixture {
             String encoded = withLength().replace("/raft", path).replace("\n\n", "\nContent-Encoding: gzip\n\n");
             client.send(encoded).send(MESSAGE);
             assertThat(client.headers()).startsWith("HTTP/1.1 415 ").contains("X-Etcd-Cluster-ID: cafe\n");
-            String line = "Unsupported Media Type (Content-Encoding \"gzip\": expected a body that is not encoded)\n";
+            String line = "Unsupported Media Type (Content-Encoding \"gzip\" is not supported)\n";
             assertThat(client.text(line.length())).isEqualTo(line);
         }
         assertThat(counts().undecodableSum()).isEqualTo(1);
@@ -309,7 +309,7 @@ class PostIT extends RelayFixture {
             }
             assertThat(log.warnings()).hasSizeLessThan(posts / 2);
             assertThat(log.warnings().get(0))
-                    .contains("3 bytes that are no message: ")
+                    .contains("failed to parse message of 3 bytes: ")
                     .endsWith("; 0 more since the last such line");
         }
         assertThat(counts().undecodableSum()).isEqualTo(posts);

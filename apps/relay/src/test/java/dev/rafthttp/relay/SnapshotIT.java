@@ -148,7 +148,7 @@ class SnapshotIT extends RelayFixture {
         "412 Precondition Failed, cluster ID mismatch, 412, cluster ID mismatch",
         "500 Internal Server Error, full, 500, full",
         "403 Forbidden, RBAC: access denied, 502,"
-                + " the next hop is not a member of this cluster (it answered 403 \"RBAC: access denied\")"
+                + " the next hop is not a member of this cluster (it responded with 403 \"RBAC: access denied\")"
     })
     void shouldForwardRejectionReceivedMidBody(String statusLine, String body, int status, String expected) {
         try (RawConnection client = RawConnection.to(frontend);

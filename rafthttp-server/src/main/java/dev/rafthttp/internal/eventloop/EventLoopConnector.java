@@ -140,7 +140,7 @@ public final class EventLoopConnector extends AbstractConnector {
 
     @Override
     protected void accept(int acceptorId) {
-        throw new UnsupportedOperationException("the loop accepts, so there is no acceptor thread");
+        throw new UnsupportedOperationException("connections are accepted by the event loop");
     }
 
     EndPoint newEndPoint(SocketChannel channel, ManagedSelector managed, SelectionKey key) {

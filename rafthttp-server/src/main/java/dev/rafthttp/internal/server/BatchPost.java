@@ -27,33 +27,34 @@ final class BatchPost {
     /** The batch headers of a request. */
     record Headers(String id, long offset, Position position) {
 
-        static Headers of(HttpServletRequest request) throws RefusedException {
+        static Headers of(HttpServletRequest request) throws RejectedException {
             String id = header(request, Protocol.STREAM_ID, ID, "1 to 64 letters, digits and hyphens");
             long offset = Long.parseLong(header(request, Protocol.OFFSET, OFFSET, "a decimal number"));
-            String named = request.getHeader(Protocol.POSITION);
-            Position position = named == null
+            String positionHeader = request.getHeader(Protocol.POSITION);
+            Position position = positionHeader == null
                     ? Position.MIDDLE
-                    : switch (named) {
+                    : switch (positionHeader) {
                         case "first" -> Position.FIRST;
                         case "last" -> Position.LAST;
                         default ->
-                            throw invalid(Protocol.POSITION + " " + LogText.quoted(named) + ": expected first or last");
+                            throw invalid(Protocol.POSITION + " " + LogText.quoted(positionHeader)
+                                    + ": expected first or last");
                     };
             long length = request.getContentLengthLong();
             BodyBuffer.checkLength(length, Protocol.MAX_BATCH_BYTES);
             if (position != Position.MIDDLE && length > 0) {
-                throw invalid("the " + named + " batch has " + length + " bytes: expected none");
+                throw invalid(positionHeader + " batch must be empty: length " + length);
             }
             if (position == Position.FIRST && offset != 0) {
-                throw invalid("the first batch has the offset " + offset + ": expected 0");
+                throw invalid("first batch must start at 0: offset " + offset);
             }
             return new Headers(id, offset, position);
         }
 
-        private static String header(HttpServletRequest request, String name, Pattern form, String expected)
-                throws RefusedException {
+        private static String header(HttpServletRequest request, String name, Pattern pattern, String expected)
+                throws RejectedException {
             String value = request.getHeader(name);
-            if (value == null || !form.matcher(value).matches()) {
+            if (value == null || !pattern.matcher(value).matches()) {
                 throw invalid(name + " " + LogText.quoted(value) + ": expected " + expected);
             }
             return value;
@@ -72,19 +73,19 @@ final class BatchPost {
             Quota.Charge charge) {
         AsyncContext exchange = Exchanges.open(request);
         BodyBuffer body = new BodyBuffer(environment, Protocol.MAX_BATCH_BYTES, request.getContentLengthLong(), charge);
-        Runnable whole = () -> {
+        Runnable onComplete = () -> {
             charge.close();
             ByteBuffer bytes = ByteBuffer.wrap(body.take().toByteArray());
             stream.receive(new Batch(headers.offset, headers.position, bytes), responder(guard, exchange));
         };
-        body.read(request, environment.executor(), whole, cause -> {
+        body.read(request, environment.executor(), onComplete, cause -> {
             charge.close();
-            guard.refuseOrAbort(exchange, cause);
+            guard.rejectOrAbort(exchange, cause);
         });
     }
 
-    private static RefusedException invalid(String why) {
-        return new RefusedException(Refusal.INVALID_BATCH, why, why);
+    private static RejectedException invalid(String reason) {
+        return new RejectedException(Refusal.INVALID_BATCH, reason, reason);
     }
 
     /** Returns a responder that writes the result of a batch to the exchange. */
@@ -93,7 +94,7 @@ final class BatchPost {
             @Override
             public void respond(Batch.Response result) {
                 Acknowledgement ack = result.acknowledgement();
-                unlessOver(() -> {
+                ignoreIfCompleted(() -> {
                     HttpServletResponse response = (HttpServletResponse) exchange.getResponse();
                     response.setHeader(
                             Protocol.ACK, ack.delivered() + " " + ack.refused() + " " + ack.linkHeartbeats());
@@ -110,18 +111,18 @@ final class BatchPost {
             }
 
             @Override
-            public void refuse(Refusal refusal, String why) {
-                unlessOver(() -> guard.refuse(exchange, new RefusedException(refusal, why)));
+            public void refuse(Refusal refusal, String reason) {
+                ignoreIfCompleted(() -> guard.reject(exchange, new RejectedException(refusal, reason)));
             }
         };
     }
 
     /** Ignores a request that was aborted while waiting, such as by an HTTP/2 reset, so that the stream survives. */
-    private static void unlessOver(Runnable respond) {
+    private static void ignoreIfCompleted(Runnable respond) {
         try {
             respond.run();
         } catch (IllegalStateException e) {
-            LOG.debug("Jetty has completed the request itself, because of its connection", e);
+            LOG.debug("request already completed after a connection failure", e);
         }
     }
 }

@@ -26,30 +26,30 @@ final class BodyBuffer {
     private static final int MAX_PIECE_BYTES = 128 << 10;
 
     private final int limit;
-    private final long announcedBytes;
+    private final long contentLength;
     private final Quota.Charge charge;
-    private final MinDataRate pace;
+    private final MinDataRate minRate;
     private List<ByteBuffer> pieces = new ArrayList<>();
     private ByteBuffer last = BufferUtil.EMPTY_BUFFER;
     private int size;
 
     /**
-     * @param announcedBytes the Content-Length, at most the limit; -1 if the body is chunked
+     * @param contentLength the Content-Length, at most the limit; -1 if the body is chunked
      * @param charge accounts for the buffer's memory; the caller must close it
      */
-    BodyBuffer(PeerEnvironment environment, int limit, long announcedBytes, Quota.Charge charge) {
+    BodyBuffer(PeerEnvironment environment, int limit, long contentLength, Quota.Charge charge) {
         this.limit = limit;
-        this.announcedBytes = announcedBytes;
+        this.contentLength = contentLength;
         this.charge = charge;
-        this.pace = new MinDataRate(environment.config().access(), environment.scheduler()::nanoTime);
+        this.minRate = new MinDataRate(environment.config().access(), environment.scheduler()::nanoTime);
     }
 
     /** Rejects a body whose declared or received length exceeds the limit. */
-    static void checkLength(long bytes, int limit) throws RefusedException {
+    static void checkLength(long bytes, int limit) throws RejectedException {
         if (bytes > limit) {
-            throw new RefusedException(
+            throw new RejectedException(
                     Refusal.POST_TOO_LARGE,
-                    "a body of at least " + bytes + " bytes, above the limit of " + limit,
+                    "body of at least " + bytes + " bytes exceeds the limit of " + limit + " bytes",
                     "the limit is " + limit + " bytes");
         }
     }
@@ -58,47 +58,47 @@ final class BodyBuffer {
      * Appends the remaining bytes of a buffer.
      *
      * @throws IOException if the body arrives too slowly
-     * @throws RefusedException if the body exceeds the size limit
+     * @throws RejectedException if the body exceeds the size limit
      * @throws dev.rafthttp.internal.error.MemoryLimitException if the memory budget is exhausted
      */
-    void add(ByteBuffer arrived) throws IOException, RefusedException {
-        pace.arrived(arrived.remaining());
-        checkLength((long) size + arrived.remaining(), limit);
-        charge.expect(announcedBytes);
-        while (arrived.hasRemaining()) {
+    void add(ByteBuffer chunk) throws IOException, RejectedException {
+        minRate.arrived(chunk.remaining());
+        checkLength((long) size + chunk.remaining(), limit);
+        charge.expect(contentLength);
+        while (chunk.hasRemaining()) {
             if (!last.hasRemaining()) {
-                long missing = (announcedBytes < 0 ? limit : announcedBytes) - size;
-                int bytes = (int) Math.min(Math.max(size, arrived.remaining()), Math.min(MAX_PIECE_BYTES, missing));
+                long remaining = (contentLength < 0 ? limit : contentLength) - size;
+                int bytes = (int) Math.min(Math.max(size, chunk.remaining()), Math.min(MAX_PIECE_BYTES, remaining));
                 charge.reserve((long) size + bytes);
                 last = ByteBuffer.allocate(bytes);
                 pieces.add(last);
             }
-            size += BufferUtil.put(arrived, last);
+            size += BufferUtil.put(chunk, last);
         }
     }
 
     /**
      * Reads the entire request body asynchronously.
      *
-     * @param whole run when the body is complete
-     * @param failed called with an exception from {@link #add} or a connection failure
+     * @param onComplete run when the body is complete
+     * @param onFailure called with an exception from {@link #add} or a connection failure
      */
-    void read(HttpServletRequest request, Executor executor, Runnable whole, Consumer<Throwable> failed) {
+    void read(HttpServletRequest request, Executor executor, Runnable onComplete, Consumer<Throwable> onFailure) {
         ContentReader.Sink sink = new ContentReader.Sink() {
             @Override
-            public boolean bytes(ByteBuffer arrived) throws IOException, RefusedException {
-                add(arrived);
+            public boolean bytes(ByteBuffer chunk) throws IOException, RejectedException {
+                add(chunk);
                 return true;
             }
 
             @Override
             public void end() {
-                whole.run();
+                onComplete.run();
             }
 
             @Override
             public void failed(Throwable cause) {
-                failed.accept(cause);
+                onFailure.accept(cause);
             }
         };
         new ContentReader(Exchanges.body(request), executor, sink).start();
@@ -111,11 +111,11 @@ final class BodyBuffer {
 
     /** Transfers ownership of the buffered bytes to the caller. */
     List<ByteBuffer> takePieces() {
-        List<ByteBuffer> taken = pieces;
+        List<ByteBuffer> result = pieces;
         pieces = new ArrayList<>();
         last = BufferUtil.EMPTY_BUFFER;
-        taken.forEach(ByteBuffer::flip);
-        return taken;
+        result.forEach(ByteBuffer::flip);
+        return result;
     }
 
     /** Like {@link #takePieces}, but wraps the buffers in a {@code ByteString} without copying. */

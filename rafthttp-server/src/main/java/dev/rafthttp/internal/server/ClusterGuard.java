@@ -55,7 +55,7 @@ final class ClusterGuard {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterGuard.class);
 
     /** Maximum logged length of an untrusted value. */
-    private static final int SHOWN_CHARACTERS = 64;
+    private static final int MAX_LOGGED_CHARS = 64;
 
     private final PeerEnvironment environment;
     private final TransportConfig config;
@@ -90,30 +90,31 @@ final class ClusterGuard {
      *
      * @return the sender's version
      */
-    ServerVersion checkCluster(HttpServletRequest request) throws RefusedException {
+    ServerVersion checkCluster(HttpServletRequest request) throws RejectedException {
         if (!registry.isRunning()) {
-            throw new RefusedException(Refusal.NOT_RUNNING, "not started yet, or closed");
+            throw new RejectedException(Refusal.NOT_RUNNING, "transport is not running");
         }
         checkTrusted(request);
-        ServerVersion theirs = version(request, Protocol.SERVER_VERSION);
-        ServerVersion theirMinimum = version(request, Protocol.MIN_CLUSTER_VERSION);
-        ServerVersion ours = environment.announcedVersion();
-        if (theirs.isBefore(ServerVersion.MIN_CLUSTER)) {
-            throw incompatible("its version " + theirs + " is below our minimum " + ServerVersion.MIN_CLUSTER);
+        ServerVersion peerVersion = version(request, Protocol.SERVER_VERSION);
+        ServerVersion peerMinimum = version(request, Protocol.MIN_CLUSTER_VERSION);
+        ServerVersion localVersion = environment.announcedVersion();
+        if (peerVersion.isBefore(ServerVersion.MIN_CLUSTER)) {
+            throw incompatible(
+                    "peer version " + peerVersion + " is below the local minimum " + ServerVersion.MIN_CLUSTER);
         }
-        if (ours.isBefore(theirMinimum)) {
-            throw incompatible("our version " + ours + " is below its minimum " + theirMinimum);
+        if (localVersion.isBefore(peerMinimum)) {
+            throw incompatible("local version " + localVersion + " is below the peer's minimum " + peerMinimum);
         }
         if (!Refusal.isFromMember(config.clusterId(), request::getHeader)) {
-            throw new RefusedException(
+            throw new RejectedException(
                     Refusal.CLUSTER_ID_MISMATCH,
-                    "its cluster is " + quoted(request.getHeader(Protocol.CLUSTER_ID)) + ", ours "
+                    "cluster ID " + quoted(request.getHeader(Protocol.CLUSTER_ID)) + " does not match local cluster "
                             + config.clusterId());
         }
-        return theirs;
+        return peerVersion;
     }
 
-    private static ServerVersion version(HttpServletRequest request, String header) throws RefusedException {
+    private static ServerVersion version(HttpServletRequest request, String header) throws RejectedException {
         try {
             return ServerVersion.ofHeader(request.getHeader(header));
         } catch (IllegalArgumentException malformed) {
@@ -122,23 +123,23 @@ final class ClusterGuard {
         }
     }
 
-    private static RefusedException incompatible(String why) {
-        return new RefusedException(Refusal.INCOMPATIBLE_VERSION, why);
+    private static RejectedException incompatible(String reason) {
+        return new RejectedException(Refusal.INCOMPATIBLE_VERSION, reason);
     }
 
-    private void checkTrusted(HttpServletRequest request) throws RefusedException {
-        Optional<String> untrusted = trust.refusal(Exchanges.metaData(request));
+    private void checkTrusted(HttpServletRequest request) throws RejectedException {
+        Optional<String> untrusted = trust.rejectionReason(Exchanges.metaData(request));
         if (untrusted.isPresent()) {
-            throw new RefusedException(Refusal.CERTIFICATE_NOT_TRUSTED, untrusted.get());
+            throw new RejectedException(Refusal.CERTIFICATE_NOT_TRUSTED, untrusted.get());
         }
     }
 
     /** Rejects a request with a Content-Encoding other than identity. */
-    static void checkNotEncoded(HttpServletRequest request) throws RefusedException {
+    static void checkNotEncoded(HttpServletRequest request) throws RejectedException {
         for (String encoding : Collections.list(request.getHeaders("Content-Encoding"))) {
             if (!encoding.strip().equalsIgnoreCase("identity")) {
-                String why = "Content-Encoding " + quoted(encoding) + ": expected a body that is not encoded";
-                throw new RefusedException(Refusal.BODY_ENCODED, why, why);
+                String reason = "Content-Encoding " + quoted(encoding) + " is not supported";
+                throw new RejectedException(Refusal.BODY_ENCODED, reason, reason);
             }
         }
     }
@@ -149,47 +150,47 @@ final class ClusterGuard {
      *
      * @param from the sender's ID, taken from the path or a header depending on the dialect
      */
-    Peer streamSender(@Nullable String from, Dialect dialect, HttpServletRequest request) throws RefusedException {
+    Peer streamSender(@Nullable String from, Dialect dialect, HttpServletRequest request) throws RejectedException {
         MemberId id = parse(from)
-                .orElseThrow(() ->
-                        new RefusedException(Refusal.INVALID_FROM, "its ID " + quoted(from) + " is not a member ID"));
+                .orElseThrow(() -> new RejectedException(Refusal.INVALID_FROM, "invalid sender ID " + quoted(from)));
         if (removed.test(id)) {
-            throw new RefusedException(Refusal.REMOVED_MEMBER, "member " + id + " has been removed");
+            throw new RejectedException(Refusal.REMOVED_MEMBER, "member " + id + " has been removed");
         }
         if (config.memberId().toString().equals(request.getHeader(Protocol.RAFT_TO))) {
-            introduce(id, Optional.of(dialect), request);
+            registerRemote(id, Optional.of(dialect), request);
         }
         Peer peer = registry.find(id).orElseThrow(() -> unknown(id));
         checkCertificate(id, peer.urls().urls(), request);
-        checkAddressee(request);
+        checkRecipient(request);
         if (dialect == Dialect.PUSH && peer.dialect() == Dialect.PUSH) {
             registry.advertised(peer, advertisedUrls(id, request));
         }
         return peer;
     }
 
-    private void checkAddressee(HttpServletRequest request) throws RefusedException {
+    private void checkRecipient(HttpServletRequest request) throws RejectedException {
         String to = request.getHeader(Protocol.RAFT_TO);
         if (!config.memberId().toString().equals(to)) {
-            throw new RefusedException(
-                    Refusal.TO_FIELD_MISMATCH, "it wants member " + quoted(to) + ", but this is " + config.memberId());
+            throw new RejectedException(
+                    Refusal.TO_FIELD_MISMATCH,
+                    "recipient " + quoted(to) + " is not the local member " + config.memberId());
         }
     }
 
     /** Returns the sender of an upload like {@link #postSender}, but requires the sender and recipient headers. */
-    Peer uploadSender(HttpServletRequest request) throws RefusedException {
+    Peer uploadSender(HttpServletRequest request) throws RejectedException {
         Peer peer =
-                postSender(request).orElseThrow(() -> new RefusedException(Refusal.INVALID_FROM, "it names no sender"));
-        checkAddressee(request);
+                postSender(request).orElseThrow(() -> new RejectedException(Refusal.INVALID_FROM, "missing sender ID"));
+        checkRecipient(request);
         return peer;
     }
 
-    private static RefusedException unknown(MemberId id) {
-        return new RefusedException(Refusal.SENDER_NOT_FOUND, "member " + id + " is not a peer of this member");
+    private static RejectedException unknown(MemberId id) {
+        return new RejectedException(Refusal.SENDER_NOT_FOUND, "unknown peer " + id);
     }
 
     /** Rejects a sender that is untrusted, or that claims a peer's ID without that peer's certificate. */
-    void checkName(HttpServletRequest request) throws RefusedException {
+    void checkClaimedId(HttpServletRequest request) throws RejectedException {
         checkTrusted(request);
         Optional<Peer> peer = parse(request.getHeader(Protocol.SERVER_FROM)).flatMap(registry::find);
         if (peer.isPresent()) {
@@ -204,7 +205,7 @@ final class ClusterGuard {
     Optional<MemberId> authenticate(HttpServletRequest request) {
         ConnectionMetaData connection = Exchanges.metaData(request);
         if (!Refusal.isFromMember(config.clusterId(), request::getHeader)
-                || trust.refusal(connection).isPresent()) {
+                || trust.rejectionReason(connection).isPresent()) {
             return Optional.empty();
         }
         return parse(request.getHeader(Protocol.SERVER_FROM))
@@ -218,12 +219,12 @@ final class ClusterGuard {
     }
 
     /** Rejects a sender whose certificate does not match its member ID. */
-    private void checkCertificate(MemberId id, List<URI> urls, HttpServletRequest request) throws RefusedException {
-        Optional<String> refusal = mismatch(id, urls, ClientTrust.chainOf(Exchanges.metaData(request)));
-        if (refusal.isPresent()) {
+    private void checkCertificate(MemberId id, List<URI> urls, HttpServletRequest request) throws RejectedException {
+        Optional<String> reason = mismatch(id, urls, ClientTrust.chainOf(Exchanges.metaData(request)));
+        if (reason.isPresent()) {
             registry.find(id).ifPresent(peer -> peer.stats().impersonated());
             // Omit the expected names from the response, because in a relay they would reveal the next hops.
-            throw new RefusedException(Refusal.CERTIFICATE_MISMATCH, refusal.get(), "it is not that of member " + id);
+            throw new RejectedException(Refusal.CERTIFICATE_MISMATCH, reason.get(), "not valid for member " + id);
         }
     }
 
@@ -231,31 +232,31 @@ final class ClusterGuard {
         if (binding.templates().isEmpty()) {
             return Optional.empty();
         }
-        return chain.length == 0 ? Optional.of("it shows no certificate") : binding.rejectionReason(chain[0], id, urls);
+        return chain.length == 0 ? Optional.of("no client certificate") : binding.rejectionReason(chain[0], id, urls);
     }
 
     /**
      * Closes an accepted stream as soon as its certificate is no longer trusted or no longer matches the peer.
      *
-     * @param over completes when the request ends
+     * @param completed completes when the request ends
      */
     void closeWhenUntrusted(
-            Peer peer, ConnectionMetaData connection, CompletionStage<Void> over, Consumer<Throwable> close) {
+            Peer peer, ConnectionMetaData connection, CompletionStage<Void> completed, Consumer<Throwable> close) {
         X509Certificate[] chain = ClientTrust.chainOf(connection);
         if (chain.length > 0) {
-            over.thenRun(peer.trustChecks()
-                    .add(() -> trust.refusal(connection)
+            completed.thenRun(peer.trustChecks()
+                    .add(() -> trust.rejectionReason(connection)
                             .or(() -> mismatch(peer.id(), peer.urls().urls(), chain))
-                            .ifPresent(why -> close.accept(new PeerUnreachableException(why)))));
+                            .ifPresent(reason -> close.accept(new PeerUnreachableException(reason)))));
         }
     }
 
     /** Assigns the connection to the peer, or rejects the request if the peer is at its connection limit. */
-    void checkConnectionLimit(Peer peer, HttpServletRequest request) throws RefusedException {
+    void checkConnectionLimit(Peer peer, HttpServletRequest request) throws RejectedException {
         if (!ConnectionLimiter.admit(peer.id(), Exchanges.metaData(request))) {
-            throw new RefusedException(
+            throw new RejectedException(
                     Refusal.TOO_MANY_CONNECTIONS,
-                    "member " + peer.id() + " uses all of its "
+                    "member " + peer.id() + " has reached its limit of "
                             + config.access().connectionsPerMember() + " connections");
         }
     }
@@ -264,51 +265,51 @@ final class ClusterGuard {
      * Rejects a stream whose dialect differs from the peer's configured dialect. If the sender could choose, any client
      * that knows a member's ID could read the messages for that member with one GET.
      */
-    static void checkDialect(Peer peer, Dialect needed) throws RefusedException {
-        if (peer.dialect() != needed) {
-            throw new RefusedException(
+    static void checkDialect(Peer peer, Dialect requested) throws RejectedException {
+        if (peer.dialect() != requested) {
+            throw new RejectedException(
                     Refusal.DIALECT_MISMATCH,
-                    "a peer of the " + needed.label() + " dialect opens such a stream, and member " + peer.id()
-                            + " is configured as one of the " + peer.dialect().label() + " dialect");
+                    "request uses the " + requested.label() + " dialect, but member " + peer.id()
+                            + " is configured for " + peer.dialect().label());
         }
     }
 
     /** Rejects a request that carries messages while no Raft node is attached. */
-    static void checkReceiving(Peer peer) throws RefusedException {
+    static void checkReceiving(Peer peer) throws RejectedException {
         if (!peer.inbox().isReceiving()) {
-            throw new RefusedException(Refusal.NO_NODE, "no Raft node is attached");
+            throw new RejectedException(Refusal.NO_NODE, "no Raft node is attached");
         }
     }
 
     /** Rejects a stream or post that lacks required checksums. A relay's etcd side is exempt. */
-    void checkChecksums(Peer peer, boolean hasChecksums) throws RefusedException {
+    void checkChecksums(Peer peer, boolean hasChecksums) throws RejectedException {
         if (!hasChecksums && config.checksums() == Checksums.ON && peer.dialect() == Dialect.PUSH) {
-            throw new RefusedException(Refusal.CHECKSUMS_REQUIRED, "checksums are on, but the request has none");
+            throw new RejectedException(Refusal.CHECKSUMS_REQUIRED, "request has no checksums");
         }
     }
 
     /** Rejects a sender while another process with the same member ID holds the peer's streams. */
-    void checkNotDuplicate(Peer peer, StreamType type, HttpServletRequest request) throws RefusedException {
+    void checkNotDuplicate(Peer peer, StreamType type, HttpServletRequest request) throws RejectedException {
         StreamOrigin origin = origin(request);
-        refuseRivalOf(peer, origin, peer.duplicates().claimStream(type, origin));
+        rejectIfDuplicate(peer, origin, peer.duplicates().claimStream(type, origin));
     }
 
     private static StreamOrigin origin(HttpServletRequest request) {
         return new StreamOrigin(
                 request.getRemoteAddr(),
                 request.getRemotePort(),
-                plain(request.getHeader(Protocol.PEER_URLS)),
-                plain(request.getHeader(Protocol.INSTANCE)));
+                truncate(request.getHeader(Protocol.PEER_URLS)),
+                truncate(request.getHeader(Protocol.INSTANCE)));
     }
 
-    private static void refuseRivalOf(Peer peer, StreamOrigin origin, Optional<StreamOrigin> rival)
-            throws RefusedException {
-        if (rival.isPresent()) {
+    private static void rejectIfDuplicate(Peer peer, StreamOrigin origin, Optional<StreamOrigin> existing)
+            throws RejectedException {
+        if (existing.isPresent()) {
             // Omit the ports from the response: they change with every dial, and the sender logs each new text.
-            throw new RefusedException(
+            throw new RejectedException(
                     Refusal.DUPLICATE_MEMBER,
-                    "two processes say that they are member " + peer.id() + ": at " + rival.get() + " and " + origin,
-                    "at " + rival.get().host() + " and " + origin.host());
+                    "two processes claim to be member " + peer.id() + ": at " + existing.get() + " and " + origin,
+                    "at " + existing.get().host() + " and " + origin.host());
         }
     }
 
@@ -318,16 +319,15 @@ final class ClusterGuard {
      *
      * @return empty if the headers do not identify the sender
      */
-    Optional<Peer> postSender(HttpServletRequest request) throws RefusedException {
+    Optional<Peer> postSender(HttpServletRequest request) throws RejectedException {
         String header = request.getHeader(Protocol.SERVER_FROM);
         if (header == null && binding.templates().isEmpty()) {
             return Optional.empty();
         }
         // With member binding, require the ID now to avoid reading a body from an unauthenticated client.
         MemberId id = parse(header)
-                .orElseThrow(() ->
-                        new RefusedException(Refusal.INVALID_FROM, "its ID " + quoted(header) + " is not a member ID"));
-        return Optional.of(known(id, request));
+                .orElseThrow(() -> new RejectedException(Refusal.INVALID_FROM, "invalid sender ID " + quoted(header)));
+        return Optional.of(resolveSender(id, request));
     }
 
     /**
@@ -335,10 +335,10 @@ final class ClusterGuard {
      *
      * @return the sender, or empty if the headers do not identify it
      */
-    Optional<Peer> checkPost(HttpServletRequest request, HttpServletResponse response) throws RefusedException {
+    Optional<Peer> checkPost(HttpServletRequest request, HttpServletResponse response) throws RejectedException {
         if (!request.getMethod().equals("POST")) {
             response.setHeader("Allow", "POST");
-            throw new RefusedException(Refusal.METHOD_NOT_ALLOWED, "expected POST");
+            throw new RejectedException(Refusal.METHOD_NOT_ALLOWED, "allowed method: POST");
         }
         addClusterId(response);
         checkCluster(request);
@@ -353,8 +353,8 @@ final class ClusterGuard {
 
     /** Opens a memory charge for a post from the sender that {@link #postSender} returned. */
     Quota.Charge charge(Optional<Peer> sender) {
-        Optional<MemberId> proved = binding.templates().isEmpty() ? Optional.empty() : sender.map(Peer::id);
-        return environment.memory().requests().of(proved).open();
+        Optional<MemberId> authenticated = binding.templates().isEmpty() ? Optional.empty() : sender.map(Peer::id);
+        return environment.memory().requests().of(authenticated).open();
     }
 
     /** Opens a memory charge for an upload part. The per-peer quota applies even without certificates. */
@@ -365,44 +365,44 @@ final class ClusterGuard {
         return budget.of(Optional.of(sender.id())).open();
     }
 
-    private Peer known(MemberId id, HttpServletRequest request) throws RefusedException {
+    private Peer resolveSender(MemberId id, HttpServletRequest request) throws RejectedException {
         checkNotRemoved(id);
-        introduce(id, Optional.empty(), request);
+        registerRemote(id, Optional.empty(), request);
         Peer peer = registry.find(id).orElseThrow(() -> unknown(id));
         checkCertificate(id, peer.urls().urls(), request);
         StreamOrigin origin = origin(request);
-        refuseRivalOf(peer, origin, peer.duplicates().checkPost(origin));
+        rejectIfDuplicate(peer, origin, peer.duplicates().checkPost(origin));
         return peer;
     }
 
-    private void checkNotRemoved(MemberId id) throws RefusedException {
+    private void checkNotRemoved(MemberId id) throws RejectedException {
         if (removed.test(id)) {
-            throw new RefusedException(Refusal.POST_FROM_REMOVED_MEMBER, "member " + id + " has been removed");
+            throw new RejectedException(Refusal.POST_FROM_REMOVED_MEMBER, "member " + id + " has been removed");
         }
     }
 
     /**
      * Validates a message posted without snapshot data.
      *
-     * @param named the sender according to the headers; if empty, the message's {@code from} field is used
+     * @param headerSender the sender according to the headers; if empty, the message's {@code from} field is used
      * @return the peer that sent the message
      */
-    Peer checkMessage(Message m, Optional<Peer> named, HttpServletRequest request) throws RefusedException {
-        Peer sender = senderOf(m, named, request);
+    Peer checkMessage(Message m, Optional<Peer> headerSender, HttpServletRequest request) throws RejectedException {
+        Peer sender = senderOf(m, headerSender, request);
         checkChecksums(sender, new UploadHeaders(request::getHeader).hasChecksum());
         return check(m, sender, sender.inbox().checkPost(m));
     }
 
     /** Validates a message posted with snapshot data, like {@link #checkMessage}. */
-    Peer checkSnapshot(Message m, Optional<Peer> named, HttpServletRequest request) throws RefusedException {
-        Peer sender = senderOf(m, named, request);
+    Peer checkSnapshot(Message m, Optional<Peer> headerSender, HttpServletRequest request) throws RejectedException {
+        Peer sender = senderOf(m, headerSender, request);
         return check(m, sender, sender.inbox().checkSnapshot(Envelope.NO_GROUP, m));
     }
 
-    private Peer senderOf(Message m, Optional<Peer> named, HttpServletRequest request) throws RefusedException {
-        if (named.isPresent()) {
+    private Peer senderOf(Message m, Optional<Peer> headerSender, HttpServletRequest request) throws RejectedException {
+        if (headerSender.isPresent()) {
             // Recheck, because the peer may have been updated, removed or revoked while the body was read.
-            MemberId id = named.get().id();
+            MemberId id = headerSender.get().id();
             checkTrusted(request);
             checkNotRemoved(id);
             Peer peer = registry.find(id).orElseThrow(() -> unknown(id));
@@ -410,21 +410,21 @@ final class ClusterGuard {
             return peer;
         }
         if (m.getFrom() == 0) {
-            throw new RefusedException(
+            throw new RejectedException(
                     m.getSerializedSize() == 0 ? Refusal.POST_NO_MESSAGE : Refusal.INVALID_FROM,
-                    "neither its headers nor its message name a sender");
+                    "missing sender ID in both the headers and the message");
         }
-        return known(new MemberId(m.getFrom()), request);
+        return resolveSender(new MemberId(m.getFrom()), request);
     }
 
-    private Peer check(Message m, Peer sender, Optional<DropReason> broken) throws RefusedException {
-        if (broken.isPresent()) {
-            DropReason refused = broken.get();
-            throw new RefusedException(
-                    Refusal.of(refused),
-                    m.getType() + " from member " + Long.toHexString(m.getFrom()) + " to member "
-                            + Long.toHexString(m.getTo()) + " came to member " + config.memberId() + ": "
-                            + refused.label());
+    private Peer check(Message m, Peer sender, Optional<DropReason> violation) throws RejectedException {
+        if (violation.isPresent()) {
+            DropReason reason = violation.get();
+            throw new RejectedException(
+                    Refusal.of(reason),
+                    "invalid " + m.getType() + " from member " + Long.toHexString(m.getFrom()) + " to member "
+                            + Long.toHexString(m.getTo()) + " received by member " + config.memberId() + ": "
+                            + reason.label());
         }
         checkReceiving(sender);
         return sender;
@@ -433,11 +433,12 @@ final class ClusterGuard {
     /**
      * Tries to register an unknown sender as a remote, because the local member may have missed its addition.
      *
-     * @param shown the dialect of the request; empty for a post
+     * @param requestDialect the dialect of the request; empty for a post
      */
-    private void introduce(MemberId id, Optional<Dialect> shown, HttpServletRequest request) throws RefusedException {
-        Optional<Peer> present = registry.find(id);
-        if (present.isPresent() && !present.get().isRemote()) {
+    private void registerRemote(MemberId id, Optional<Dialect> requestDialect, HttpServletRequest request)
+            throws RejectedException {
+        Optional<Peer> existing = registry.find(id);
+        if (existing.isPresent() && !existing.get().isRemote()) {
             return;
         }
         List<URI> urls = advertisedUrls(id, request);
@@ -446,9 +447,10 @@ final class ClusterGuard {
         }
         checkCertificate(id, urls, request);
         Dialect guessed = request.getHeader(Protocol.INSTANCE) == null ? Dialect.ETCD : config.peerDialect();
-        Dialect dialect = config.checksums() == Checksums.ON ? Dialect.PUSH : shown.orElse(guessed);
+        Dialect dialect = config.checksums() == Checksums.ON ? Dialect.PUSH : requestDialect.orElse(guessed);
         if (!registry.introduced(id, urls, dialect)) {
-            throw new RefusedException(Refusal.SENDER_NOT_FOUND, "remote " + id + " has advertised other URLs before");
+            throw new RejectedException(
+                    Refusal.SENDER_NOT_FOUND, "remote " + id + " is registered with different URLs");
         }
     }
 
@@ -467,14 +469,14 @@ final class ClusterGuard {
                     .filter(url -> !config.hasTls() || url.getScheme().equals("https"))
                     .toList();
         } catch (IllegalArgumentException e) {
-            LOG.debug("member {} advertises invalid URLs {}", id, quoted(PeerUrls.redact(header)));
+            LOG.debug("ignoring invalid URLs advertised by member {}: {}", id, quoted(PeerUrls.redact(header)));
             return List.of();
         }
     }
 
     /** Returns the rejection for a stream whose peer was removed or closed after the checks passed. */
-    RefusedException peerIsGone(PeerUnreachableException cause) {
-        return new RefusedException(
+    RejectedException peerClosed(PeerUnreachableException cause) {
+        return new RejectedException(
                 registry.isRunning() ? Refusal.SENDER_NOT_FOUND : Refusal.NOT_RUNNING, cause.getMessage(), cause);
     }
 
@@ -491,43 +493,42 @@ final class ClusterGuard {
      *
      * @param then run when the write succeeds or fails
      */
-    void refuse(AsyncContext exchange, RefusedException refused, Runnable then) {
+    void reject(AsyncContext exchange, RejectedException rejection, Runnable then) {
         HttpServletRequest request = (HttpServletRequest) exchange.getRequest();
-        Refusal refusal = refused.refusal();
+        Refusal refusal = rejection.refusal();
         // Both are routine during startup and shutdown. The sidecar logs once when its node detaches.
         LogLimiter limiter = refusal == Refusal.NO_NODE || refusal == Refusal.NOT_RUNNING ? null : logs.get(refusal);
-        long suppressed = limiter == null ? -1 : limiter.acquire();
-        if (suppressed >= 0) {
-            LOG.atLevel(refused.isOfNextHop() ? environment.outageLevel() : Level.WARN)
-                    .log(
-                            "refused {} {} from member {} at {} with {} \"{}\": {}; {} more since the last such line",
-                            request.getMethod(),
-                            request.getRequestURI(),
-                            quoted(request.getHeader(Protocol.SERVER_FROM)),
-                            request.getRemoteAddr(),
-                            refused.status(),
-                            refused.body(),
-                            refused.getMessage(),
-                            suppressed);
+        if (limiter != null) {
+            limiter.log(
+                    LOG,
+                    rejection.isFromNextHop() ? environment.outageLevel() : Level.WARN,
+                    "rejected {} {} from member {} at {} with {} \"{}\": {}",
+                    request.getMethod(),
+                    request.getRequestURI(),
+                    quoted(request.getHeader(Protocol.SERVER_FROM)),
+                    request.getRemoteAddr(),
+                    rejection.status(),
+                    rejection.body(),
+                    rejection.getMessage());
         }
-        refused.respond(exchange, then);
+        rejection.respond(exchange, then);
     }
 
     /**
      * Ends an exchange whose body could not be read. Failures other than rejections abort it, so the sender retries.
      */
-    void refuseOrAbort(AsyncContext exchange, Throwable cause) {
-        if (cause instanceof RefusedException refused) {
-            refuse(exchange, refused);
+    void rejectOrAbort(AsyncContext exchange, Throwable cause) {
+        if (cause instanceof RejectedException rejection) {
+            reject(exchange, rejection);
         } else {
             Exchanges.abort(exchange);
         }
     }
 
     /** Sends a rejection and completes the exchange. */
-    void refuse(AsyncContext exchange, RefusedException refused) {
+    void reject(AsyncContext exchange, RejectedException rejection) {
         try {
-            refuse(exchange, refused, () -> Exchanges.complete(exchange));
+            reject(exchange, rejection, () -> Exchanges.complete(exchange));
         } catch (RuntimeException e) {
             // Jetty has already ended the request. Abort so that the sender does not hang.
             Exchanges.abort(exchange);
@@ -536,7 +537,7 @@ final class ClusterGuard {
     }
 
     /** Truncates a header value to one short line. Returns an empty string for a missing header. */
-    private static String plain(@Nullable String header) {
-        return header == null ? "" : LogText.shortened(header, SHOWN_CHARACTERS);
+    private static String truncate(@Nullable String header) {
+        return header == null ? "" : LogText.shortened(header, MAX_LOGGED_CHARS);
     }
 }

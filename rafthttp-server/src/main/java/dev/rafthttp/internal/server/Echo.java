@@ -37,19 +37,19 @@ final class Echo implements ContentReader.Sink {
     }
 
     @Override
-    public boolean bytes(ByteBuffer arrived) throws IOException {
+    public boolean bytes(ByteBuffer chunk) throws IOException {
         if (writing) {
             return false;
         }
-        if (!arrived.hasRemaining()) {
+        if (!chunk.hasRemaining()) {
             return true;
         }
-        echoed += arrived.remaining();
+        echoed += chunk.remaining();
         if (echoed > Protocol.MAX_ECHO_BYTES) {
-            throw new IOException("more than " + Protocol.MAX_ECHO_BYTES + " bytes");
+            throw new IOException("echo body exceeds " + Protocol.MAX_ECHO_BYTES + " bytes");
         }
         writing = true;
-        ByteBuffer copy = ByteBuffer.allocate(arrived.remaining()).put(arrived).flip();
+        ByteBuffer copy = ByteBuffer.allocate(chunk.remaining()).put(chunk).flip();
         // If the write fails, the next read also fails.
         Exchanges.response(exchange)
                 .write(false, copy, Callback.from(InvocationType.NON_BLOCKING, this::written, cause -> written()));

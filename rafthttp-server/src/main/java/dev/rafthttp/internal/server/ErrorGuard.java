@@ -35,7 +35,7 @@ final class ErrorGuard extends HttpServlet {
             try {
                 end(request, response);
             } finally {
-                log.log(LOG, Level.ERROR, "{} {} ended by an error", request.getMethod(), request.getRequestURI(), e);
+                log.log(LOG, Level.ERROR, "failed to handle {} {}", request.getMethod(), request.getRequestURI(), e);
             }
         }
     }

@@ -86,7 +86,7 @@ final class Exchanges {
             }
         };
         response(exchange).write(isLast, content, Callback.from(InvocationType.NON_BLOCKING, guarded, failure -> {
-            LOG.debug("the client was gone before it got its response", failure);
+            LOG.debug("failed to write response", failure);
             guarded.run();
         }));
     }
@@ -96,14 +96,14 @@ final class Exchanges {
      * The task closes an HTTP/1 connection (docs/adr/0002), but resets only the stream of an HTTP/2 connection. It may
      * run on any thread, even after the request has completed.
      */
-    static Runnable cutter(AsyncContext exchange) {
+    static Runnable aborter(AsyncContext exchange) {
         ServletContextRequest request = core(exchange);
         ConnectionMetaData connection = request.getConnectionMetaData();
         if (connection.getHttpVersion().getVersion() < HttpVersion.HTTP_2.getVersion()) {
             return connection.getConnection().getEndPoint()::close;
         }
         StreamReset reset = new StreamReset(request);
-        Request.addCompletionListener(request, failure -> reset.forget());
+        Request.addCompletionListener(request, failure -> reset.onCompleted());
         return reset;
     }
 
@@ -115,7 +115,7 @@ final class Exchanges {
             this.request = request;
         }
 
-        synchronized void forget() {
+        synchronized void onCompleted() {
             request = null;
         }
 
@@ -124,7 +124,7 @@ final class Exchanges {
             ServletContextRequest open = request;
             request = null;
             if (open != null) {
-                EofException cause = new EofException("closed by this member");
+                EofException cause = new EofException("request aborted locally");
                 open.fail(cause);
                 // fail() affects only reads and writes. Without an abort, the client would see a normal end.
                 open.getServletChannel().abort(cause);
@@ -136,9 +136,9 @@ final class Exchanges {
     static void abort(AsyncContext exchange) {
         try {
             RecordedResponse.recordNone(exchange);
-            cutter(exchange).run();
+            aborter(exchange).run();
         } catch (IllegalStateException e) {
-            LOG.debug("Jetty has completed the request itself, because of its connection", e);
+            LOG.debug("request already completed after a connection failure", e);
         } finally {
             complete(exchange);
         }
@@ -150,7 +150,7 @@ final class Exchanges {
             RecordedResponse.record(exchange, BufferUtil.EMPTY_BUFFER);
             exchange.complete();
         } catch (IllegalStateException e) {
-            LOG.debug("Jetty has completed the request itself, because of its connection", e);
+            LOG.debug("request already completed after a connection failure", e);
         }
     }
 }

@@ -13,18 +13,18 @@ import jakarta.servlet.http.HttpServletResponse;
  */
 final class GetServlet extends HttpServlet {
     private final transient ClusterGuard guard;
-    private final transient Responder reply;
+    private final transient Responder responder;
 
     /** Builds the response. Must be thread-safe. */
     @FunctionalInterface
     interface Responder {
         /** Sets the headers and returns the body. */
-        String to(HttpServletResponse response);
+        String respond(HttpServletResponse response);
     }
 
-    GetServlet(ClusterGuard guard, Responder reply) {
+    GetServlet(ClusterGuard guard, Responder responder) {
         this.guard = guard;
-        this.reply = reply;
+        this.responder = responder;
     }
 
     @Override
@@ -32,18 +32,18 @@ final class GetServlet extends HttpServlet {
         if (!request.getMethod().equals("GET")) {
             response.setHeader("Allow", "GET");
             AsyncContext exchange = Exchanges.open(request);
-            new RefusedException(Refusal.METHOD_NOT_ALLOWED, "this path only allows GET")
+            new RejectedException(Refusal.METHOD_NOT_ALLOWED, "allowed method: GET")
                     .respond(exchange, () -> Exchanges.complete(exchange));
             return;
         }
         try {
-            guard.checkName(request);
-        } catch (RefusedException e) {
-            guard.refuse(Exchanges.open(request), e);
+            guard.checkClaimedId(request);
+        } catch (RejectedException e) {
+            guard.reject(Exchanges.open(request), e);
             return;
         }
         // Build the body before going asynchronous, so that an Error can still produce a 503.
-        String body = reply.to(response);
+        String body = responder.respond(response);
         AsyncContext exchange = Exchanges.open(request);
         Exchanges.respond(exchange, body, () -> Exchanges.complete(exchange));
     }

@@ -80,8 +80,8 @@ final class InboundPushStream implements ContentReader.Sink {
     }
 
     @Override
-    public boolean bytes(ByteBuffer arrived) {
-        return opened && receiver.receive(arrived);
+    public boolean bytes(ByteBuffer chunk) {
+        return opened && receiver.receive(chunk);
     }
 
     @Override
@@ -94,22 +94,22 @@ final class InboundPushStream implements ContentReader.Sink {
         }
         connection.release();
         // A peer ends the body to reopen the stream or to shut down. On failure, it closes the connection instead.
-        over(new Reopening());
+        finish(new Reopening());
     }
 
     @Override
     public void failed(Throwable cause) {
         if (cause instanceof CorruptFrameException || cause instanceof FrameTooLargeException) {
-            ConnectionLimiter.unusable(request.getConnectionMetaData());
+            ConnectionLimiter.penalize(request.getConnectionMetaData());
         }
         // Omit Jetty's verbose state dump from the message. It remains available in the cause.
-        over(
+        finish(
                 cause instanceof IOException
                         ? new PeerUnreachableException("the connection was lost: " + Failures.brief(cause), cause)
                         : cause);
     }
 
-    private void over(Throwable cause) {
+    private void finish(Throwable cause) {
         receiver.close(cause);
 
         connection.complete(() -> acks.finish(() -> Exchanges.complete(exchange)));

@@ -22,13 +22,13 @@ import org.eclipse.jetty.util.IO;
  */
 final class LingeringClose implements ContentReader.Sink {
     /** Together with the pause, limits reads to about 1 Gbit/s. */
-    static final int PORTION_BYTES = 1 << 20;
+    static final int BYTES_PER_PAUSE = 1 << 20;
 
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private final Closeable connection;
     private final Callback exchange;
-    private final AtomicBoolean isOver = new AtomicBoolean();
+    private final AtomicBoolean completed = new AtomicBoolean();
 
     /**
      * Creates a sink for a body that is already being read. Call after writing the response.
@@ -46,29 +46,29 @@ final class LingeringClose implements ContentReader.Sink {
      *
      * @param timer schedules a task with a delay in nanoseconds
      */
-    void readSlowly(Content.Source body, Executor executor, ObjLongConsumer<Runnable> timer) {
-        new Portions(body, executor, timer).reader.start();
+    void readThrottled(Content.Source body, Executor executor, ObjLongConsumer<Runnable> timer) {
+        new ThrottledSink(body, executor, timer).reader.start();
     }
 
-    private final class Portions implements ContentReader.Sink {
+    private final class ThrottledSink implements ContentReader.Sink {
         private final ContentReader reader;
         private final ObjLongConsumer<Runnable> pauses;
-        private long sincePause;
+        private long bytesSincePause;
 
-        Portions(Content.Source body, Executor executor, ObjLongConsumer<Runnable> pauses) {
+        ThrottledSink(Content.Source body, Executor executor, ObjLongConsumer<Runnable> pauses) {
             this.reader = new ContentReader(body, executor, this);
             this.pauses = pauses;
         }
 
         @Override
-        public boolean bytes(ByteBuffer arrived) throws IOException {
-            if (sincePause >= PORTION_BYTES) {
-                sincePause = 0;
+        public boolean bytes(ByteBuffer chunk) throws IOException {
+            if (bytesSincePause >= BYTES_PER_PAUSE) {
+                bytesSincePause = 0;
                 pauses.accept(reader::resume, PAUSE_NANOS);
                 return false;
             }
-            sincePause += ContentReader.CHUNK_BYTES + arrived.remaining();
-            return LingeringClose.this.bytes(arrived);
+            bytesSincePause += ContentReader.CHUNK_BYTES + chunk.remaining();
+            return LingeringClose.this.bytes(chunk);
         }
 
         @Override
@@ -83,23 +83,23 @@ final class LingeringClose implements ContentReader.Sink {
     }
 
     /** Closes the connection unless the exchange is complete. The reader then fails and completes it. Thread-safe. */
-    void giveUp() {
-        if (!isOver.get()) {
+    void timeOut() {
+        if (!completed.get()) {
             IO.close(connection);
         }
     }
 
     @Override
-    public boolean bytes(ByteBuffer arrived) throws IOException {
-        if (isOver.get()) {
-            throw new IOException("the sender continues although it got a response");
+    public boolean bytes(ByteBuffer chunk) throws IOException {
+        if (completed.get()) {
+            throw new IOException("received data after the exchange completed");
         }
         return true;
     }
 
     @Override
     public void end() {
-        if (isOver.compareAndSet(false, true)) {
+        if (completed.compareAndSet(false, true)) {
             exchange.succeeded();
         }
     }
@@ -107,7 +107,7 @@ final class LingeringClose implements ContentReader.Sink {
     /** Only completes the exchange, because the response has already been written. */
     @Override
     public void failed(Throwable cause) {
-        if (isOver.compareAndSet(false, true)) {
+        if (completed.compareAndSet(false, true)) {
             exchange.failed(cause);
         }
     }

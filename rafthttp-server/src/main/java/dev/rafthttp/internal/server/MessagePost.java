@@ -42,12 +42,12 @@ final class MessagePost implements ContentReader.Sink {
     private final BodyBuffer body;
 
     /** Discards the rest of the body after an early rejection; null until then. */
-    private @Nullable LingeringClose rest;
+    private @Nullable LingeringClose drain;
 
     /**
      * @param sender the sender, if the request headers identify it
      * @param charge closed when the exchange ends
-     * @param announcedBytes the Content-Length, or -1 if the body is chunked
+     * @param contentLength the Content-Length, or -1 if the body is chunked
      */
     MessagePost(
             PeerEnvironment environment,
@@ -56,85 +56,86 @@ final class MessagePost implements ContentReader.Sink {
             AsyncContext exchange,
             ConnectionMetaData connection,
             Quota.Charge charge,
-            long announcedBytes) {
+            long contentLength) {
         this.environment = environment;
         this.guard = guard;
         this.sender = sender;
         this.exchange = exchange;
         this.connection = connection;
         this.charge = charge;
-        this.body = new BodyBuffer(environment, environment.config().maxMessageBytes(), announcedBytes, charge);
+        this.body = new BodyBuffer(environment, environment.config().maxMessageBytes(), contentLength, charge);
     }
 
     @Override
-    public boolean bytes(ByteBuffer arrived) throws IOException {
-        if (rest != null) {
-            return rest.bytes(arrived);
+    public boolean bytes(ByteBuffer chunk) throws IOException {
+        if (drain != null) {
+            return drain.bytes(chunk);
         }
         try {
-            body.add(arrived);
-        } catch (RefusedException e) {
-            refuseEarly(e);
+            body.add(chunk);
+        } catch (RejectedException e) {
+            rejectEarly(e);
         } catch (MemoryLimitException e) {
             // The sender has too many posts in flight. Throttle it, or reading its retries would saturate the CPU.
-            boolean isTooFast = ConnectionLimiter.unusable(connection);
-            refuseEarly(outOfMemory(e));
-            if (isTooFast) {
-                throw new IOException("the rest of a refused body is not read: its sender sends too much", e);
+            boolean isRateLimited = ConnectionLimiter.penalize(connection);
+            rejectEarly(outOfMemory(e));
+            if (isRateLimited) {
+                throw new IOException("stopped draining rejected body: request rate limit exceeded", e);
             }
         }
         return true;
     }
 
-    private void refuseEarly(RefusedException refused) {
+    private void rejectEarly(RejectedException rejection) {
         body.takePieces();
         charge.close();
         CompletableFuture<Void> written = new CompletableFuture<>();
-        guard.refuse(exchange, refused, () -> written.complete(null));
-        rest = RefusedBody.linger(
+        guard.reject(exchange, rejection, () -> written.complete(null));
+        drain = RejectedBody.linger(
                 exchange, environment.scheduler(), () -> written.thenRun(() -> Exchanges.complete(exchange)));
     }
 
-    private static RefusedException outOfMemory(MemoryLimitException cause) {
-        return new RefusedException(Refusal.POST_OUT_OF_MEMORY, cause.getMessage(), cause);
+    private static RejectedException outOfMemory(MemoryLimitException cause) {
+        return new RejectedException(Refusal.POST_OUT_OF_MEMORY, cause.getMessage(), cause);
     }
 
     @Override
     public void end() {
-        if (rest != null) {
-            rest.end();
+        if (drain != null) {
+            drain.end();
         } else if (body.size() > ContentReader.TURN_BYTES) {
             // Leave the selector thread: decoding a megabyte of small entries takes tens of milliseconds.
-            environment.executor().execute(this::take);
+            environment.executor().execute(this::process);
         } else {
-            take();
+            process();
         }
     }
 
-    private void take() {
+    private void process() {
         try {
             Message message = parse();
-            CompletionStage<Void> taken = deliver(message);
+            CompletionStage<Void> delivery = deliver(message);
             // Respond asynchronously, so that no thread waits for Raft.
-            taken.whenComplete((done, failure) -> {
+            delivery.whenComplete((done, failure) -> {
                 if (failure == null) {
-                    taken();
+                    respondAccepted();
                 } else if (environment.coupler().forwarder().isPresent()) {
                     charge.close();
-                    RefusedException.ofForwardedPost(failure)
-                            .ifPresentOrElse(this::refuse, () -> Exchanges.abort(exchange));
+                    RejectedException.ofForwardedPost(failure)
+                            .ifPresentOrElse(this::reject, () -> Exchanges.abort(exchange));
                 } else {
-                    refuse(refusal(message, Failures.cause(failure)));
+                    reject(rejection(message, Failures.cause(failure)));
                 }
             });
-        } catch (RefusedException e) {
-            refuse(e);
+        } catch (RejectedException e) {
+            reject(e);
         } catch (RuntimeException | Error e) {
-            refuse(new RefusedException(Refusal.POST_NOT_PROCESSED, "an error: " + Failures.brief(e), e));
+            reject(new RejectedException(
+                    Refusal.POST_NOT_PROCESSED, "failed to process message: " + Failures.brief(e), e));
         }
     }
 
-    private void taken() {
+    private void respondAccepted() {
         charge.close();
         ((HttpServletResponse) exchange.getResponse()).setStatus(HttpServletResponse.SC_NO_CONTENT);
         Exchanges.complete(exchange);
@@ -142,28 +143,28 @@ final class MessagePost implements ContentReader.Sink {
 
     @Override
     public void failed(Throwable cause) {
-        if (rest != null) {
-            rest.failed(cause);
+        if (drain != null) {
+            drain.failed(cause);
             return;
         }
         body.takePieces();
         charge.close();
-        refuse(new RefusedException(Refusal.POST_UNREADABLE, "its body is broken: " + Failures.brief(cause), cause));
+        reject(new RejectedException(Refusal.POST_UNREADABLE, "failed to read body: " + Failures.brief(cause), cause));
     }
 
-    private void refuse(RefusedException refused) {
+    private void reject(RejectedException rejection) {
         charge.close();
-        guard.refuse(exchange, refused);
+        guard.reject(exchange, rejection);
     }
 
-    private Message parse() throws RefusedException {
+    private Message parse() throws RejectedException {
         try {
             ByteString encoded = body.take();
             if (new UploadHeaders(((HttpServletRequest) exchange.getRequest())::getHeader)
                     .isDamaged(encoded.asReadOnlyByteBufferList())) {
                 sender.ifPresent(peer -> peer.stats().checksumMismatch(Lane.PIPELINE));
-                throw new RefusedException(
-                        Refusal.CHECKSUM_MISMATCH, "its " + encoded.size() + " bytes were altered on their way");
+                throw new RejectedException(
+                        Refusal.CHECKSUM_MISMATCH, "body of " + encoded.size() + " bytes does not match its digest");
             }
             // Copy the body into one array, which the parsed message aliases.
             charge.reserve(2L * encoded.size());
@@ -174,20 +175,22 @@ final class MessagePost implements ContentReader.Sink {
         } catch (MemoryLimitException e) {
             throw outOfMemory(e);
         } catch (FrameTooLargeException e) {
-            unusable();
-            throw new RefusedException(Refusal.POST_TOO_LARGE, e.getMessage(), e);
+            penalize();
+            throw new RejectedException(Refusal.POST_TOO_LARGE, e.getMessage(), e);
         } catch (InvalidProtocolBufferException e) {
-            unusable();
-            throw new RefusedException(
-                    Refusal.POST_NO_MESSAGE, body.size() + " bytes that are no message: " + e.getMessage(), e);
+            penalize();
+            throw new RejectedException(
+                    Refusal.POST_NO_MESSAGE,
+                    "failed to parse message of " + body.size() + " bytes: " + e.getMessage(),
+                    e);
         }
     }
 
-    private void unusable() {
-        ConnectionLimiter.unusable(connection);
+    private void penalize() {
+        ConnectionLimiter.penalize(connection);
     }
 
-    private CompletionStage<Void> deliver(Message message) throws RefusedException {
+    private CompletionStage<Void> deliver(Message message) throws RejectedException {
         Peer peer = guard.checkMessage(message, sender, (HttpServletRequest) exchange.getRequest());
         Optional<PostForwarder> forwarder = environment.coupler().forwarder();
         if (forwarder.isPresent()) {
@@ -195,26 +198,26 @@ final class MessagePost implements ContentReader.Sink {
             try {
                 return forwarder.get().forward(new Envelope(peer.id(), Envelope.NO_GROUP, message));
             } catch (IllegalArgumentException e) {
-                unusable();
-                throw new RefusedException(Refusal.POST_NO_MESSAGE, String.valueOf(e.getMessage()), e);
+                penalize();
+                throw new RejectedException(Refusal.POST_NO_MESSAGE, String.valueOf(e.getMessage()), e);
             }
         }
         try {
             return peer.inbox().takePost(message);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw refusal(message, e);
+            throw rejection(message, e);
         } catch (Exception e) {
-            throw refusal(message, e);
+            throw rejection(message, e);
         }
     }
 
-    private static RefusedException refusal(Message message, Throwable cause) {
+    private static RejectedException rejection(Message message, Throwable cause) {
         return cause instanceof RejectedExecutionException
-                ? new RefusedException(Refusal.POST_CLOSING, "Raft is closing: " + cause.getMessage(), cause)
-                : new RefusedException(
+                ? new RejectedException(Refusal.POST_CLOSING, "Raft is closing: " + cause.getMessage(), cause)
+                : new RejectedException(
                         Refusal.POST_NOT_PROCESSED,
-                        "Raft failed to take its " + message.getType() + ": " + Failures.brief(cause),
+                        "Raft failed to process " + message.getType() + ": " + Failures.brief(cause),
                         cause);
     }
 }

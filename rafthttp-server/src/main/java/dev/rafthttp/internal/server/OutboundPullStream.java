@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 final class OutboundPullStream implements StreamSink, Callback {
     private final AsyncContext exchange;
     private final Response response;
-    private final Runnable cutter;
+    private final Runnable aborter;
     private final AtomicReference<State> state = new AtomicReference<>(State.IDLE);
     private final AtomicReference<@Nullable WriteCompletion> write = new AtomicReference<>();
 
@@ -34,23 +34,23 @@ final class OutboundPullStream implements StreamSink, Callback {
         /** Closed, with both a write and the abort pending. Whichever finishes last completes the request. */
         CLOSING,
         /** The connection is aborted. The pending write completes the request when it finishes. */
-        CUT,
+        ABORTED,
         CLOSED
     }
 
     /**
      * @param response a committed response
-     * @param cutter aborts the request; see {@link Exchanges#cutter}
+     * @param aborter aborts the request; see {@link Exchanges#aborter}
      */
-    OutboundPullStream(AsyncContext exchange, Response response, Runnable cutter) {
+    OutboundPullStream(AsyncContext exchange, Response response, Runnable aborter) {
         this.exchange = exchange;
         this.response = response;
-        this.cutter = cutter;
+        this.aborter = aborter;
     }
 
     @Override
-    public void write(ByteBuffer piece, WriteCompletion completion) {
-        write(false, piece, completion);
+    public void write(ByteBuffer buffer, WriteCompletion completion) {
+        write(false, buffer, completion);
     }
 
     /** Writes the last chunk and closes the connection, so that the next stream uses the current certificates. */
@@ -69,14 +69,14 @@ final class OutboundPullStream implements StreamSink, Callback {
         });
     }
 
-    private void write(boolean isLast, ByteBuffer piece, WriteCompletion completion) {
+    private void write(boolean isLast, ByteBuffer buffer, WriteCompletion completion) {
         if (!state.compareAndSet(State.IDLE, State.WRITING)) {
             completion.failed(new PeerUnreachableException("the stream has been closed"));
             return;
         }
         write.set(completion);
         try {
-            response.write(isLast, piece, this);
+            response.write(isLast, buffer, this);
         } catch (RuntimeException | Error e) {
             // Jetty has already ended the request after a connection failure, or the write ran out of memory.
             failed(e);
@@ -89,14 +89,14 @@ final class OutboundPullStream implements StreamSink, Callback {
         State before = state.getAndUpdate(now -> switch (now) {
             case IDLE -> State.CLOSED;
             case WRITING -> State.CLOSING;
-            case CLOSING, CUT, CLOSED -> now;
+            case CLOSING, ABORTED, CLOSED -> now;
         });
         if (before == State.WRITING || before == State.IDLE) {
             try {
-                cutter.run();
+                aborter.run();
             } finally {
                 // Complete only after the abort, or the peer would see a normal end.
-                if (!state.compareAndSet(State.CLOSING, State.CUT)) {
+                if (!state.compareAndSet(State.CLOSING, State.ABORTED)) {
                     complete();
                 }
             }

@@ -44,8 +44,8 @@ final class PipelineServlet extends HttpServlet {
                     guard.charge(sender),
                     request.getContentLengthLong());
             new ContentReader(Exchanges.body(request), readers, post).start();
-        } catch (RefusedException e) {
-            new RefusedBody(environment, guard).refusePost(request, e);
+        } catch (RejectedException e) {
+            new RejectedBody(environment, guard).rejectPost(request, e);
         }
     }
 }

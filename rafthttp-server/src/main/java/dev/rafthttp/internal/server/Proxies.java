@@ -20,14 +20,14 @@ final class Proxies {
     private Proxies() {}
 
     /** Detects a proxy by forwarding headers, or by lowercase header names as sent by HAProxy and HTTP/2 proxies. */
-    static boolean hasPassedOne(HttpFields headers) {
+    static boolean isProxied(HttpFields headers) {
         return headers.contains(HttpHeader.X_FORWARDED_FOR)
                 || headers.contains(HttpHeader.FORWARDED)
                 || headers.contains(HttpHeader.VIA)
-                || hasChangedNames(headers);
+                || hasRewrittenHeaderNames(headers);
     }
 
-    private static boolean hasChangedNames(HttpFields headers) {
+    private static boolean hasRewrittenHeaderNames(HttpFields headers) {
         HttpField instance = headers.getField(Protocol.INSTANCE);
         return instance != null && !instance.getName().equals(Protocol.INSTANCE);
     }
@@ -38,7 +38,7 @@ final class Proxies {
      */
     static void omitContinueForHaproxy(Request request, Response response) {
         if (request.getConnectionMetaData().getHttpVersion() != HttpVersion.HTTP_1_1
-                || !hasChangedNames(request.getHeaders())) {
+                || !hasRewrittenHeaderNames(request.getHeaders())) {
             return;
         }
         // Without a 100, Jetty would delimit the body by closing the connection, which looks like an abort.

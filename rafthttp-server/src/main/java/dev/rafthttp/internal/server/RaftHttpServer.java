@@ -61,7 +61,7 @@ public final class RaftHttpServer implements AutoCloseable {
     private final List<InetSocketAddress> addresses;
 
     private final PeerConnectors connectors;
-    private final InFlightPosts responses;
+    private final InFlightPosts inFlightPosts;
     private volatile @Nullable Server jetty;
     private List<URI> bound = List.of();
     private List<URI> urls = List.of();
@@ -81,15 +81,16 @@ public final class RaftHttpServer implements AutoCloseable {
         this.clock = runtime.environment().scheduler();
         this.addresses = List.copyOf(addresses);
         this.connectors = config.tlsContext()
-                .filter(given -> !config.isListenerPlain())
-                .map(given -> new PeerConnectors(http(), idleTimeout(config), config.access(), given, clock::nanoTime))
+                .filter(context -> !config.isListenerPlain())
+                .map(context ->
+                        new PeerConnectors(http(), idleTimeout(config), config.access(), context, clock::nanoTime))
                 .orElseGet(() -> new PeerConnectors(
                         http(),
                         idleTimeout(config),
                         config.access(),
                         runtime.tls().filter(files -> !config.isListenerPlain()),
                         clock::nanoTime));
-        this.responses = new InFlightPosts(handler());
+        this.inFlightPosts = new InFlightPosts(handler());
     }
 
     /**
@@ -102,19 +103,19 @@ public final class RaftHttpServer implements AutoCloseable {
             return;
         }
         Server server = new Server(runtime.threads(), runtime.newJettyScheduler(), SharedBufferPool.INSTANCE);
-        server.setHandler(connectors.before(this::mayBeMember, responses));
+        server.setHandler(connectors.before(this::mayBeMember, inFlightPosts));
         server.setErrorHandler(ERRORS);
-        List<URI> taken = new ArrayList<>();
+        List<URI> boundUrls = new ArrayList<>();
         try {
             for (InetSocketAddress address : addresses) {
-                taken.add(listen(server, address));
+                boundUrls.add(listen(server, address));
             }
         } catch (Throwable e) {
             stop(server, ownDeadline());
             throw e;
         }
         jetty = server;
-        bound = List.copyOf(taken);
+        bound = List.copyOf(boundUrls);
     }
 
     /** Starts handling requests on the bound addresses. The thread pool must be running. */
@@ -126,10 +127,10 @@ public final class RaftHttpServer implements AutoCloseable {
         try {
             server.start();
         } catch (Exception e) {
-            throw new IllegalStateException("the server at " + addresses + " cannot be started", e);
+            throw new IllegalStateException("failed to start the server on " + addresses, e);
         }
         urls = bound;
-        LOG.info("member {} listens at {}{}", config.memberId(), urls, connectors.asks());
+        LOG.info("member {} listening on {}{}", config.memberId(), urls, connectors.clientAuthDescription());
     }
 
     private boolean mayBeMember(Request request) {
@@ -159,7 +160,7 @@ public final class RaftHttpServer implements AutoCloseable {
     }
 
     private URI listen(Server server, InetSocketAddress address) {
-        String where = address.getHostString() + ":" + address.getPort();
+        String hostPort = address.getHostString() + ":" + address.getPort();
         try {
             String host = address.getHostString();
             EventLoopConnector connector = connectors.open(server, loop, host, address.getPort());
@@ -168,9 +169,9 @@ public final class RaftHttpServer implements AutoCloseable {
             return URI.create(connectors.scheme() + "://" + (host.indexOf(':') < 0 ? host : "[" + host + "]") + ":"
                     + connector.getLocalPort());
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot listen on " + where + ": " + e.getMessage(), e);
+            throw new UncheckedIOException("cannot listen on " + hostPort + ": " + e.getMessage(), e);
         } catch (IllegalArgumentException e) {
-            throw new UncheckedIOException(new IOException("cannot listen on " + where, e));
+            throw new UncheckedIOException(new IOException("cannot listen on " + hostPort, e));
         }
     }
 
@@ -185,13 +186,13 @@ public final class RaftHttpServer implements AutoCloseable {
     }
 
     /** Returns the number of connections closed by {@link TransportConfig#access}, by reason. */
-    public SortedMap<String, Long> refusedConnections() {
-        return connectors.refused();
+    public SortedMap<String, Long> rejectedConnections() {
+        return connectors.rejectedConnections();
     }
 
     /** Returns the number of responses with a status of 400 or above, by status. */
-    public SortedMap<Integer, Long> refusedRequests() {
-        return connectors.refusedRequests();
+    public SortedMap<Integer, Long> rejectedRequests() {
+        return connectors.rejectedRequests();
     }
 
     /** Returns the event loop by name, or an empty map if the server is not running. */
@@ -229,7 +230,7 @@ public final class RaftHttpServer implements AutoCloseable {
         // Stop outside the lock, because stopping waits for application callbacks.
         if (running != null) {
             // Wait at most half the remaining time, so that a blocked post leaves time for the other components.
-            responses.await(deadline.leftMillis() / 2);
+            inFlightPosts.await(deadline.leftMillis() / 2);
             stop(running, deadline);
         }
     }

@@ -28,7 +28,7 @@ public final class RaftServlets {
     private final HttpServlet streams;
     private final HttpServlet snapshots;
     private final HttpServlet uploads;
-    private final MemberEndpoints responses;
+    private final MemberEndpoints endpoints;
     private final LogLimiter errors;
 
     /**
@@ -48,7 +48,7 @@ public final class RaftServlets {
         this.streams = atMostOnce.apply(new StreamServlet(environment, guard));
         this.snapshots = atMostOnce.apply(new SnapshotServlet(environment, guard, uploads));
         this.uploads = atMostOnce.apply(new UploadServlet(environment, guard, uploads));
-        this.responses = new MemberEndpoints(environment, registry);
+        this.endpoints = new MemberEndpoints(environment, registry);
         this.errors = new LogLimiter(environment.scheduler()::nanoTime);
     }
 
@@ -64,10 +64,10 @@ public final class RaftServlets {
         mount(context, streams, Protocol.STREAM_PATH + "/*");
         mount(context, snapshots, Protocol.SNAPSHOT_PATH);
         mount(context, uploads, Protocol.UPLOADS_PATH + "/*");
-        mount(context, new GetServlet(guard, responses::probing), Protocol.PROBING_PATH);
-        mount(context, new GetServlet(guard, responses::version), Protocol.VERSION_PATH);
-        mount(context, new GetServlet(guard, responses::members), Protocol.MEMBERS_PATH);
-        mount(context, new GetServlet(guard, responses::downgradeEnabled), Protocol.DOWNGRADE_ENABLED_PATH);
+        mount(context, new GetServlet(guard, endpoints::probing), Protocol.PROBING_PATH);
+        mount(context, new GetServlet(guard, endpoints::version), Protocol.VERSION_PATH);
+        mount(context, new GetServlet(guard, endpoints::members), Protocol.MEMBERS_PATH);
+        mount(context, new GetServlet(guard, endpoints::downgradeEnabled), Protocol.DOWNGRADE_ENABLED_PATH);
     }
 
     private void mount(ServletContextHandler context, HttpServlet servlet, String path) {

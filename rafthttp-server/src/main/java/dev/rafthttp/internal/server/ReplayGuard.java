@@ -26,7 +26,7 @@ final class ReplayGuard extends HttpServlet {
 
     private final transient HttpServlet servlet;
     private final transient ClusterGuard guard;
-    private final transient RefusedBody bodies;
+    private final transient RejectedBody bodies;
     private final transient RequestHistory<Optional<RecordedResponse>> history;
     private final transient Supplier<String> incarnation;
 
@@ -42,7 +42,7 @@ final class ReplayGuard extends HttpServlet {
             Supplier<String> incarnation) {
         this.servlet = servlet;
         this.guard = guard;
-        this.bodies = new RefusedBody(environment, guard);
+        this.bodies = new RejectedBody(environment, guard);
         this.history = history;
         this.incarnation = incarnation;
     }
@@ -60,7 +60,7 @@ final class ReplayGuard extends HttpServlet {
         String expected = request.getHeader(Protocol.INCARNATION);
         if (expected != null && !expected.equals(current)) {
             // The previous process may have accepted a copy, and a new Raft node must not receive old messages.
-            reject(request, response, "it was sent to a previous process of this member");
+            reject(request, response, "request was sent to a previous incarnation of this member");
             return;
         }
         CompletableFuture<Optional<RecordedResponse>> recorded = new CompletableFuture<>();
@@ -70,7 +70,7 @@ final class ReplayGuard extends HttpServlet {
             original.get()
                     .thenAccept(known -> known.ifPresentOrElse(
                             repeated -> bodies.discard(request, repeated::replay),
-                            () -> reject(request, response, "it repeats an earlier request")));
+                            () -> reject(request, response, "duplicate request")));
             return;
         }
         if (isLongLived(request)) {
@@ -100,8 +100,8 @@ final class ReplayGuard extends HttpServlet {
         return path.startsWith(Protocol.STREAM_PATH) && !path.startsWith(Protocol.BATCH_PATH);
     }
 
-    private void reject(HttpServletRequest request, HttpServletResponse response, String why) {
+    private void reject(HttpServletRequest request, HttpServletResponse response, String reason) {
         guard.addClusterId(response);
-        bodies.refuseStream(request, new RefusedException(Refusal.OUTCOME_UNKNOWN, why, why));
+        bodies.rejectStream(request, new RejectedException(Refusal.OUTCOME_UNKNOWN, reason, reason));
     }
 }

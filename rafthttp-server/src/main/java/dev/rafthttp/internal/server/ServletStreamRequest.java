@@ -43,8 +43,8 @@ final class ServletStreamRequest implements StreamRequest {
     private final ServletContextRequest core;
     private final AsyncContext exchange;
     private final ConnectionMetaData connection;
-    private final Runnable cutter;
-    private final CompletableFuture<Void> over = new CompletableFuture<>();
+    private final Runnable aborter;
+    private final CompletableFuture<Void> completed = new CompletableFuture<>();
     private final AtomicBoolean responded = new AtomicBoolean();
 
     ServletStreamRequest(
@@ -65,8 +65,8 @@ final class ServletStreamRequest implements StreamRequest {
         this.core = ServletContextRequest.getServletContextRequest(request);
         this.exchange = Exchanges.open(request);
         this.connection = core.getConnectionMetaData();
-        this.cutter = Exchanges.cutter(exchange);
-        Request.addCompletionListener(core, failure -> over.complete(null));
+        this.aborter = Exchanges.aborter(exchange);
+        Request.addCompletionListener(core, failure -> completed.complete(null));
     }
 
     @Override
@@ -84,7 +84,7 @@ final class ServletStreamRequest implements StreamRequest {
             }
         } catch (RuntimeException | Error e) {
             // Abort so that the peer does not wait on a dead stream. The caller logs the exception.
-            cutter.run();
+            aborter.run();
             Exchanges.complete(exchange);
             throw e;
         }
@@ -92,7 +92,7 @@ final class ServletStreamRequest implements StreamRequest {
 
     /** Accepts a stream whose request body carries the peer's messages. */
     private void acceptPush() {
-        StreamConnection stream = new StreamConnection(cutter, connection.getRemoteSocketAddress(), type, peer);
+        StreamConnection stream = new StreamConnection(aborter, connection.getRemoteSocketAddress(), type, peer);
         Extensions extensions = extensions();
         StreamReceiver receiver;
         try {
@@ -102,18 +102,18 @@ final class ServletStreamRequest implements StreamRequest {
                             environment.config().timers().streamTimeout(),
                             DialNumber.of(core.getHeaders()::get),
                             extensions);
-        } catch (PeerUnreachableException removedMeanwhile) {
-            refuse(guard.peerIsGone(removedMeanwhile));
+        } catch (PeerUnreachableException removed) {
+            reject(guard.peerClosed(removed));
             return;
         }
         try {
             response().setContentType(Protocol.OCTETS);
             announce(peer, extensions, response());
             Proxies.omitContinueForHaproxy(core, Exchanges.response(exchange));
-            if (Proxies.hasPassedOne(core.getHeaders())) {
+            if (Proxies.isProxied(core.getHeaders())) {
                 response().setHeader(Protocol.PROXIED, "true");
             }
-            guard.closeWhenUntrusted(peer, connection, over, receiver::close);
+            guard.closeWhenUntrusted(peer, connection, completed, receiver::close);
             new InboundPushStream(exchange, core, stream, receiver, environment).open();
         } catch (Error e) {
             // The previous stream is already closed. Close this one normally, so that it is counted and logged.
@@ -131,8 +131,8 @@ final class ServletStreamRequest implements StreamRequest {
             announce(peer, extensions, response());
             stream.receive(
                     new Batch(0, Batch.Position.FIRST, ByteBuffer.allocate(0)), BatchPost.responder(guard, exchange));
-        } catch (PeerUnreachableException removedMeanwhile) {
-            refuse(guard.peerIsGone(removedMeanwhile));
+        } catch (PeerUnreachableException removed) {
+            reject(guard.peerClosed(removed));
         }
     }
 
@@ -161,23 +161,23 @@ final class ServletStreamRequest implements StreamRequest {
                 .setHeader(
                         Protocol.SERVER_VERSION, environment.announcedVersion().toString());
         peer.limitsAnnounced(StreamLimits.parse(core.getHeaders()::get));
-        OutboundPullStream sink = new OutboundPullStream(exchange, Exchanges.response(exchange), cutter);
+        OutboundPullStream sink = new OutboundPullStream(exchange, Exchanges.response(exchange), aborter);
         // WIRE: the peer waits for the headers, so flush them before the first frame. If that fails, the first write
         // also fails and closes the stream.
         Exchanges.commit(exchange, () -> {
-            guard.closeWhenUntrusted(peer, connection, over, peer.attach(type, sink, false)::close);
+            guard.closeWhenUntrusted(peer, connection, completed, peer.attach(type, sink, false)::close);
         });
     }
 
     @Override
     public void refuse(RaftTransportException cause) {
         if (responded.compareAndSet(false, true)) {
-            refuse(RefusedException.ofNextHop(Asked.STREAM, cause));
+            reject(RejectedException.ofNextHop(Asked.STREAM, cause));
         }
     }
 
-    private void refuse(RefusedException refused) {
-        guard.refuse(exchange, refused);
+    private void reject(RejectedException rejection) {
+        guard.reject(exchange, rejection);
     }
 
     private HttpServletResponse response() {

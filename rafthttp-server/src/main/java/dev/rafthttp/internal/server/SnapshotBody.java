@@ -22,16 +22,16 @@ import java.util.function.LongConsumer;
  */
 final class SnapshotBody extends InputStream {
     /** Initial capacity of the message buffer. */
-    private static final int FIRST_BYTES = 64 << 10;
+    private static final int INITIAL_CAPACITY = 64 << 10;
 
     private final InputStream in;
-    private final MinDataRate pace;
+    private final MinDataRate minRate;
     private long bytes;
-    private LongConsumer progress = more -> {};
+    private LongConsumer progress = n -> {};
 
-    SnapshotBody(InputStream in, MinDataRate pace) {
+    SnapshotBody(InputStream in, MinDataRate minRate) {
         this.in = in;
-        this.pace = pace;
+        this.minRate = minRate;
     }
 
     /**
@@ -39,33 +39,34 @@ final class SnapshotBody extends InputStream {
      *
      * @param charge accounts for the message's memory until closed
      */
-    Message readMessage(int limit, Quota.Charge charge) throws RefusedException {
+    Message readMessage(int limit, Quota.Charge charge) throws RejectedException {
         try {
             byte[] prefix = readFully(Long.BYTES);
             long length = ByteBuffer.wrap(prefix).getLong();
             if (length < 0 || length > limit) {
-                String detail = "a message of " + Long.toUnsignedString(length) + " bytes, above the limit of " + limit;
-                throw noMessage(detail, "rafthttp: error limit exceeded", new IOException(detail));
+                String detail = "message of " + Long.toUnsignedString(length) + " bytes exceeds the limit of " + limit
+                        + " bytes";
+                throw invalidMessage(detail, "rafthttp: error limit exceeded", new IOException(detail));
             }
             return SnapshotMessages.parse(
                     UnsafeByteOperations.unsafeWrap(readGrowing((int) length, charge)), limit, charge);
         } catch (MemoryLimitException e) {
-            throw new RefusedException(Refusal.SNAPSHOT_OUT_OF_MEMORY, e.getMessage(), e);
+            throw new RejectedException(Refusal.SNAPSHOT_OUT_OF_MEMORY, e.getMessage(), e);
         } catch (FrameTooLargeException e) {
-            throw noMessage(e.getMessage(), "rafthttp: error limit exceeded", new IOException(e));
+            throw invalidMessage(e.getMessage(), "rafthttp: error limit exceeded", new IOException(e));
         } catch (IOException e) {
-            throw noMessage("its message cannot be read: " + Failures.brief(e), String.valueOf(e.getMessage()), e);
+            throw invalidMessage("failed to read message: " + Failures.brief(e), String.valueOf(e.getMessage()), e);
         }
     }
 
-    private static RefusedException noMessage(String detail, String why, IOException cause) {
-        return new RefusedException(Refusal.SNAPSHOT_NO_MESSAGE, detail, why, cause);
+    private static RejectedException invalidMessage(String detail, String reason, IOException cause) {
+        return new RejectedException(Refusal.SNAPSHOT_NO_MESSAGE, detail, reason, cause);
     }
 
     private byte[] readFully(int length) throws IOException {
         byte[] read = readNBytes(length);
         if (read.length < length) {
-            throw endsEarly();
+            throw unexpectedEof();
         }
         return read;
     }
@@ -76,21 +77,21 @@ final class SnapshotBody extends InputStream {
         int count = 0;
         while (count < length) {
             if (count == read.length) {
-                int capacity = (int) Math.min(length, Math.max(FIRST_BYTES, 2L * count));
+                int capacity = (int) Math.min(length, Math.max(INITIAL_CAPACITY, 2L * count));
                 // Both arrays are live during the copy.
                 charge.reserve((long) capacity + count);
                 read = Arrays.copyOf(read, capacity);
             }
-            int more = read(read, count, read.length - count);
-            if (more < 0) {
-                throw endsEarly();
+            int n = read(read, count, read.length - count);
+            if (n < 0) {
+                throw unexpectedEof();
             }
-            count += more;
+            count += n;
         }
         return read;
     }
 
-    private EOFException endsEarly() {
+    private EOFException unexpectedEof() {
         // WIRE: matches Go's error strings.
         return new EOFException(bytes == 0 ? "EOF" : "unexpected EOF");
     }
@@ -114,11 +115,11 @@ final class SnapshotBody extends InputStream {
 
     @Override
     public int read(byte[] target, int offset, int length) throws IOException {
-        pace.waits();
+        minRate.waits();
         int read = in.read(target, offset, length);
         if (read >= 0) {
             bytes += read;
-            pace.arrived(read);
+            minRate.arrived(read);
             progress.accept(read);
         }
         return read;

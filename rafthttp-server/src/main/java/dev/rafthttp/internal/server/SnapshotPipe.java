@@ -13,10 +13,10 @@ import org.jspecify.annotations.Nullable;
  * request, so no read can outlive the exchange. The consumer never blocks. State is guarded by this object's monitor.
  */
 final class SnapshotPipe implements SnapshotSource {
-    private static final int PIECE_BYTES = 64 << 10;
+    private static final int BUFFER_BYTES = 64 << 10;
 
     private final long size;
-    private ByteBuffer piece = BufferUtil.EMPTY_BUFFER;
+    private ByteBuffer pending = BufferUtil.EMPTY_BUFFER;
     private @Nullable Runnable demanded;
     private @Nullable IOException failure;
     private boolean isComplete;
@@ -29,7 +29,7 @@ final class SnapshotPipe implements SnapshotSource {
 
     /** Copies the body, blocking until it ends or fails or the pipe is closed. Failures propagate to the consumer. */
     void fillFrom(InputStream body) {
-        byte[] buffer = new byte[PIECE_BYTES];
+        byte[] buffer = new byte[BUFFER_BYTES];
         try {
             while (awaitEmpty()) {
                 int length = body.read(buffer);
@@ -37,7 +37,7 @@ final class SnapshotPipe implements SnapshotSource {
                     publish(() -> isComplete = true);
                     return;
                 }
-                publish(() -> piece = ByteBuffer.wrap(buffer, 0, length));
+                publish(() -> pending = ByteBuffer.wrap(buffer, 0, length));
             }
         } catch (IOException e) {
             publish(() -> failure = e);
@@ -47,13 +47,13 @@ final class SnapshotPipe implements SnapshotSource {
     /** Returns false if the pipe is closed. */
     private synchronized boolean awaitEmpty() throws InterruptedIOException {
         try {
-            while (piece.hasRemaining() && !isClosed) {
+            while (pending.hasRemaining() && !isClosed) {
                 wait();
             }
             return !isClosed;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new InterruptedIOException("the server is stopping");
+            throw new InterruptedIOException("interrupted while forwarding a snapshot");
         }
     }
 
@@ -79,7 +79,7 @@ final class SnapshotPipe implements SnapshotSource {
         if (failure != null) {
             throw failure;
         }
-        int count = BufferUtil.put(piece, target);
+        int count = BufferUtil.put(pending, target);
         notifyAll();
         return isComplete ? -1 : count;
     }
@@ -87,7 +87,7 @@ final class SnapshotPipe implements SnapshotSource {
     @Override
     public void demand(Runnable readable) {
         synchronized (this) {
-            if (!piece.hasRemaining() && !isComplete && failure == null) {
+            if (!pending.hasRemaining() && !isComplete && failure == null) {
                 demanded = readable;
                 return;
             }

@@ -56,14 +56,14 @@ final class SnapshotServlet extends HttpServlet {
     protected void service(HttpServletRequest request, HttpServletResponse response) throws IOException {
         try {
             Optional<Peer> sender = guard.checkPost(request, response);
-            CompletionStage<Void> taken = receive(request, sender);
+            CompletionStage<Void> delivery = receive(request, sender);
             AsyncContext exchange = Exchanges.open(request);
-            taken.whenComplete((done, failure) -> respond(exchange, failure));
-        } catch (RefusedException e) {
+            delivery.whenComplete((done, failure) -> respond(exchange, failure));
+        } catch (RejectedException e) {
             if (e.refusal() == Refusal.SNAPSHOT_NO_MESSAGE) {
-                ConnectionLimiter.unusable(Exchanges.metaData(request));
+                ConnectionLimiter.penalize(Exchanges.metaData(request));
             }
-            new RefusedBody(environment, guard).refusePost(request, e);
+            new RejectedBody(environment, guard).rejectPost(request, e);
         }
     }
 
@@ -72,33 +72,33 @@ final class SnapshotServlet extends HttpServlet {
             ((HttpServletResponse) exchange.getResponse()).setStatus(HttpServletResponse.SC_NO_CONTENT);
             Exchanges.complete(exchange);
         } else if (environment.coupler().forwarder().isPresent()) {
-            RefusedException.ofForwardedPost(failure)
+            RejectedException.ofForwardedPost(failure)
                     .ifPresentOrElse(
-                            refused -> new RefusedBody(environment, guard)
-                                    .refusePost((HttpServletRequest) exchange.getRequest(), refused),
+                            rejection -> new RejectedBody(environment, guard)
+                                    .rejectPost((HttpServletRequest) exchange.getRequest(), rejection),
                             () -> Exchanges.abort(exchange));
         } else {
-            guard.refuse(exchange, refusalFor(Failures.cause(failure)));
+            guard.reject(exchange, rejectionFor(Failures.cause(failure)));
         }
     }
 
     /** Stores the snapshot data and delivers the message to Raft. */
     private CompletionStage<Void> receive(HttpServletRequest request, Optional<Peer> sender)
-            throws RefusedException, IOException {
+            throws RejectedException, IOException {
         Optional<MemberId> peer = sender.map(Peer::id);
-        Optional<String> noSlot = slots.take(peer);
+        Optional<String> noSlot = slots.acquire(peer);
         if (noSlot.isPresent()) {
-            throw new RefusedException(Refusal.SNAPSHOTS_TOO_MANY, noSlot.get());
+            throw new RejectedException(Refusal.SNAPSHOTS_TOO_MANY, noSlot.get());
         }
         Quota.Charge charge = guard.charge(sender);
         try {
-            CompletionStage<Void> taken = receive(newBody(request), charge, sender, request);
-            return taken.whenComplete((done, failure) -> charge.close());
+            CompletionStage<Void> delivery = receive(newBody(request), charge, sender, request);
+            return delivery.whenComplete((done, failure) -> charge.close());
         } catch (Throwable e) {
             charge.close();
             throw e;
         } finally {
-            slots.free(peer);
+            slots.release(peer);
         }
     }
 
@@ -110,30 +110,30 @@ final class SnapshotServlet extends HttpServlet {
 
     private CompletionStage<Void> receive(
             SnapshotBody body, Quota.Charge charge, Optional<Peer> sender, HttpServletRequest request)
-            throws RefusedException {
+            throws RejectedException {
         Message message = body.readMessage(environment.config().maxMessageBytes(), charge);
         Peer peer = guard.checkSnapshot(message, sender, request);
         if (peer.dialect() == Dialect.PUSH && environment.config().checksums() == Checksums.ON) {
-            throw notSaved(new IOException("checksums are required, so the snapshot must come as an upload"));
+            throw notSaved(new IOException("checksums require a resumable upload"));
         }
         Envelope snapshot = new Envelope(peer.id(), Envelope.NO_GROUP, message);
         Optional<PostForwarder> forwarder = environment.coupler().forwarder();
         if (forwarder.isEmpty() && uploads.isEmpty()) {
-            throw notSaved(new IOException("snapshots are not stored here"));
+            throw notSaved(new IOException("no snapshot receiver is configured"));
         }
         SnapshotReceipt receipt = begin(message, peer);
-        CompletionStage<Void> taken;
+        CompletionStage<Void> delivery;
         try {
             receipt.meter().setTotal(request.getContentLengthLong());
             body.reportTo(receipt.meter()::add);
-            taken = forwarder.isPresent()
+            delivery = forwarder.isPresent()
                     ? forward(forwarder.get(), snapshot, body, request.getContentLengthLong())
                     : store(snapshot, body, peer, sender, request);
-        } catch (RefusedException | RuntimeException | Error e) {
+        } catch (RejectedException | RuntimeException | Error e) {
             receipt.failed(body.bytes());
             throw e;
         }
-        return taken.whenComplete((done, failure) -> {
+        return delivery.whenComplete((done, failure) -> {
             if (failure == null) {
                 receipt.taken(body.bytes());
             } else {
@@ -145,7 +145,7 @@ final class SnapshotServlet extends HttpServlet {
 
     private CompletionStage<Void> store(
             Envelope snapshot, SnapshotBody body, Peer peer, Optional<Peer> sender, HttpServletRequest request)
-            throws RefusedException {
+            throws RejectedException {
         int epoch = peer.inbox().epoch();
         StagedSnapshot staged = uploads.orElseThrow().stage();
         try {
@@ -153,10 +153,10 @@ final class SnapshotServlet extends HttpServlet {
             // Recheck, because the sender may have been removed or updated while the data was read.
             guard.checkSnapshot(snapshot.message(), sender, request);
             if (peer.inbox().epoch() != epoch) {
-                throw new RefusedException(Refusal.NODE_DETACHED, "the snapshot was sent to its previous process");
+                throw new RejectedException(Refusal.NODE_DETACHED, "Raft node restarted during the transfer");
             }
             return staged.deliver(snapshot, false).whenComplete((done, failure) -> staged.discard());
-        } catch (RefusedException | RuntimeException | Error e) {
+        } catch (RejectedException | RuntimeException | Error e) {
             staged.discard();
             throw e;
         }
@@ -164,23 +164,24 @@ final class SnapshotServlet extends HttpServlet {
 
     /** Blocks until the data has been forwarded or the forwarder stops reading. */
     private static CompletionStage<Void> forward(
-            PostForwarder forwarder, Envelope snapshot, SnapshotBody body, long contentLength) throws RefusedException {
+            PostForwarder forwarder, Envelope snapshot, SnapshotBody body, long contentLength)
+            throws RejectedException {
         SnapshotPipe data =
                 new SnapshotPipe(contentLength < 0 ? SnapshotSource.UNKNOWN_SIZE : contentLength - body.bytes());
-        CompletionStage<Void> taken;
+        CompletionStage<Void> delivery;
         try {
-            taken = forwarder.forwardSnapshot(snapshot, data).whenComplete((done, failure) -> data.close());
+            delivery = forwarder.forwardSnapshot(snapshot, data).whenComplete((done, failure) -> data.close());
         } catch (IllegalArgumentException e) {
-            String why = String.valueOf(e.getMessage());
-            throw new RefusedException(Refusal.SNAPSHOT_NO_MESSAGE, why, why, e);
+            String reason = String.valueOf(e.getMessage());
+            throw new RejectedException(Refusal.SNAPSHOT_NO_MESSAGE, reason, reason, e);
         }
         data.fillFrom(body);
-        return taken;
+        return delivery;
     }
 
-    private static SnapshotReceipt begin(Message message, Peer peer) throws RefusedException {
+    private static SnapshotReceipt begin(Message message, Peer peer) throws RejectedException {
         LOG.info(
-                "receiving the snapshot of term {} and index {} from member {}",
+                "receiving snapshot (term {}, index {}) from member {}",
                 message.getSnapshot().getMetadata().getTerm(),
                 message.getSnapshot().getMetadata().getIndex(),
                 Long.toHexString(message.getFrom()));
@@ -193,7 +194,7 @@ final class SnapshotServlet extends HttpServlet {
         }
     }
 
-    private static void write(SnapshotBody body, MemberId sender, StagedSnapshot staged) throws RefusedException {
+    private static void write(SnapshotBody body, MemberId sender, StagedSnapshot staged) throws RejectedException {
         try {
             staged.write(sender, body);
         } catch (IOException e) {
@@ -201,31 +202,31 @@ final class SnapshotServlet extends HttpServlet {
         }
     }
 
-    private static RefusedException notSaved(Throwable cause) {
-        return new RefusedException(
+    private static RejectedException notSaved(Throwable cause) {
+        return new RejectedException(
                 Refusal.SNAPSHOT_NOT_SAVED,
-                "its data was not stored: " + Failures.brief(cause),
+                "failed to store snapshot data: " + Failures.brief(cause),
                 String.valueOf(cause.getMessage()),
                 cause);
     }
 
-    private static RefusedException refusalFor(Throwable cause) {
+    private static RejectedException rejectionFor(Throwable cause) {
         if (cause instanceof SnapshotRejectedException) {
             return notSaved(cause);
         }
-        String words = String.valueOf(cause.getMessage());
+        String message = String.valueOf(cause.getMessage());
         Refusal refusal = Refusal.ofSnapshot(cause);
         return switch (refusal) {
             case SNAPSHOT_NOT_PROCESSED -> notProcessed(cause);
-            case SNAPSHOT_CLOSING -> new RefusedException(refusal, "Raft is closing: " + words, cause);
-            default -> new RefusedException(refusal, words, cause);
+            case SNAPSHOT_CLOSING -> new RejectedException(refusal, "Raft is closing: " + message, cause);
+            default -> new RejectedException(refusal, message, cause);
         };
     }
 
-    private static RefusedException notProcessed(Throwable cause) {
-        return new RefusedException(
+    private static RejectedException notProcessed(Throwable cause) {
+        return new RejectedException(
                 Refusal.SNAPSHOT_NOT_PROCESSED,
-                "its snapshot was not taken: " + Failures.brief(cause),
+                "failed to process snapshot: " + Failures.brief(cause),
                 String.valueOf(cause.getMessage()),
                 cause);
     }

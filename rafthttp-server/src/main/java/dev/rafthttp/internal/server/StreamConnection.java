@@ -17,14 +17,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class StreamConnection implements InboundStream {
 
-    private final Runnable cutter;
+    private final Runnable aborter;
     private final SocketAddress address;
     private final StreamType type;
     private final Peer peer;
     private final AtomicReference<State> state = new AtomicReference<>(State.OPEN);
 
     /** Set by the closing thread or the reader, whichever finishes first. The other one completes the request. */
-    private final AtomicBoolean firstIsThere = new AtomicBoolean();
+    private final AtomicBoolean firstFinished = new AtomicBoolean();
 
     private volatile Runnable completion = () -> {};
     private volatile @Nullable ContentReader reader;
@@ -36,9 +36,9 @@ final class StreamConnection implements InboundStream {
         RELEASED
     }
 
-    /** @param cutter aborts the request; see {@link Exchanges#cutter} */
-    StreamConnection(Runnable cutter, SocketAddress address, StreamType type, Peer peer) {
-        this.cutter = cutter;
+    /** @param aborter aborts the request; see {@link Exchanges#aborter} */
+    StreamConnection(Runnable aborter, SocketAddress address, StreamType type, Peer peer) {
+        this.aborter = aborter;
         this.address = address;
         this.type = type;
         this.peer = peer;
@@ -51,9 +51,9 @@ final class StreamConnection implements InboundStream {
 
     @Override
     public void resume() {
-        ContentReader reads = reader;
-        if (reads != null) {
-            reads.resume();
+        ContentReader current = reader;
+        if (current != null) {
+            current.resume();
         }
     }
 
@@ -63,14 +63,14 @@ final class StreamConnection implements InboundStream {
             try {
                 peer.stats().logInboundClosed(type, address, cause);
             } finally {
-                cut();
+                abort();
             }
         }
     }
 
-    private void cut() {
+    private void abort() {
         try {
-            cutter.run();
+            aborter.run();
         } finally {
             completeIfSecond();
         }
@@ -95,7 +95,7 @@ final class StreamConnection implements InboundStream {
     }
 
     private void completeIfSecond() {
-        if (!firstIsThere.compareAndSet(false, true)) {
+        if (!firstFinished.compareAndSet(false, true)) {
             completion.run();
         }
     }

@@ -79,7 +79,7 @@ final class StreamServlet extends HttpServlet {
                 ClusterGuard.checkReceiving(peer);
             }
             BatchPost.Headers batch = path.startsWith(Protocol.BATCH_PATH) ? BatchPost.Headers.of(request) : null;
-            if (batch != null && continues(peer, spec.type, batch, request, response)) {
+            if (batch != null && dispatchBatch(peer, spec.type, batch, request, response)) {
                 return;
             }
             guard.checkNotDuplicate(peer, spec.type, request);
@@ -98,19 +98,19 @@ final class StreamServlet extends HttpServlet {
                             spec.direction,
                             batch == null ? null : batch.id(),
                             request));
-        } catch (RefusedException e) {
-            new RefusedBody(environment, guard).refuseStream(request, e);
+        } catch (RejectedException e) {
+            new RejectedBody(environment, guard).rejectStream(request, e);
         }
     }
 
     /** Passes a batch to its stream. Returns false if the batch opens a new stream. */
-    private boolean continues(
+    private boolean dispatchBatch(
             Peer peer,
             StreamType type,
             BatchPost.Headers batch,
             HttpServletRequest request,
             HttpServletResponse response)
-            throws RefusedException {
+            throws RejectedException {
         Optional<BatchReceiver> stream = peer.inbound(type).batches(batch.id());
         if (stream.isPresent()) {
             if (batch.position() == Batch.Position.FIRST) {
@@ -119,8 +119,7 @@ final class StreamServlet extends HttpServlet {
             Quota budget = environment.memory().requests().of(Optional.of(peer.id()));
             BatchPost.read(environment, guard, request, batch, stream.get(), budget.open());
         } else if (batch.position() != Batch.Position.FIRST) {
-            throw new RefusedException(
-                    Refusal.UNKNOWN_STREAM, "stream " + batch.id() + " was never opened, or has been replaced");
+            throw new RejectedException(Refusal.UNKNOWN_STREAM, "unknown or replaced stream " + batch.id());
         }
         return stream.isPresent();
     }
@@ -129,22 +128,21 @@ final class StreamServlet extends HttpServlet {
         try {
             environment.coupler().requested(peer.id(), spec.type, spec.direction, request);
         } catch (RuntimeException | Error e) {
-            LOG.error(
-                    "the {} stream of peer {} is refused, because the coupler failed", spec.type.label(), peer.id(), e);
-            request.refuse(new PeerUnreachableException("the stream could not be coupled: " + Failures.brief(e), e));
+            LOG.error("failed to couple {} stream of peer {}", spec.type.label(), peer.id(), e);
+            request.refuse(new PeerUnreachableException("failed to couple stream: " + Failures.brief(e), e));
         }
     }
 
-    private static void checkMethod(String method, String path, HttpServletResponse response) throws RefusedException {
+    private static void checkMethod(String method, String path, HttpServletResponse response) throws RejectedException {
         boolean isPull = PULL_PATH.matcher(path).matches();
         String allowed = isPull ? "GET" : "POST";
         if (!method.equals(allowed) && (isPull || !method.equals("GET"))) {
             response.setHeader("Allow", allowed);
-            throw new RefusedException(Refusal.METHOD_NOT_ALLOWED, "this stream is opened with " + allowed);
+            throw new RejectedException(Refusal.METHOD_NOT_ALLOWED, "allowed method: " + allowed);
         }
     }
 
-    private static StreamSpec push(String path, HttpServletRequest request) throws RefusedException {
+    private static StreamSpec push(String path, HttpServletRequest request) throws RejectedException {
         String from = request.getHeader(Protocol.SERVER_FROM);
         for (StreamType type : StreamType.values()) {
             if (path.equals(Protocol.pushPath(type))
@@ -156,7 +154,7 @@ final class StreamServlet extends HttpServlet {
         throw noSuchStream();
     }
 
-    private static StreamSpec pull(String path) throws RefusedException {
+    private static StreamSpec pull(String path) throws RejectedException {
         Matcher matcher = PULL_PATH.matcher(path);
         if (!matcher.matches()) {
             throw noSuchStream();
@@ -165,7 +163,7 @@ final class StreamServlet extends HttpServlet {
         return new StreamSpec(type, Direction.OUTBOUND, matcher.group(2));
     }
 
-    private static RefusedException noSuchStream() {
-        return new RefusedException(Refusal.INVALID_PATH, "there is no such stream");
+    private static RejectedException noSuchStream() {
+        return new RejectedException(Refusal.INVALID_PATH, "unknown stream path");
     }
 }

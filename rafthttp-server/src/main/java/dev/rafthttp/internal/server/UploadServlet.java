@@ -58,7 +58,7 @@ final class UploadServlet extends HttpServlet {
         response.setHeader(Protocol.CLUSTER_ID, environment.config().clusterId().toString());
         try {
             Uploads uploads = configured.orElseThrow(
-                    () -> new RefusedException(Refusal.NOT_FOUND, "this member has no snapshot receiver"));
+                    () -> new RejectedException(Refusal.NOT_FOUND, "no snapshot receiver is configured"));
             String id = Objects.requireNonNullElse(request.getPathInfo(), "/").substring(1);
             checkMethod(request.getMethod(), id.isEmpty() ? List.of("POST") : List.of("PATCH", "DELETE"), response);
             guard.checkCluster(request);
@@ -71,11 +71,11 @@ final class UploadServlet extends HttpServlet {
                 ClusterGuard.checkNotEncoded(request);
             }
             if (!id.isEmpty() && !uploads.knows(sender, id)) {
-                throw refusalOf(Uploads.unknown());
+                throw rejectionOf(Uploads.unknown());
             }
             handle(uploads, sender, id, request);
-        } catch (RefusedException e) {
-            new RefusedBody(environment, guard).refusePost(request, e);
+        } catch (RejectedException e) {
+            new RejectedBody(environment, guard).rejectPost(request, e);
         }
     }
 
@@ -90,14 +90,14 @@ final class UploadServlet extends HttpServlet {
     }
 
     private static void checkMethod(String method, List<String> allowed, HttpServletResponse response)
-            throws RefusedException {
+            throws RejectedException {
         if (!allowed.contains(method)) {
             response.setHeader("Allow", String.join(", ", allowed));
-            throw new RefusedException(Refusal.METHOD_NOT_ALLOWED, "expected " + String.join(" or ", allowed));
+            throw new RejectedException(Refusal.METHOD_NOT_ALLOWED, "allowed methods: " + String.join(", ", allowed));
         }
     }
 
-    private void handle(Uploads uploads, Peer sender, String id, HttpServletRequest request) throws RefusedException {
+    private void handle(Uploads uploads, Peer sender, String id, HttpServletRequest request) throws RejectedException {
         UploadHeaders headers = new UploadHeaders(request::getHeader);
         boolean isCompressed = isCompressed(request);
         Function<List<ByteBuffer>, UploadRequest> withBody;
@@ -109,15 +109,15 @@ final class UploadServlet extends HttpServlet {
                 withBody = body -> new Part(id, offset, checksum, body, isCompressed);
                 limit = uploads.maxPartBytes();
             } else {
-                UploadRequest whole = switch (request.getMethod()) {
+                UploadRequest bodiless = switch (request.getMethod()) {
                     case "POST" -> headers.offer();
                     case "PATCH" -> new Complete(id, headers.offset(), headers.digest(UploadHeaders.REPR_DIGEST));
                     default -> new Cancel(id);
                 };
-                withBody = none -> whole;
+                withBody = none -> bodiless;
             }
         } catch (IllegalArgumentException e) {
-            throw refusalOf(new Refused(Refusal.INVALID_UPLOAD, String.valueOf(e.getMessage())));
+            throw rejectionOf(new Refused(Refusal.INVALID_UPLOAD, String.valueOf(e.getMessage())));
         }
         BodyBuffer.checkLength(request.getContentLengthLong(), limit);
         // A proxy may forward the body chunked, without a Content-Length.
@@ -130,30 +130,30 @@ final class UploadServlet extends HttpServlet {
         }
         AsyncContext exchange = Exchanges.open(request);
         BodyBuffer body = new BodyBuffer(environment, limit, request.getContentLengthLong(), charge);
-        Runnable whole = () -> uploads.handle(sender, withBody.apply(body.takePieces()), result -> {
+        Runnable onComplete = () -> uploads.handle(sender, withBody.apply(body.takePieces()), result -> {
             charge.close();
             respond(exchange, result);
         });
-        body.read(request, environment.executor(), whole, cause -> {
+        body.read(request, environment.executor(), onComplete, cause -> {
             charge.close();
-            guard.refuseOrAbort(exchange, cause instanceof MemoryLimitException ? outOfMemory(cause) : cause);
+            guard.rejectOrAbort(exchange, cause instanceof MemoryLimitException ? outOfMemory(cause) : cause);
         });
     }
 
-    private static RefusedException outOfMemory(Throwable cause) {
-        return new RefusedException(Refusal.POST_OUT_OF_MEMORY, String.valueOf(cause.getMessage()), cause);
+    private static RejectedException outOfMemory(Throwable cause) {
+        return new RejectedException(Refusal.POST_OUT_OF_MEMORY, String.valueOf(cause.getMessage()), cause);
     }
 
-    private static RefusedException refusalOf(Refused refused) {
+    private static RejectedException rejectionOf(Refused refused) {
         return WITHOUT_CAUSE.contains(refused.refusal())
-                ? new RefusedException(refused.refusal(), refused.why())
-                : new RefusedException(refused.refusal(), refused.why(), refused.why());
+                ? new RejectedException(refused.refusal(), refused.why())
+                : new RejectedException(refused.refusal(), refused.why(), refused.why());
     }
 
     private void respond(AsyncContext exchange, UploadResponse result) {
         try {
             if (result instanceof Refused refused) {
-                guard.refuse(exchange, refusalOf(refused));
+                guard.reject(exchange, rejectionOf(refused));
                 return;
             }
             HttpServletResponse response = (HttpServletResponse) exchange.getResponse();
@@ -173,7 +173,7 @@ final class UploadServlet extends HttpServlet {
             Exchanges.complete(exchange);
         } catch (RuntimeException e) {
             // The request was aborted while waiting. The upload itself continues.
-            LOG.debug("Jetty has completed the request itself, because of its connection", e);
+            LOG.debug("request already completed after a connection failure", e);
         }
     }
 }

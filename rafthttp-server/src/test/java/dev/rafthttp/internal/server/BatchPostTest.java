@@ -94,13 +94,13 @@ class BatchPostTest {
                         "400 invalid batch (X-Rafthttp-Position"),
                 arguments(
                         Request.batch(0, 1).with(Protocol.POSITION, "first"),
-                        "400 invalid batch (the first batch has 1 bytes"),
+                        "400 invalid batch (first batch must be empty: length 1"),
                 arguments(
                         Request.batch(0, 1).with(Protocol.POSITION, "last"),
-                        "400 invalid batch (the last batch has 1 bytes"),
+                        "400 invalid batch (last batch must be empty: length 1"),
                 arguments(
                         Request.batch(1, 0).with(Protocol.POSITION, "first"),
-                        "400 invalid batch (the first batch has the offset 1"),
+                        "400 invalid batch (first batch must start at 0: offset 1"),
                 arguments(
                         Request.batch(0, Protocol.MAX_BATCH_BYTES + 1),
                         "413 raft message too large (the limit is 524288 bytes)"),

@@ -112,15 +112,15 @@ class CrowdIT {
         member.close();
         member = new ReceivingMember(builder -> builder.access(ONE_PER_SECOND));
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
-            for (int i = 0; i < 12 && member.refused().isEmpty(); i++) {
+            for (int i = 0; i < 12 && member.rejectedConnections().isEmpty(); i++) {
                 peer.send(Request.post(NO_MESSAGE.length).bytes());
                 peer.send(NO_MESSAGE);
                 assertThat(peer.readResponse().status()).isEqualTo(400);
-                assertThat(i >= 10 || member.refused().isEmpty()).isTrue();
+                assertThat(i >= 10 || member.rejectedConnections().isEmpty()).isTrue();
             }
         }
 
-        assertThat(member.refused()).containsOnly(entry("too_fast", 1L));
+        assertThat(member.rejectedConnections()).containsOnly(entry("too_fast", 1L));
     }
 
     /** Each of these streams counts as a hundred requests of its address, which may send a thousand at once. */
@@ -138,11 +138,11 @@ class CrowdIT {
     @Test
     void shouldLetRequestsOfNoMemberWaitWhenTheirAddressHasSentStreamsThatAreNoFrames() throws Exception {
         useUpTheRateOfTheAddress();
-        assertThat(member.refused()).isEmpty();
+        assertThat(member.rejectedConnections()).isEmpty();
 
         ScriptedPeer.exchange(member, Request.post(0).with(Protocol.CLUSTER_ID, "beef"), new byte[0]);
 
-        assertThat(member.refused()).containsOnly(entry("too_fast", 1L));
+        assertThat(member.rejectedConnections()).containsOnly(entry("too_fast", 1L));
     }
 
     @Test
@@ -156,7 +156,7 @@ class CrowdIT {
         assertThat(ScriptedPeer.exchange(member, probe, new byte[0]).status()).isEqualTo(200);
         ScriptedPeer.onStream(member, StreamType.MESSAGE).close();
 
-        assertThat(member.refused()).isEmpty();
+        assertThat(member.rejectedConnections()).isEmpty();
     }
 
     @Test
@@ -168,14 +168,14 @@ class CrowdIT {
                 peer.send(Request.post(VOTE.length).bytes());
                 peer.send(VOTE);
                 assertThat(peer.readResponse().status()).isEqualTo(204);
-                assertThat(member.refused()).isEmpty();
+                assertThat(member.rejectedConnections()).isEmpty();
             }
-            for (int i = 0; i < 1200 && member.refused().isEmpty(); i++) {
+            for (int i = 0; i < 1200 && member.rejectedConnections().isEmpty(); i++) {
                 peer.send(new Request("GET", Protocol.VERSION_PATH).bytes());
                 assertThat(peer.readResponse().status()).isEqualTo(200);
             }
         }
-        assertThat(member.refused()).containsOnly(entry("too_fast", 1L));
+        assertThat(member.rejectedConnections()).containsOnly(entry("too_fast", 1L));
     }
 
     @Test
@@ -202,6 +202,6 @@ class CrowdIT {
         ScriptedPeer.exchange(member, Request.post(1), NO_MESSAGE);
         ScriptedPeer.exchange(member, Request.post(1).with(Protocol.CLUSTER_ID, "beef"), NO_MESSAGE);
 
-        await().untilAsserted(() -> assertThat(member.refusedRequests()).containsOnly(entry(400, 1L), entry(412, 1L)));
+        await().untilAsserted(() -> assertThat(member.rejectedRequests()).containsOnly(entry(400, 1L), entry(412, 1L)));
     }
 }

@@ -26,7 +26,7 @@ class LingeringCloseTest {
     void shouldCloseTheConnectionAndLeaveTheEndToTheReaderWhenItGivesUp() {
         LingeringClose rest = new LingeringClose(connection, exchange);
 
-        rest.giveUp();
+        rest.timeOut();
 
         assertThat(closed).isTrue();
         assertThat(exchange.isDone())
@@ -45,7 +45,7 @@ class LingeringCloseTest {
 
         rest.end();
         rest.failed(new IOException("reset"));
-        rest.giveUp();
+        rest.timeOut();
 
         assertThat(exchange.get(20, TimeUnit.SECONDS)).isNull();
         assertThat(closed).isFalse();
@@ -55,10 +55,10 @@ class LingeringCloseTest {
     @ValueSource(ints = {1, 64 << 10})
     void shouldPauseAfterAPortionWhenTheSenderGoesOn(int chunkBytes) {
         List<Runnable> afterPause = new ArrayList<>();
-        int chunksPerPortion = LingeringClose.PORTION_BYTES / (ContentReader.CHUNK_BYTES + chunkBytes);
+        int chunksPerPortion = LingeringClose.BYTES_PER_PAUSE / (ContentReader.CHUNK_BYTES + chunkBytes);
         try (AsyncContent body = new AsyncContent()) {
             new LingeringClose(connection, exchange)
-                    .readSlowly(body, Runnable::run, (task, nanos) -> afterPause.add(task));
+                    .readThrottled(body, Runnable::run, (task, nanos) -> afterPause.add(task));
             for (int i = 0; i < chunksPerPortion * 3 / 2; i++) {
                 body.write(false, ByteBuffer.allocate(chunkBytes), Callback.NOOP);
             }

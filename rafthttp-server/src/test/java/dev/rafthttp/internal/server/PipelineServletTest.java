@@ -87,7 +87,7 @@ class PipelineServletTest {
                         post().with("Content-Encoding", "gzip"),
                         BODY,
                         415,
-                        "Unsupported Media Type (Content-Encoding \"gzip\": expected a body that is not encoded)"),
+                        "Unsupported Media Type (Content-Encoding \"gzip\" is not supported)"),
                 refusal("for another member", to(9), 412, "to field mismatch"),
                 refusal("from another member", from(9), 404, "invalid from"),
                 refusal("from nobody", from(0), 404, "invalid from"),

@@ -120,7 +120,7 @@ public class PostFuzzTest {
                 Optional<Peer> sender = GUARD.postSender(request);
                 ClusterGuard.checkNotEncoded(request);
                 post(sender);
-            } catch (RefusedException refused) {
+            } catch (RejectedException refused) {
                 assertThat(refused.body()).doesNotContain("\n");
                 assertThat(PROCESSED).isEmpty();
                 return;
@@ -141,7 +141,7 @@ public class PostFuzzTest {
             try {
                 assertThat(GUARD.streamSender(headers.get("X-Server-From"), Dialect.PUSH, request))
                         .isSameAs(KNOWN);
-            } catch (RefusedException refused) {
+            } catch (RejectedException refused) {
                 assertThat(refused.body()).doesNotContain("\n");
             }
         }

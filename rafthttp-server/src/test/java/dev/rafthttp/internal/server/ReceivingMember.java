@@ -173,12 +173,12 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
     }
 
     /** The connections that were closed, and the requests that had to wait, because of limits. */
-    Map<String, Long> refused() {
-        return server.refusedConnections();
+    Map<String, Long> rejectedConnections() {
+        return server.rejectedConnections();
     }
 
-    Map<Integer, Long> refusedRequests() {
-        return server.refusedRequests();
+    Map<Integer, Long> rejectedRequests() {
+        return server.rejectedRequests();
     }
 
     QueuedThreadPool threads() {

@@ -51,7 +51,7 @@ public class SnapshotBodyFuzzTest {
             int end = Long.BYTES + Math.toIntExact(ByteBuffer.wrap(input).getLong());
             assertThat(message).isEqualTo(Message.parseFrom(Arrays.copyOfRange(input, Long.BYTES, end)));
             assertThat(body.readAllBytes()).isEqualTo(Arrays.copyOfRange(input, end, input.length));
-        } catch (RefusedException refused) {
+        } catch (RejectedException refused) {
             assertThat(refused.refusal()).isIn(Refusal.SNAPSHOT_NO_MESSAGE, Refusal.SNAPSHOT_OUT_OF_MEMORY);
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -225,7 +225,7 @@ class SnapshotServletTest {
                         "encoded",
                         post().with("Content-Encoding", "gzip"),
                         415,
-                        "Unsupported Media Type (Content-Encoding \"gzip\": expected a body that is not encoded)"),
+                        "Unsupported Media Type (Content-Encoding \"gzip\" is not supported)"),
                 refusal("no snapshot", append, 400, "wrong raft message type"),
                 refusal("link heartbeat", heartbeat, 400, "wrong raft message type"),
                 refusal(

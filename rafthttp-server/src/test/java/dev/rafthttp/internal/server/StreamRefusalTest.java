@@ -71,7 +71,7 @@ class StreamRefusalTest {
                         "encoded",
                         push().with("Content-Encoding", "gzip"),
                         415,
-                        "Unsupported Media Type (Content-Encoding \"gzip\": expected a body that is not encoded)"),
+                        "Unsupported Media Type (Content-Encoding \"gzip\" is not supported)"),
                 refusal("other dialect", Request.pull(StreamType.MSGAPP), 412, "dialect mismatch"),
                 refusal("no addressee", push().without(Protocol.RAFT_TO), 412, "to field mismatch"),
                 refusal("other addressee", push().with(Protocol.RAFT_TO, "2"), 412, "to field mismatch"));

@@ -42,7 +42,7 @@ class TlsReloadTest {
     private final TestCa ca = new TestCa("ca");
     private final TestCa other = new TestCa("other");
     private final LogLines reloads = LogLines.of(TlsReloader.class);
-    private final LogLines handshakes = LogLines.named("dev.rafthttp.internal.server.connector.RefusedHandshakes");
+    private final LogLines handshakes = LogLines.named("dev.rafthttp.internal.server.connector.HandshakeFailureLog");
 
     @TempDir
     private Path folder;
@@ -171,7 +171,7 @@ class TlsReloadTest {
         await().untilAsserted(() -> assertThat(handshakes.warnings())
                 .singleElement()
                 .asString()
-                .contains("its certificate is not trusted", "comes from the CA \"CN=ca\", which is not trusted"));
+                .contains("client certificate is not trusted", "comes from the CA \"CN=ca\", which is not trusted"));
     }
 
     @Test

@@ -44,7 +44,7 @@ class TrustChangesIT {
     private static final List<URI> NEW_URLS = List.of(URI.create("https://127.0.0.1:1"));
     private static final byte[] VOTE = Frames.message(MessageType.MsgVote, 7).toByteArray();
 
-    private final LogLines handshakes = LogLines.named("dev.rafthttp.internal.server.connector.RefusedHandshakes");
+    private final LogLines handshakes = LogLines.named("dev.rafthttp.internal.server.connector.HandshakeFailureLog");
     private final TestCa ca = new TestCa("ca");
     private final RecordingCallback raft = new RecordingCallback();
     private JettyRaftTransport transport;
@@ -226,8 +226,8 @@ class TrustChangesIT {
 
     @ParameterizedTest
     @CsvSource({
-        "2001-01-01T00:00:00Z, 2002-01-01T00:00:00Z, its certificate has expired, expired at 2002-01-01T00:00:00Z",
-        "2101-01-01T00:00:00Z, 2102-01-01T00:00:00Z, its certificate is not valid yet, is not valid before 2101-01-01T00:00:00Z"
+        "2001-01-01T00:00:00Z, 2002-01-01T00:00:00Z, client certificate has expired, expired at 2002-01-01T00:00:00Z",
+        "2101-01-01T00:00:00Z, 2102-01-01T00:00:00Z, client certificate is not yet valid, is not valid before 2101-01-01T00:00:00Z"
     })
     void shouldLogTheDatesWhenACertificateIsNotValidNow(Instant from, Instant until, String reason, String date)
             throws Exception {

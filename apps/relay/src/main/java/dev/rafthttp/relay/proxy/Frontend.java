@@ -140,12 +140,12 @@ final class Frontend implements AutoCloseable {
     }
 
     Map<String, Long> refusedConnections() {
-        return peers.refused();
+        return peers.rejectedConnections();
     }
 
     /** Returns the number of responses with status 400 or above, by status. */
     Map<Integer, Long> refusedRequests() {
-        return peers.refusedRequests();
+        return peers.rejectedRequests();
     }
 
     private void discard(EventLoopConnector connector) {

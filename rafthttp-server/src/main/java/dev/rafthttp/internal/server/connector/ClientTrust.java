@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 public final class ClientTrust {
     private static final String CHECKED_WITH = ClientTrust.class.getName();
 
-    private static final String NO_TLS = "its connection does not use TLS; if a proxy terminates TLS, use dialTls";
-    private static final String NO_CERTIFICATE = "it shows no certificate";
+    private static final String NO_TLS = "connection does not use TLS; if a proxy terminates TLS, use dialTls";
+    private static final String NO_CERTIFICATE = "no client certificate";
 
     private final @Nullable TlsReloader files;
     private final @Nullable TlsContext context;
@@ -50,15 +50,15 @@ public final class ClientTrust {
     }
 
     /** Returns the reason to reject the client, or empty if it is currently trusted. */
-    public Optional<String> refusal(ConnectionMetaData connection) {
+    public Optional<String> rejectionReason(ConnectionMetaData connection) {
         if (files != null) {
-            return refusal(connection, files);
+            return rejectionReason(connection, files);
         }
-        return context == null ? Optional.empty() : refusal(connection, context);
+        return context == null ? Optional.empty() : rejectionReason(connection, context);
     }
 
     /** An SSLContext does not expose its trust managers, so require that it performed the handshake. */
-    private static Optional<String> refusal(ConnectionMetaData connection, TlsContext required) {
+    private static Optional<String> rejectionReason(ConnectionMetaData connection, TlsContext required) {
         if (!(connection.getConnection().getEndPoint() instanceof SslConnection.SslEndPoint)) {
             return Optional.of(NO_TLS);
         }
@@ -73,27 +73,27 @@ public final class ClientTrust {
         return chainOf(connection).length == 0 ? Optional.of(NO_CERTIFICATE) : Optional.empty();
     }
 
-    private static Optional<String> refusal(ConnectionMetaData connection, TlsReloader files) {
-        TlsMaterial now = files.material();
-        Object before = connection.getAttribute(CHECKED_WITH);
-        if (now.equals(before)) {
+    private static Optional<String> rejectionReason(ConnectionMetaData connection, TlsReloader files) {
+        TlsMaterial current = files.material();
+        Object lastChecked = connection.getAttribute(CHECKED_WITH);
+        if (current.equals(lastChecked)) {
             return Optional.empty();
         }
-        Optional<String> refusal = versionRefusal(connection, files.files().minVersion());
-        if (refusal.isEmpty() && files.files().clientCertAuth()) {
+        Optional<String> reason = checkVersion(connection, files.files().minVersion());
+        if (reason.isEmpty() && files.files().clientCertAuth()) {
             X509Certificate[] chain = chainOf(connection);
             if (chain.length == 0) {
                 return Optional.of(NO_CERTIFICATE);
             }
-            refusal = before == null ? now.refusalOfNewClient(chain) : now.refusal(chain, false);
+            reason = lastChecked == null ? current.refusalOfNewClient(chain) : current.refusal(chain, false);
         }
-        if (refusal.isEmpty()) {
-            connection.setAttribute(CHECKED_WITH, now);
+        if (reason.isEmpty()) {
+            connection.setAttribute(CHECKED_WITH, current);
         }
-        return refusal;
+        return reason;
     }
 
-    private static Optional<String> versionRefusal(ConnectionMetaData connection, TlsVersion min) {
+    private static Optional<String> checkVersion(ConnectionMetaData connection, TlsVersion min) {
         EndPoint.SslSessionData tls = connection.getConnection().getEndPoint().getSslSessionData();
         SSLSession session = tls == null ? null : tls.sslSession();
         if (session == null) {
@@ -101,7 +101,7 @@ public final class ClientTrust {
         }
         return List.of(min.enabledProtocols()).contains(session.getProtocol())
                 ? Optional.empty()
-                : Optional.of("it uses " + session.getProtocol() + ", but the minimum is " + min);
+                : Optional.of(session.getProtocol() + " is below the minimum TLS version " + min);
     }
 
     /** Returns the client's certificate chain, leaf first, or an empty array if it presented none. */

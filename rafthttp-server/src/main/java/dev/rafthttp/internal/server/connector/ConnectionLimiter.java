@@ -62,7 +62,7 @@ public final class ConnectionLimiter implements Connection.Listener {
     private final AccessLimits limits;
     private final LongSupplier nanoTime;
     private final RequestRate rate;
-    private final Map<Integer, Long> refusedRequests = new ConcurrentHashMap<>();
+    private final Map<Integer, Long> rejectedRequests = new ConcurrentHashMap<>();
     private final Map<Reason, LongAdder> counts = new EnumMap<>(Reason.class);
     private final Map<Reason, LogLimiter> logs = new EnumMap<>(Reason.class);
 
@@ -76,12 +76,11 @@ public final class ConnectionLimiter implements Connection.Listener {
 
     /** The reason for closing a connection or delaying a request. */
     enum Reason {
-        TOO_MANY("there are too many connections of unauthenticated clients, and its address has the most"),
-        TOO_MANY_FROM_ADDRESS(
-                "there are too many connections of unauthenticated clients from its address, and it is the oldest"),
-        TOO_MANY_OF_MEMBER("its member has too many connections"),
-        SLOW_HEADERS("the headers of its request did not arrive in time"),
-        TOO_FAST("its sender sends too many requests per second");
+        TOO_MANY("too many unauthenticated connections"),
+        TOO_MANY_FROM_ADDRESS("too many unauthenticated connections from this address"),
+        TOO_MANY_OF_MEMBER("per-member connection limit reached"),
+        SLOW_HEADERS("timed out reading request headers"),
+        TOO_FAST("request rate limit exceeded");
 
         private final String text;
 
@@ -112,34 +111,34 @@ public final class ConnectionLimiter implements Connection.Listener {
      * @param mayBeMember tests whether a member could have sent a request
      */
     public Handler before(Predicate<Request> mayBeMember, Handler handler) {
-        return new Entrance(mayBeMember, handler);
+        return new LimitingHandler(mayBeMember, handler);
     }
 
-    private final class Entrance extends Handler.Wrapper {
+    private final class LimitingHandler extends Handler.Wrapper {
 
         private final Predicate<Request> mayBeMember;
 
-        Entrance(Predicate<Request> mayBeMember, Handler handler) {
+        LimitingHandler(Predicate<Request> mayBeMember, Handler handler) {
             super(handler);
             this.mayBeMember = mayBeMember;
         }
 
         @Override
         public boolean handle(Request request, Response response, Callback callback) throws Exception {
-            long waitNanos = begun(request, response, mayBeMember);
+            long waitNanos = onRequest(request, response, mayBeMember);
             if (waitNanos == 0) {
                 return super.handle(request, response, callback);
             }
             Components server = request.getComponents();
-            Runnable later = () -> server.getExecutor().execute(() -> handleLate(request, response, callback));
+            Runnable later = () -> server.getExecutor().execute(() -> handleDelayed(request, response, callback));
             server.getScheduler().schedule(later, waitNanos, TimeUnit.NANOSECONDS);
             return true;
         }
 
         /** Handles a delayed request, replicating Jetty's error handling around {@link #handle}. */
-        private void handleLate(Request request, Response response, Callback callback) {
+        private void handleDelayed(Request request, Response response, Callback callback) {
             if (!request.getConnectionMetaData().getConnection().getEndPoint().isOpen()) {
-                callback.failed(new EofException("closed while its request waited"));
+                callback.failed(new EofException("connection closed while the request was delayed"));
                 return;
             }
             try {
@@ -155,7 +154,7 @@ public final class ConnectionLimiter implements Connection.Listener {
     /** With TLS, Jetty calls this twice: once for the TLS connection and once for the nested HTTP connection. */
     @Override
     public void onOpened(Connection connection) {
-        TrackedConnection tracked = enter(outermost(connection.getEndPoint()));
+        TrackedConnection tracked = track(outermost(connection.getEndPoint()));
         if (connection instanceof ConnectionMetaData http) {
             tracked.readBy(connection);
             http.setAttribute(TRACKED, tracked);
@@ -163,14 +162,14 @@ public final class ConnectionLimiter implements Connection.Listener {
         }
     }
 
-    private TrackedConnection enter(EndPoint endPoint) {
-        TrackedConnection excess;
+    private TrackedConnection track(EndPoint endPoint) {
+        TrackedConnection evicted;
         Reason reason;
         TrackedConnection tracked;
         synchronized (this) {
-            TrackedConnection known = all.get(endPoint);
-            if (known != null) {
-                return known;
+            TrackedConnection existing = all.get(endPoint);
+            if (existing != null) {
+                return existing;
             }
             tracked = new TrackedConnection(
                     endPoint,
@@ -179,21 +178,21 @@ public final class ConnectionLimiter implements Connection.Listener {
                     new RequestRate(limits.requestsPerSecond()));
             all.put(endPoint, tracked);
             unauthenticated.add(tracked);
-            Set<TrackedConnection> neighbours =
+            Set<TrackedConnection> sameAddress =
                     unauthenticatedByAddress.computeIfAbsent(tracked.address, any -> new LinkedHashSet<>());
-            neighbours.add(tracked);
-            boolean isAddressFull = neighbours.size() > limits.unauthenticatedConnectionsPerAddress();
+            sameAddress.add(tracked);
+            boolean isAddressFull = sameAddress.size() > limits.unauthenticatedConnectionsPerAddress();
             if (!isAddressFull
                     && unauthenticated.size() <= limits.unauthenticatedConnections()
                     && all.size() <= limits.connections()) {
-                tickLater();
+                scheduleTick();
                 return tracked;
             }
             reason = isAddressFull ? Reason.TOO_MANY_FROM_ADDRESS : Reason.TOO_MANY;
-            excess = isAddressFull ? neighbours.iterator().next() : oldestOfBusiestAddress();
-            forget(excess);
+            evicted = isAddressFull ? sameAddress.iterator().next() : oldestOfBusiestAddress();
+            untrack(evicted);
         }
-        close(excess, reason);
+        close(evicted, reason);
         return tracked;
     }
 
@@ -212,10 +211,10 @@ public final class ConnectionLimiter implements Connection.Listener {
     }
 
     /** Marks an unauthenticated connection as most recently used. */
-    private synchronized void used(TrackedConnection tracked) {
-        Set<TrackedConnection> neighbours = unauthenticatedByAddress.get(tracked.address);
-        if (neighbours != null && neighbours.remove(tracked)) {
-            neighbours.add(tracked);
+    private synchronized void touch(TrackedConnection tracked) {
+        Set<TrackedConnection> sameAddress = unauthenticatedByAddress.get(tracked.address);
+        if (sameAddress != null && sameAddress.remove(tracked)) {
+            sameAddress.add(tracked);
             unauthenticated.remove(tracked);
             unauthenticated.add(tracked);
         }
@@ -225,11 +224,11 @@ public final class ConnectionLimiter implements Connection.Listener {
     public synchronized void onClosed(Connection connection) {
         TrackedConnection tracked = all.get(connection.getEndPoint());
         if (tracked != null) {
-            forget(tracked);
+            untrack(tracked);
         }
     }
 
-    private synchronized void forget(TrackedConnection tracked) {
+    private synchronized void untrack(TrackedConnection tracked) {
         all.remove(tracked.endPoint);
         if (tracked.member == null) {
             unauthenticated.remove(tracked);
@@ -261,17 +260,17 @@ public final class ConnectionLimiter implements Connection.Listener {
     }
 
     /** Marks the connection as in use, and returns the request's delay in nanoseconds. */
-    private long begun(Request request, Response response, Predicate<Request> mayBeMember) {
+    private long onRequest(Request request, Response response, Predicate<Request> mayBeMember) {
         if (!(request.getConnectionMetaData().getAttribute(TRACKED) instanceof TrackedConnection tracked)) {
             return 0;
         }
-        tracked.requestBegun();
-        used(tracked);
+        tracked.requestStarted();
+        touch(tracked);
         Request.addCompletionListener(request, failure -> {
             tracked.requestEnded();
             int status = response.getStatus();
             if (HttpStatus.isClientError(status) || HttpStatus.isServerError(status)) {
-                refusedRequests.merge(status, 1L, Long::sum);
+                rejectedRequests.merge(status, 1L, Long::sum);
             }
         });
         long waitNanos = rate.isLimited() ? waitNanos(tracked, request, mayBeMember.test(request)) : 0;
@@ -296,19 +295,19 @@ public final class ConnectionLimiter implements Connection.Listener {
      *
      * @return whether the sender now exceeds its rate limit
      */
-    public static boolean unusable(ConnectionMetaData connection) {
+    public static boolean penalize(ConnectionMetaData connection) {
         return connection.getAttribute(LIMITER) instanceof ConnectionLimiter limiter
                 && connection.getAttribute(TRACKED) instanceof TrackedConnection tracked
-                && limiter.unusable(tracked);
+                && limiter.penalize(tracked);
     }
 
-    private boolean unusable(TrackedConnection tracked) {
+    private boolean penalize(TrackedConnection tracked) {
         if (!rate.isLimited()) {
             return false;
         }
         long now = nanoTime.getAsLong();
-        tracked.rate.unusable(tracked.address, now);
-        return rate.unusable(tracked.address, now);
+        tracked.rate.penalize(tracked.address, now);
+        return rate.penalize(tracked.address, now);
     }
 
     /**
@@ -337,9 +336,9 @@ public final class ConnectionLimiter implements Connection.Listener {
                     count(Reason.TOO_MANY_OF_MEMBER, tracked);
                     return false;
                 }
-                forget(unused.get());
+                untrack(unused.get());
             }
-            forget(tracked);
+            untrack(tracked);
             tracked.member = member;
             all.put(tracked.endPoint, tracked);
             byMember.computeIfAbsent(member, any -> new LinkedHashSet<>()).add(tracked);
@@ -355,7 +354,7 @@ public final class ConnectionLimiter implements Connection.Listener {
 
     private void count(Reason reason, TrackedConnection tracked) {
         Objects.requireNonNull(counts.get(reason)).increment();
-        String action = reason == Reason.TOO_FAST ? "delayed a request" : "refused a connection";
+        String action = reason == Reason.TOO_FAST ? "delayed request" : "rejected connection";
         Objects.requireNonNull(logs.get(reason)).warn(LOG, "{} from {}: {}", action, tracked.address, reason.text);
     }
 
@@ -365,23 +364,23 @@ public final class ConnectionLimiter implements Connection.Listener {
     }
 
     /** Returns the number of responses with a status of 400 or above, by status. */
-    SortedMap<Integer, Long> refusedRequests() {
-        return new TreeMap<>(refusedRequests);
+    SortedMap<Integer, Long> rejectedRequests() {
+        return new TreeMap<>(rejectedRequests);
     }
 
     /** Returns the nonzero {@linkplain #count(Reason) counts} by reason. */
-    public SortedMap<String, Long> refused() {
-        SortedMap<String, Long> refused = new TreeMap<>();
+    public SortedMap<String, Long> rejectedConnections() {
+        SortedMap<String, Long> result = new TreeMap<>();
         counts.forEach((reason, count) -> {
             if (count.sum() > 0) {
-                refused.put(reason.name().toLowerCase(Locale.ROOT), count.sum());
+                result.put(reason.name().toLowerCase(Locale.ROOT), count.sum());
             }
         });
-        return refused;
+        return result;
     }
 
     /** Schedules the timer shared by all connections, unless there are none. */
-    private synchronized void tickLater() {
+    private synchronized void scheduleTick() {
         Scheduler timer = scheduler;
         if (timer != null && !isTicking && !all.isEmpty()) {
             timer.schedule(this::tick, TICK_MILLIS, TimeUnit.MILLISECONDS);
@@ -392,26 +391,26 @@ public final class ConnectionLimiter implements Connection.Listener {
 
     private void tick() {
         try {
-            closeLate();
-            rate.forgetSilent(nanoTime.getAsLong());
+            closeTimedOut();
+            rate.evictIdle(nanoTime.getAsLong());
         } finally {
             synchronized (this) {
                 isTicking = false;
-                tickLater();
+                scheduleTick();
             }
         }
     }
 
     /** Closes connections that have exceeded the header timeout. */
-    void closeLate() {
+    void closeTimedOut() {
         long now = nanoTime.getAsLong();
         List<TrackedConnection> late;
         synchronized (this) {
             late = all.values().stream()
-                    .filter(each ->
-                            each.areHeadersLate(now, limits.headerTimeout().toNanos()))
+                    .filter(each -> each.isHeaderTimeoutExceeded(
+                            now, limits.headerTimeout().toNanos()))
                     .toList();
-            late.forEach(this::forget);
+            late.forEach(this::untrack);
         }
         late.forEach(each -> close(each, Reason.SLOW_HEADERS));
     }

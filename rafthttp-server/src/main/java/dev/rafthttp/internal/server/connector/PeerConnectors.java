@@ -114,8 +114,8 @@ public final class PeerConnectors {
     }
 
     /** Returns a log suffix that states whether client certificates are required, or an empty string without TLS. */
-    public String asks() {
-        return tls.map(ServerTls::asks).orElse("");
+    public String clientAuthDescription() {
+        return tls.map(ServerTls::clientAuthDescription).orElse("");
     }
 
     /** Returns the number of open connections. */
@@ -124,16 +124,16 @@ public final class PeerConnectors {
     }
 
     /** Returns the nonzero counts of rejected connections by reason. */
-    public SortedMap<String, Long> refused() {
-        SortedMap<String, Long> refused = limiter.refused();
+    public SortedMap<String, Long> rejectedConnections() {
+        SortedMap<String, Long> counts = limiter.rejectedConnections();
         tls.map(ServerTls::failedHandshakes)
                 .filter(count -> count > 0)
-                .ifPresent(count -> refused.put("handshake", count));
-        return refused;
+                .ifPresent(count -> counts.put("handshake", count));
+        return counts;
     }
 
     /** Returns the number of responses with a status of 400 or above, by status. */
-    public SortedMap<Integer, Long> refusedRequests() {
-        return limiter.refusedRequests();
+    public SortedMap<Integer, Long> rejectedRequests() {
+        return limiter.rejectedRequests();
     }
 }

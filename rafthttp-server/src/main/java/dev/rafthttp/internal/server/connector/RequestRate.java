@@ -4,18 +4,18 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/** A per-sender rate limiter that computes request delays. Allows bursts of {@link #IN_A_ROW} requests. Thread-safe. */
+/** A per-sender rate limiter that computes request delays. Allows bursts of {@link #BURST} requests. Thread-safe. */
 final class RequestRate {
     /** Large enough for hundreds of members at one address to redial after a restart without delay. */
-    static final int IN_A_ROW = 1000;
+    static final int BURST = 1000;
 
     /**
      * Caps the delay. Otherwise a client that abandons its requests could delay later ones from its address for hours.
      */
-    static final long MOST_NANOS = TimeUnit.SECONDS.toNanos(1);
+    static final long MAX_DELAY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** The cost of an invalid body, in requests. Decoding one can take a hundred times the usual work. */
-    static final int UNUSABLE = IN_A_ROW / 10;
+    static final int INVALID_BODY_COST = BURST / 10;
 
     private final long intervalNanos;
 
@@ -33,28 +33,28 @@ final class RequestRate {
 
     /** Counts zero or more requests and returns the sender's delay in nanoseconds. */
     synchronized long waitNanos(Object sender, int requests, long now) {
-        long used = use(sender, requests, now);
-        return Math.min(Math.max(0, used - IN_A_ROW * intervalNanos), MOST_NANOS);
+        long used = consume(sender, requests, now);
+        return Math.min(Math.max(0, used - BURST * intervalNanos), MAX_DELAY_NANOS);
     }
 
     /** Charges a sender for an invalid body, and returns whether it now exceeds the limit. */
-    synchronized boolean unusable(Object sender, long now) {
-        return use(sender, UNUSABLE, now) > IN_A_ROW * intervalNanos;
+    synchronized boolean penalize(Object sender, long now) {
+        return consume(sender, INVALID_BODY_COST, now) > BURST * intervalNanos;
     }
 
-    private long use(Object sender, int requests, long now) {
+    private long consume(Object sender, int requests, long now) {
         long used = Math.max(0, usedUntil.getOrDefault(sender, now) - now) + requests * intervalNanos;
-        usedUntil.put(sender, now + Math.min(used, IN_A_ROW * intervalNanos + MOST_NANOS));
+        usedUntil.put(sender, now + Math.min(used, BURST * intervalNanos + MAX_DELAY_NANOS));
         return used;
     }
 
     /** Evicts senders whose allowance is fully replenished. */
-    synchronized void forgetSilent(long now) {
+    synchronized void evictIdle(long now) {
         usedUntil.values().removeIf(until -> until - now <= 0);
     }
 
     @Override
     public synchronized String toString() {
-        return usedUntil.size() + " senders, an interval of " + intervalNanos + " ns";
+        return "RequestRate[senders=" + usedUntil.size() + ", intervalNanos=" + intervalNanos + "]";
     }
 }

@@ -23,34 +23,32 @@ import org.eclipse.jetty.util.ssl.SslContextFactory;
  */
 final class ServerTls {
     private final SslContextFactory.Server tls = new SslContextFactory.Server();
-    private final RefusedHandshakes refused;
+    private final HandshakeFailureLog failureLog;
     private final ClientTrust trust;
 
     /** Uses the given TLS files and follows their reloads. */
     ServerTls(TlsReloader files, LongSupplier nanoTime) {
-        refused = new RefusedHandshakes(nanoTime);
+        failureLog = new HandshakeFailureLog(nanoTime);
         trust = ClientTrust.of(files);
         tls.setNeedClientAuth(files.files().clientCertAuth());
-        ReloadingTls.follow(files, tls, "clients that dial");
+        ReloadingTls.follow(files, tls, "incoming connections");
         // Start the factory here, or the first connector would manage it and stop TLS for all others when it stops. The
         // factory owns no threads.
         LifeCycle.start(tls);
     }
 
     /** Uses the application's TLS context. */
-    ServerTls(TransportConfig.TlsContext given, LongSupplier nanoTime) {
-        refused = new RefusedHandshakes(nanoTime);
-        trust = ClientTrust.of(given);
-        tls.setNeedClientAuth(given.clientCertAuth());
-        tls.setSslContext(given.context());
+    ServerTls(TransportConfig.TlsContext context, LongSupplier nanoTime) {
+        failureLog = new HandshakeFailureLog(nanoTime);
+        trust = ClientTrust.of(context);
+        tls.setNeedClientAuth(context.clientCertAuth());
+        tls.setSslContext(context.context());
         LifeCycle.start(tls);
     }
 
     /** Returns a log suffix that states whether client certificates are required. */
-    String asks() {
-        return tls.getNeedClientAuth()
-                ? "; peers that dial need a certificate of the trusted CA"
-                : "; peers that dial need no certificate";
+    String clientAuthDescription() {
+        return tls.getNeedClientAuth() ? " (client certificates required)" : " (client certificates not required)";
     }
 
     /**
@@ -63,7 +61,7 @@ final class ServerTls {
         // The customizer would check the Host header against our certificate, which clients already verify.
         factory.setEnsureSecureRequestCustomizer(false);
         connector.addFirstConnectionFactory(factory);
-        connector.addBean(refused);
+        connector.addBean(failureLog);
     }
 
     /** Wraps a handler to close connections of {@linkplain ClientTrust untrusted} clients as failed handshakes. */
@@ -72,12 +70,12 @@ final class ServerTls {
             @Override
             public boolean handle(Request request, Response response, Callback callback) throws Exception {
                 ConnectionMetaData connection = request.getConnectionMetaData();
-                Optional<String> refusal = trust.refusal(connection);
-                if (refusal.isEmpty()) {
+                Optional<String> reason = trust.rejectionReason(connection);
+                if (reason.isEmpty()) {
                     return super.handle(request, response, callback);
                 }
-                SSLException untrusted = new SSLException(refusal.get());
-                refused.log(connection.getRemoteSocketAddress(), untrusted);
+                SSLException untrusted = new SSLException(reason.get());
+                failureLog.log(connection.getRemoteSocketAddress(), untrusted);
                 connection.getConnection().getEndPoint().close(untrusted);
                 callback.failed(new QuietException.Exception(untrusted));
                 return true;
@@ -86,6 +84,6 @@ final class ServerTls {
     }
 
     long failedHandshakes() {
-        return refused.count();
+        return failureLog.count();
     }
 }

@@ -17,13 +17,13 @@ public final class SnapshotSlots {
      * The total limit: above any legitimate load, but a small share of the 200 pooled threads. A sender that holds no
      * slot may exceed it.
      */
-    static final int ALL = 32;
+    static final int MAX_TOTAL = 32;
 
     /** Matches the transport's limit on concurrent snapshots to one peer. */
     public static final int PER_SENDER = 8;
 
     /** The burst size per sender, replenished at one snapshot per interval. */
-    static final int IN_A_ROW = 16;
+    static final int BURST = 16;
 
     static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -31,10 +31,10 @@ public final class SnapshotSlots {
 
     // Guarded by this. Bounded by the number of peers ever seen.
     private final Map<Optional<MemberId>, Sender> senders = new HashMap<>();
-    private int taken;
+    private int inUse;
 
     private static final class Sender {
-        private int taken;
+        private int inUse;
 
         /** The time at which the burst allowance is fully replenished. */
         private long dueNanos;
@@ -50,36 +50,36 @@ public final class SnapshotSlots {
     }
 
     /**
-     * Acquires a slot, which must be released with {@link #free}.
+     * Acquires a slot, which must be released with {@link #release}.
      *
      * @param peer the sender, or empty if the headers do not identify it
      * @return the reason for rejection, or empty if a slot was acquired
      */
-    public synchronized Optional<String> take(Optional<MemberId> peer) {
+    public synchronized Optional<String> acquire(Optional<MemberId> peer) {
         long now = nanoTime.getAsLong();
         Sender sender = senders.computeIfAbsent(peer, any -> new Sender(now));
-        if (taken >= ALL && sender.taken > 0) {
-            return Optional.of(ALL + " snapshots are being received already");
+        if (inUse >= MAX_TOTAL && sender.inUse > 0) {
+            return Optional.of("limit of " + MAX_TOTAL + " concurrent snapshots reached");
         }
-        if (sender.taken >= PER_SENDER) {
-            return Optional.of(PER_SENDER + " snapshots are being received from " + name(peer) + " already");
+        if (sender.inUse >= PER_SENDER) {
+            return Optional.of("limit of " + PER_SENDER + " concurrent snapshots reached for " + name(peer));
         }
         long due = Math.max(0, sender.dueNanos - now);
-        if (due >= IN_A_ROW * INTERVAL_NANOS) {
-            return Optional.of("more than one snapshot per second comes from " + name(peer));
+        if (due >= BURST * INTERVAL_NANOS) {
+            return Optional.of("limit of one snapshot per second exceeded by " + name(peer));
         }
         sender.dueNanos = now + due + INTERVAL_NANOS;
-        sender.taken++;
-        taken++;
+        sender.inUse++;
+        inUse++;
         return Optional.empty();
     }
 
     private static String name(Optional<MemberId> peer) {
-        return peer.map(id -> "peer " + id).orElse("senders without a name");
+        return peer.map(id -> "peer " + id).orElse("anonymous senders");
     }
 
-    public synchronized void free(Optional<MemberId> peer) {
-        Objects.requireNonNull(senders.get(peer), "free() without take()").taken--;
-        taken--;
+    public synchronized void release(Optional<MemberId> peer) {
+        Objects.requireNonNull(senders.get(peer), "release() without acquire()").inUse--;
+        inUse--;
     }
 }

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The state that {@link ConnectionLimiter} keeps for one connection. */
 final class TrackedConnection {
-    private static final long NOT_BEGUN = -1;
+    private static final long NOT_OPENED = -1;
 
     final EndPoint endPoint;
 
@@ -27,14 +27,14 @@ final class TrackedConnection {
 
     // Written when a request ends, and by the timer between requests.
     private volatile long bytesBefore;
-    private volatile long headersBegunNanos;
-    private volatile boolean haveHeadersBegun = true;
+    private volatile long headersStartNanos;
+    private volatile boolean readingHeaders = true;
 
     TrackedConnection(EndPoint endPoint, String address, long nowNanos, RequestRate rate) {
         this.rate = rate;
         this.endPoint = endPoint;
         this.address = address;
-        this.headersBegunNanos = nowNanos;
+        this.headersStartNanos = nowNanos;
     }
 
     void readBy(Connection connection) {
@@ -42,14 +42,14 @@ final class TrackedConnection {
     }
 
     /** Called when the request headers have arrived. */
-    void requestBegun() {
+    void requestStarted() {
         isInUse = true;
     }
 
     /** Called when the response is complete. */
     void requestEnded() {
         bytesBefore = bytesIn();
-        haveHeadersBegun = false;
+        readingHeaders = false;
         isInUse = false;
     }
 
@@ -58,22 +58,22 @@ final class TrackedConnection {
     }
 
     /** Returns whether the next request has exceeded the header timeout. Called only by the timer. */
-    boolean areHeadersLate(long nowNanos, long timeoutNanos) {
+    boolean isHeaderTimeoutExceeded(long nowNanos, long timeoutNanos) {
         if (isInUse) {
             return false;
         }
-        if (!haveHeadersBegun) {
+        if (!readingHeaders) {
             if (bytesIn() != bytesBefore) {
-                headersBegunNanos = nowNanos;
-                haveHeadersBegun = true;
+                headersStartNanos = nowNanos;
+                readingHeaders = true;
             }
             return false;
         }
-        return nowNanos - headersBegunNanos >= timeoutNanos;
+        return nowNanos - headersStartNanos >= timeoutNanos;
     }
 
     private long bytesIn() {
         Connection connection = http;
-        return connection == null ? NOT_BEGUN : connection.getBytesIn();
+        return connection == null ? NOT_OPENED : connection.getBytesIn();
     }
 }

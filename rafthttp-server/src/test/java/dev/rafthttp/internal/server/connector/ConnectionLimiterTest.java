@@ -135,11 +135,11 @@ class ConnectionLimiterTest {
         Guest slow = new Guest("10.0.0.1");
         advance(9);
         slow.bytes++;
-        limiter.closeLate();
+        limiter.closeTimedOut();
         assertThat(silent.isOpen()).isTrue();
 
         advance(1);
-        limiter.closeLate();
+        limiter.closeTimedOut();
 
         assertThat(silent.isOpen()).isFalse();
         assertThat(slow.isOpen()).isFalse();

@@ -19,14 +19,14 @@ class RequestRateTest {
     private static final int PER_SECOND = 10;
 
     /** An eighth of them is more than the test opens, so none is closed for being one too many. */
-    private static final int CONNECTIONS = 16 * RequestRate.IN_A_ROW;
+    private static final int CONNECTIONS = 16 * RequestRate.BURST;
 
     private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1) / PER_SECOND;
 
     private final RequestRate rate = new RequestRate(PER_SECOND);
 
     private void useUp(Object sender, long now) {
-        for (int i = 0; i < RequestRate.IN_A_ROW; i++) {
+        for (int i = 0; i < RequestRate.BURST; i++) {
             assertThat(rate.waitNanos(sender, 1, now)).isZero();
         }
     }
@@ -43,18 +43,18 @@ class RequestRateTest {
 
     @Test
     void shouldLetNoRequestWaitLongHoweverManyCameBefore() {
-        for (int i = 0; i < 2 * RequestRate.IN_A_ROW; i++) {
-            assertThat(rate.waitNanos("a", 1, 0)).isLessThanOrEqualTo(RequestRate.MOST_NANOS);
+        for (int i = 0; i < 2 * RequestRate.BURST; i++) {
+            assertThat(rate.waitNanos("a", 1, 0)).isLessThanOrEqualTo(RequestRate.MAX_DELAY_NANOS);
         }
 
-        useUp("a", RequestRate.IN_A_ROW * INTERVAL_NANOS + RequestRate.MOST_NANOS);
+        useUp("a", RequestRate.BURST * INTERVAL_NANOS + RequestRate.MAX_DELAY_NANOS);
     }
 
     @Test
     void shouldCountAnUnusableBodyAsManyRequests() {
-        for (int i = 0; i < RequestRate.IN_A_ROW / RequestRate.UNUSABLE; i++) {
+        for (int i = 0; i < RequestRate.BURST / RequestRate.INVALID_BODY_COST; i++) {
             assertThat(rate.waitNanos("a", 1, 0)).isZero();
-            assertThat(rate.unusable("a", 0)).as("whether it sends too much").isEqualTo(i == 9);
+            assertThat(rate.penalize("a", 0)).as("whether it sends too much").isEqualTo(i == 9);
         }
 
         assertThat(rate.waitNanos("a", 1, 0)).isPositive();
@@ -65,10 +65,10 @@ class RequestRateTest {
     void shouldForgetASenderWhenItHasBeenSilent() {
         useUp("a", 0);
 
-        rate.forgetSilent(INTERVAL_NANOS);
-        assertThat(rate).hasToString("1 senders, an interval of 100000000 ns");
-        rate.forgetSilent(RequestRate.IN_A_ROW * INTERVAL_NANOS);
-        assertThat(rate).hasToString("0 senders, an interval of 100000000 ns");
+        rate.evictIdle(INTERVAL_NANOS);
+        assertThat(rate).hasToString("RequestRate[senders=1, intervalNanos=100000000]");
+        rate.evictIdle(RequestRate.BURST * INTERVAL_NANOS);
+        assertThat(rate).hasToString("RequestRate[senders=0, intervalNanos=100000000]");
     }
 
     /** Responds with 204, and does not handle a request for {@code /unknown}. */
@@ -96,10 +96,10 @@ class RequestRateTest {
         server.setHandler(limiter.before(request -> false, new Responses()));
         server.start();
         try {
-            for (int i = 0; i < RequestRate.IN_A_ROW; i++) {
+            for (int i = 0; i < RequestRate.BURST; i++) {
                 assertThat(connector.getResponse("GET / HTTP/1.0\r\n\r\n")).startsWith("HTTP/1.1 204 ");
             }
-            assertThat(limiter.refused()).isEmpty();
+            assertThat(limiter.rejectedConnections()).isEmpty();
 
             assertThat(connector.getResponse("GET / HTTP/1.0\r\n\r\n")).startsWith("HTTP/1.1 204 ");
             assertThat(connector.getResponse("GET /unknown HTTP/1.0\r\n\r\n")).startsWith("HTTP/1.1 404 ");

@@ -52,7 +52,7 @@ class ServerTlsTest {
     private volatile long stepNanos;
 
     private final TestCa ca = new TestCa("ca");
-    private final LogLines refused = LogLines.of(RefusedHandshakes.class);
+    private final LogLines refused = LogLines.of(HandshakeFailureLog.class);
 
     @TempDir
     private Path folder;
@@ -177,6 +177,6 @@ class ServerTlsTest {
         await().untilAsserted(() -> assertThat(refused.warnings())
                 .singleElement()
                 .asString()
-                .contains("it presents no certificate of the trusted CA"));
+                .contains("no client certificate from a trusted CA"));
     }
 }

@@ -8,7 +8,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class SnapshotSlotsTest {
-    private static final Optional<MemberId> NAMELESS = Optional.empty();
+    private static final Optional<MemberId> ANONYMOUS = Optional.empty();
 
     private final AtomicLong nanos = new AtomicLong();
     private final SnapshotSlots slots = new SnapshotSlots(nanos::get);
@@ -18,42 +18,42 @@ class SnapshotSlotsTest {
     }
 
     private void assertRefused(Optional<MemberId> peer, String why) {
-        assertThat(slots.take(peer).orElseThrow()).contains(why);
+        assertThat(slots.acquire(peer).orElseThrow()).contains(why);
     }
 
     @Test
     void shouldLeaveSlotsToOthersWhenOneSenderHasAllOfItsOwn() {
         for (int i = 0; i < SnapshotSlots.PER_SENDER; i++) {
-            assertThat(slots.take(NAMELESS)).isEmpty();
+            assertThat(slots.acquire(ANONYMOUS)).isEmpty();
         }
 
-        assertRefused(NAMELESS, "8 snapshots are being received from senders without a name already");
-        assertThat(slots.take(peer(1))).isEmpty();
-        slots.free(NAMELESS);
-        assertThat(slots.take(NAMELESS)).isEmpty();
+        assertRefused(ANONYMOUS, "limit of 8 concurrent snapshots reached for anonymous senders");
+        assertThat(slots.acquire(peer(1))).isEmpty();
+        slots.release(ANONYMOUS);
+        assertThat(slots.acquire(ANONYMOUS)).isEmpty();
     }
 
     @Test
     void shouldAdmitOnlyTheFirstOfASenderWhenAllSlotsAreTaken() {
-        for (int i = 0; i < SnapshotSlots.ALL; i++) {
-            assertThat(slots.take(peer(1 + i / SnapshotSlots.PER_SENDER))).isEmpty();
+        for (int i = 0; i < SnapshotSlots.MAX_TOTAL; i++) {
+            assertThat(slots.acquire(peer(1 + i / SnapshotSlots.PER_SENDER))).isEmpty();
         }
 
-        assertThat(slots.take(peer(100))).isEmpty();
-        assertRefused(peer(100), "32 snapshots are being received already");
+        assertThat(slots.acquire(peer(100))).isEmpty();
+        assertRefused(peer(100), "limit of 32 concurrent snapshots reached");
     }
 
     @Test
     void shouldRefuseASenderThatBeginsTooOften() {
-        for (int i = 0; i < SnapshotSlots.IN_A_ROW; i++) {
-            assertThat(slots.take(peer(1))).isEmpty();
-            slots.free(peer(1));
+        for (int i = 0; i < SnapshotSlots.BURST; i++) {
+            assertThat(slots.acquire(peer(1))).isEmpty();
+            slots.release(peer(1));
         }
-        assertRefused(peer(1), "more than one snapshot per second comes from peer 1");
+        assertRefused(peer(1), "limit of one snapshot per second exceeded by peer 1");
 
         nanos.addAndGet(SnapshotSlots.INTERVAL_NANOS);
-        assertThat(slots.take(peer(1))).isEmpty();
-        slots.free(peer(1));
-        assertRefused(peer(1), "more than one");
+        assertThat(slots.acquire(peer(1))).isEmpty();
+        slots.release(peer(1));
+        assertRefused(peer(1), "one snapshot per second");
     }
 }

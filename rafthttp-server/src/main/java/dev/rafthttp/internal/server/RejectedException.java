@@ -15,83 +15,83 @@ import org.eclipse.jetty.http.HttpStatus;
 import org.jspecify.annotations.Nullable;
 
 /** Signals that a request is rejected. The message is logged locally, and the {@link #body} is sent to the client. */
-final class RefusedException extends Exception {
+final class RejectedException extends Exception {
     private final Refusal refusal;
     private final String body;
 
     /** The next hop's rejection, which a relay forwards unchanged. */
-    private final @Nullable RefusalResponse passedOn;
+    private final @Nullable RefusalResponse forwarded;
 
-    RefusedException(Refusal refusal, String detail) {
+    RejectedException(Refusal refusal, String detail) {
         super(LogText.oneLine(detail));
         this.refusal = refusal;
         this.body = refusal.words();
-        this.passedOn = null;
+        this.forwarded = null;
     }
 
-    RefusedException(Refusal refusal, String detail, Throwable cause) {
+    RejectedException(Refusal refusal, String detail, Throwable cause) {
         super(LogText.oneLine(detail), cause);
         this.refusal = refusal;
         this.body = refusal.words();
-        this.passedOn = null;
+        this.forwarded = null;
     }
 
-    /** @param why appended to the response body in parentheses */
-    RefusedException(Refusal refusal, String detail, String why) {
+    /** @param reason appended to the response body in parentheses */
+    RejectedException(Refusal refusal, String detail, String reason) {
         super(LogText.oneLine(detail));
         this.refusal = refusal;
-        this.body = bodyOf(refusal, why);
-        this.passedOn = null;
+        this.body = bodyOf(refusal, reason);
+        this.forwarded = null;
     }
 
-    /** @param why appended to the response body in parentheses */
-    RefusedException(Refusal refusal, String detail, String why, Throwable cause) {
+    /** @param reason appended to the response body in parentheses */
+    RejectedException(Refusal refusal, String detail, String reason, Throwable cause) {
         super(LogText.oneLine(detail), cause);
         this.refusal = refusal;
-        this.body = bodyOf(refusal, why);
-        this.passedOn = null;
+        this.body = bodyOf(refusal, reason);
+        this.forwarded = null;
     }
 
     /**
      * @param refusal the classification of the response
-     * @param reply the response to forward
+     * @param response the response to forward
      */
-    private RefusedException(Refusal refusal, RefusalResponse reply, RaftTransportException cause) {
+    private RejectedException(Refusal refusal, RefusalResponse response, RaftTransportException cause) {
         super(LogText.oneLine(cause.getMessage()), cause);
         this.refusal = refusal;
-        this.body = LogText.oneLine(reply.body().strip());
-        this.passedOn = reply;
+        this.body = LogText.oneLine(response.body().strip());
+        this.forwarded = response;
     }
 
     /**
      * Returns a relay's rejection for a request that failed at the next hop. Forwards the next hop's response if safe.
      */
-    static RefusedException ofNextHop(Refusal.Asked asked, RaftTransportException cause) {
+    static RejectedException ofNextHop(Refusal.Asked asked, RaftTransportException cause) {
         Refusal refusal = Refusal.of(asked, cause).orElse(Refusal.PEER_UNREACHABLE);
-        if (!(cause.getCause() instanceof RefusalResponse reply)) {
-            return new RefusedException(refusal, cause.getMessage(), cause);
+        if (!(cause.getCause() instanceof RefusalResponse response)) {
+            return new RejectedException(refusal, cause.getMessage(), cause);
         }
         // WIRE: etcd treats any 403 or 410 as its own removal, and any 2xx as acceptance by its peer.
-        boolean wouldMislead = HttpStatus.isSuccess(reply.status())
-                || (Refusal.mayMeanRemoval(reply.status()) && !(cause instanceof RemovedMemberException));
+        boolean wouldMislead = HttpStatus.isSuccess(response.status())
+                || (Refusal.mayMeanRemoval(response.status()) && !(cause instanceof RemovedMemberException));
         if (!wouldMislead) {
-            return new RefusedException(refusal, reply, cause);
+            return new RejectedException(refusal, response, cause);
         }
-        String text = reply.body().strip();
-        String why = "it answered " + reply.status() + (text.isEmpty() ? "" : " " + LogText.quoted(text));
-        return new RefusedException(Refusal.NOT_A_MEMBER, cause.getMessage(), why, cause);
+        String text = response.body().strip();
+        String reason = "it responded with " + response.status() + (text.isEmpty() ? "" : " " + LogText.quoted(text));
+        return new RejectedException(Refusal.NOT_A_MEMBER, cause.getMessage(), reason, cause);
     }
 
     /** Returns the rejection for a post that a relay failed to forward, or empty if the next hop did not respond. */
-    static Optional<RefusedException> ofForwardedPost(Throwable failure) {
+    static Optional<RejectedException> ofForwardedPost(Throwable failure) {
         return Failures.cause(failure) instanceof RaftTransportException cause
                         && cause.getCause() instanceof RefusalResponse
                 ? Optional.of(ofNextHop(Refusal.Asked.POST, cause))
                 : Optional.empty();
     }
 
-    private static String bodyOf(Refusal refusal, String why) {
-        return refusal.words() + " (" + LogText.oneLine(why) + ")";
+    private static String bodyOf(Refusal refusal, String reason) {
+        return refusal.words() + " (" + LogText.oneLine(reason) + ")";
     }
 
     Refusal refusal() {
@@ -99,12 +99,12 @@ final class RefusedException extends Exception {
     }
 
     /** Returns whether the cause is a rejection by, or an outage of, a relay's next hop. */
-    boolean isOfNextHop() {
-        return passedOn != null || refusal == Refusal.PEER_UNREACHABLE || refusal == Refusal.NOT_A_MEMBER;
+    boolean isFromNextHop() {
+        return forwarded != null || refusal == Refusal.PEER_UNREACHABLE || refusal == Refusal.NOT_A_MEMBER;
     }
 
     int status() {
-        return passedOn == null ? refusal.status() : passedOn.status();
+        return forwarded == null ? refusal.status() : forwarded.status();
     }
 
     /** Returns the response body as a single line. */
@@ -120,18 +120,18 @@ final class RefusedException extends Exception {
     void respond(AsyncContext exchange, Runnable then) {
         HttpServletResponse response = (HttpServletResponse) exchange.getResponse();
         response.setStatus(status());
-        if (passedOn == null) {
+        if (forwarded == null) {
             response.setContentType("text/plain;charset=utf-8");
             response.setHeader("X-Content-Type-Options", "nosniff");
             Exchanges.respond(exchange, body + "\n", then);
         } else {
             // Only streams need this header, and the rejection must be forwarded unchanged.
             response.setHeader(Protocol.ACCEL_BUFFERING, null);
-            if (passedOn.header(Protocol.CLUSTER_ID) == null && !response.containsHeader(Protocol.SERVER_VERSION)) {
+            if (forwarded.header(Protocol.CLUSTER_ID) == null && !response.containsHeader(Protocol.SERVER_VERSION)) {
                 // The sender of a post must not mistake a proxy's response for the member's.
                 response.setHeader(Protocol.CLUSTER_ID, null);
             }
-            passedOn.headers().forEach((name, values) -> {
+            forwarded.headers().forEach((name, values) -> {
                 if (!name.equalsIgnoreCase(Protocol.SERVER_VERSION)) {
                     response.setHeader(name, values.get(0));
                     values.stream().skip(1).forEach(value -> response.addHeader(name, value));
@@ -140,7 +140,7 @@ final class RefusedException extends Exception {
                     response.setHeader(name, ServerVersion.withoutPrefix(values.get(0)));
                 }
             });
-            Exchanges.respond(exchange, passedOn.body(), then);
+            Exchanges.respond(exchange, forwarded.body(), then);
         }
     }
 }

@@ -21,11 +21,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Counts and logs failed inbound TLS handshakes, with a separate rate limit for each reason. Thread-safe. */
-final class RefusedHandshakes implements SslHandshakeListener {
-    private static final Logger LOG = LoggerFactory.getLogger(RefusedHandshakes.class);
+final class HandshakeFailureLog implements SslHandshakeListener {
+    private static final Logger LOG = LoggerFactory.getLogger(HandshakeFailureLog.class);
 
     /** Maximum logged length of a TLS error, which may quote an untrusted certificate. */
-    private static final int SHOWN_CHARACTERS = 400;
+    private static final int MAX_LOGGED_CHARS = 400;
 
     /** A pattern that never matches. */
     private static final String NEVER = "(?!)";
@@ -35,30 +35,26 @@ final class RefusedHandshakes implements SslHandshakeListener {
 
     /** Failures are mostly classified by message, because the JDK has no exception types for them. */
     private enum Reason {
-        NOT_ALLOWED("its certificate is not among those that are allowed", NEVER),
-        REVOKED("its certificate is revoked", NEVER),
-        EXPIRED("its certificate has expired", NEVER),
-        NOT_YET_VALID("its certificate is not valid yet", NEVER),
-        NO_CERTIFICATE(
-                "it presents no certificate of the trusted CA, which this member requires",
-                "empty client certificate chain"),
-        UNTRUSTED("its certificate is not trusted", "the certificate of"),
-        REFUSES_OURS("it rejects our certificate, or every TLS version that we offer", "received fatal alert"),
-        NO_TLS("it does not use TLS; it may have an http URL of this member instead of https", "plaintext connection"),
-        GONE(
-                "it closed the connection, perhaps because it does not trust our certificate",
-                "broken pipe|connection reset"),
+        NOT_ALLOWED("client certificate is not allowed", NEVER),
+        REVOKED("client certificate is revoked", NEVER),
+        EXPIRED("client certificate has expired", NEVER),
+        NOT_YET_VALID("client certificate is not yet valid", NEVER),
+        NO_CERTIFICATE("no client certificate from a trusted CA", "empty client certificate chain"),
+        UNTRUSTED("client certificate is not trusted", "the certificate of"),
+        REJECTED_BY_CLIENT("client rejected the server certificate or TLS version", "received fatal alert"),
+        NO_TLS("client sent plaintext; check that its peer URL uses https", "plaintext connection"),
+        CLOSED("client closed the connection; it may not trust the server certificate", "broken pipe|connection reset"),
         OTHER("TLS failed", "");
 
         private final String text;
-        private final Pattern words;
+        private final Pattern pattern;
 
-        Reason(String text, String words) {
+        Reason(String text, String pattern) {
             this.text = text;
-            this.words = Pattern.compile(words, Pattern.CASE_INSENSITIVE);
+            this.pattern = Pattern.compile(pattern, Pattern.CASE_INSENSITIVE);
         }
 
-        static Reason of(Throwable failure, String said) {
+        static Reason of(Throwable failure, String detail) {
             for (Throwable cause = failure.getCause(); cause != null; cause = cause.getCause()) {
                 if (cause instanceof PeerNotAllowedException) {
                     return NOT_ALLOWED;
@@ -74,13 +70,13 @@ final class RefusedHandshakes implements SslHandshakeListener {
                 }
             }
             return Arrays.stream(values())
-                    .filter(reason -> reason.words.matcher(said).find())
+                    .filter(reason -> reason.pattern.matcher(detail).find())
                     .findFirst()
                     .orElse(OTHER);
         }
     }
 
-    RefusedHandshakes(LongSupplier nanoTime) {
+    HandshakeFailureLog(LongSupplier nanoTime) {
         for (Reason reason : Reason.values()) {
             logs.put(reason, new LogLimiter(nanoTime));
         }
@@ -98,11 +94,11 @@ final class RefusedHandshakes implements SslHandshakeListener {
     void log(SocketAddress from, Throwable failure) {
         count.increment();
         String message = failure.getMessage();
-        String said = LogText.oneLine(message == null ? Failures.brief(failure) : message);
-        Reason reason = Reason.of(failure, said);
+        String detail = LogText.oneLine(message == null ? Failures.brief(failure) : message);
+        Reason reason = Reason.of(failure, detail);
         LogLimiter log = Objects.requireNonNull(logs.get(reason));
-        String shown = LogText.shortened(said, SHOWN_CHARACTERS);
-        log.warn(LOG, "refused a TLS connection from {}: {} ({})", from, reason.text, shown);
+        String truncated = LogText.shortened(detail, MAX_LOGGED_CHARS);
+        log.warn(LOG, "rejected TLS connection from {}: {} ({})", from, reason.text, truncated);
     }
 
     long count() {

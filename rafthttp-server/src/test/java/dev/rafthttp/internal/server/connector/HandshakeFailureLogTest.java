@@ -13,10 +13,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class RefusedHandshakesTest {
+class HandshakeFailureLogTest {
     private final VirtualScheduler scheduler = new VirtualScheduler();
-    private final RefusedHandshakes handshakes = new RefusedHandshakes(scheduler::nanoTime);
-    private final LogLines log = LogLines.of(RefusedHandshakes.class);
+    private final HandshakeFailureLog handshakes = new HandshakeFailureLog(scheduler::nanoTime);
+    private final LogLines log = LogLines.of(HandshakeFailureLog.class);
 
     @AfterEach
     void close() {
@@ -31,13 +31,13 @@ class RefusedHandshakesTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "Empty client certificate chain | it presents no certificate of the trusted CA",
-                "(certificate_required) Empty client certificate chain | it presents no certificate of the trusted CA",
-                "the certificate of CN=a comes from the CA CN=b, which is not trusted | its certificate is not trusted",
-                "(certificate_unknown) the certificate of CN=a is refused: no path | its certificate is not trusted",
-                "Received fatal alert: certificate_unknown | it rejects our certificate",
-                "Unrecognized SSL message, plaintext connection? | it does not use TLS",
-                "Broken pipe | it closed the connection",
+                "Empty client certificate chain | no client certificate from a trusted CA",
+                "(certificate_required) Empty client certificate chain | no client certificate from a trusted CA",
+                "the certificate of CN=a comes from the CA CN=b, which is not trusted | client certificate is not trusted",
+                "(certificate_unknown) the certificate of CN=a is refused: no path | client certificate is not trusted",
+                "Received fatal alert: certificate_unknown | client rejected the server certificate",
+                "Unrecognized SSL message, plaintext connection? | client sent plaintext",
+                "Broken pipe | client closed the connection",
                 "anything else | TLS failed",
             })
     void shouldSayInWordsWhyWhenTlsFails(String said, String reason) {
@@ -46,7 +46,7 @@ class RefusedHandshakesTest {
         assertThat(log.warnings())
                 .singleElement()
                 .asString()
-                .startsWith("refused a TLS connection from /192.0.2.7:4711: " + reason)
+                .startsWith("rejected TLS connection from /192.0.2.7:4711: " + reason)
                 .endsWith(" (" + said + "); 0 more since the last such line");
     }
 

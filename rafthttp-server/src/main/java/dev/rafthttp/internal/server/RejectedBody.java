@@ -17,36 +17,36 @@ import org.eclipse.jetty.util.Callback;
  * Drains the body of a rejected request so that the sender receives the response; see {@link LingeringClose}. Aborts
  * the request if the body does not end in time.
  */
-final class RefusedBody {
+final class RejectedBody {
     /** Matches {@code rstAvoidanceDelay} in Go's HTTP server. */
     private static final long LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final PeerEnvironment environment;
     private final ClusterGuard guard;
 
-    RefusedBody(PeerEnvironment environment, ClusterGuard guard) {
+    RejectedBody(PeerEnvironment environment, ClusterGuard guard) {
         this.environment = environment;
         this.guard = guard;
     }
 
     /** Rejects a post and then discards its unread body. */
-    void refusePost(HttpServletRequest request, RefusedException refused) {
-        discard(request, (exchange, then) -> guard.refuse(exchange, refused, then));
+    void rejectPost(HttpServletRequest request, RejectedException rejection) {
+        discard(request, (exchange, then) -> guard.reject(exchange, rejection, then));
     }
 
     /** Responds to a post and then discards its unread body. */
     void discard(HttpServletRequest request, BiConsumer<AsyncContext, Runnable> responder) {
         Content.Source body = Exchanges.body(request);
-        respond(request, responder, rest -> new ContentReader(body, environment.executor(), rest).start());
+        respond(request, responder, drain -> new ContentReader(body, environment.executor(), drain).start());
     }
 
-    /** Like {@link #refusePost}, but throttles reads, because a stream body never ends. */
-    void refuseStream(HttpServletRequest request, RefusedException refused) {
+    /** Like {@link #rejectPost}, but throttles reads, because a stream body never ends. */
+    void rejectStream(HttpServletRequest request, RejectedException rejection) {
         Content.Source body = Exchanges.body(request);
         respond(
                 request,
-                (exchange, then) -> guard.refuse(exchange, refused, then),
-                rest -> rest.readSlowly(body, environment.executor(), environment.scheduler()::schedule));
+                (exchange, then) -> guard.reject(exchange, rejection, then),
+                drain -> drain.readThrottled(body, environment.executor(), environment.scheduler()::schedule));
     }
 
     private void respond(
@@ -65,19 +65,19 @@ final class RefusedBody {
     /**
      * Creates a sink that discards the rest of a body.
      *
-     * @param ended run when reading stops
+     * @param onComplete run when reading stops
      */
-    static LingeringClose linger(AsyncContext exchange, Scheduler scheduler, Runnable ended) {
+    static LingeringClose linger(AsyncContext exchange, Scheduler scheduler, Runnable onComplete) {
         ConnectionMetaData connection = Exchanges.metaData((HttpServletRequest) exchange.getRequest());
-        Runnable cut = Exchanges.cutter(exchange);
+        Runnable abort = Exchanges.aborter(exchange);
         LingeringClose body = new LingeringClose(
                 () -> {
-                    cut.run();
+                    abort.run();
                     // Penalize the sender, because draining may have used half a second of CPU time.
-                    ConnectionLimiter.unusable(connection);
+                    ConnectionLimiter.penalize(connection);
                 },
-                Callback.from(ended));
-        scheduler.schedule(body::giveUp, LINGER_NANOS);
+                Callback.from(onComplete));
+        scheduler.schedule(body::timeOut, LINGER_NANOS);
         return body;
     }
 }
