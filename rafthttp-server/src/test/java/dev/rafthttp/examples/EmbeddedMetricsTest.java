@@ -16,7 +16,7 @@ import java.net.URI;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Runs the library guide's examples of exporting metrics. */
+/** Runs the metrics examples from the library guide. */
 class EmbeddedMetricsTest {
 
     private final RaftCallback callback = new RecordingCallback();

@@ -1,4 +1,4 @@
-/** The code that README.md and docs/guides/library.md show. */
+/** The examples shown in README.md and docs/guides/library.md. */
 @NullMarked
 package dev.rafthttp.examples;
 

@@ -26,21 +26,21 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Connections are cut again and again while messages flow on both lanes. */
+/** Repeatedly drops connections while messages flow on both lanes. */
 @Tag("network")
 class BrokenStreamIT {
     private static final long SEED = 20261124;
     private static final int CUTS = 200;
 
-    /** Fewer, since a stream of etcd's dialect is dialled again after 100 ms rather than 50. */
+    /** Fewer, because etcd's dialect redials after 100 ms instead of 50 ms. */
     private static final int ETCD_CUTS = 60;
 
     private static final int MAX_MESSAGES_A_CUT = 3_000;
     private static final long SENDER = 1;
     private static final long RECEIVER = 2;
 
-    private final List<String> wrong = Collections.synchronizedList(new ArrayList<>());
-    /** By lane and class: on the message lane, urgent messages may overtake MsgApp that fell back. */
+    private final List<String> violations = Collections.synchronizedList(new ArrayList<>());
+    /** The last index by lane and message type, because urgent messages may overtake MsgApp on the message lane. */
     private final Map<String, Long> last = new ConcurrentHashMap<>();
 
     private final Set<Long> seen = Collections.synchronizedSet(new HashSet<>());
@@ -57,7 +57,7 @@ class BrokenStreamIT {
         try (TestMember receiver = new TestMember(RECEIVER, this::receive, builder -> builder.peerDialect(dialect));
                 TestMember sender =
                         new TestMember(SENDER, (lane, message) -> {}, builder -> builder.peerDialect(dialect));
-                // Between the member that dials and the one that is dialled.
+                // The link sits in front of whichever member accepts the streams.
                 TcpLink link = new TcpLink(isPush ? receiver.url() : sender.url())) {
             receiver.addPeer(sender, isPush ? sender.url() : link.url());
             sender.addPeer(receiver, isPush ? link.url() : receiver.url());
@@ -67,7 +67,7 @@ class BrokenStreamIT {
             AtomicBoolean stop = new AtomicBoolean();
             AtomicLong sent = new AtomicLong();
             Thread producer = new Thread(() -> produce(sender, stop, sent), "producer");
-            producer.setUncaughtExceptionHandler((thread, thrown) -> wrong.add("send threw " + thrown));
+            producer.setUncaughtExceptionHandler((thread, thrown) -> violations.add("send threw " + thrown));
             producer.start();
             List<Long> pausesNanos = new ArrayList<>();
             for (int cut = 0; cut < cuts; cut++) {
@@ -75,7 +75,7 @@ class BrokenStreamIT {
                 awaitReceived(until);
                 long cutNanos = System.nanoTime();
                 link.cut();
-                // What was in buffers arrives at once; a pause after that is what the cut cost.
+                // Buffered messages arrive immediately, so wait for a later one to measure the outage.
                 await().pollInterval(1, TimeUnit.MILLISECONDS)
                         .atMost(30, TimeUnit.SECONDS)
                         .until(() -> lastReceivedNanos.get() - cutNanos > TimeUnit.MILLISECONDS.toNanos(20));
@@ -84,8 +84,8 @@ class BrokenStreamIT {
             stop.set(true);
             producer.join();
             await().atMost(30, TimeUnit.SECONDS)
-                    .untilAsserted(() -> assertThat(onTheWay(sender, receiver, sent.get()))
-                            .as(() -> "on the way, of " + sent + ": "
+                    .untilAsserted(() -> assertThat(inFlight(sender, receiver, sent.get()))
+                            .as(() -> "in flight, of " + sent + ": "
                                     + sender.statusOf(receiver.id()).lanes())
                             .isZero());
 
@@ -100,10 +100,10 @@ class BrokenStreamIT {
                     account(sender, receiver),
                     TimeUnit.NANOSECONDS.toMillis(pausesNanos.get(cuts / 2)),
                     TimeUnit.NANOSECONDS.toMillis(pausesNanos.get(cuts - 1)));
-            assertThat(wrong).as("seed " + SEED).isEmpty();
+            assertThat(violations).as("seed " + SEED).isEmpty();
             Account account = account(sender, receiver);
             assertThat(account.inDoubt + account.dropped)
-                    .as("cuts that cost nothing cut nothing")
+                    .as("messages lost to dropped connections")
                     .isPositive();
             assertThat(account.carried + account.inDoubt + account.dropped).isEqualTo(sent.get());
             await().untilAsserted(() -> assertThat(received.get())
@@ -117,7 +117,7 @@ class BrokenStreamIT {
                 .until(() -> received.get() >= count);
     }
 
-    /** MsgApp and MsgHeartbeatResp in turn, each with a number of its own; a few thousand may be on the way. */
+    /** Sends numbered MsgApp and MsgHeartbeatResp messages alternately. */
     private void produce(TestMember sender, AtomicBoolean stop, AtomicLong sent) {
         while (!stop.get()) {
             long number = sent.incrementAndGet();
@@ -141,7 +141,7 @@ class BrokenStreamIT {
                 .build();
     }
 
-    /** Bytes that only this message has. */
+    /** Returns a payload unique to the message number. */
     private static ByteString dataOf(long number) {
         byte[] data = new byte[128];
         new Random(number).nextBytes(data);
@@ -151,21 +151,21 @@ class BrokenStreamIT {
     private void receive(Lane lane, Message message) {
         long number = message.getIndex();
         if (!message.equals(number % 2 == 0 ? msgApp(number) : heartbeatResponse(number))) {
-            wrong.add("altered: " + message);
+            violations.add("altered: " + message);
         }
         if (!seen.add(number)) {
-            wrong.add("repeated on " + lane + ": " + number);
+            violations.add("repeated on " + lane + ": " + number);
         }
         Long before = last.put(lane + " " + message.getType(), number);
-        // Posts may overtake each other; frames of one lane must not, whatever stream they came on.
+        // Posts may be reordered, but a lane must preserve order across streams.
         if (lane != Lane.PIPELINE && before != null && before >= number) {
-            wrong.add("reordered on " + lane + ": " + number + " after " + before);
+            violations.add("reordered on " + lane + ": " + number + " after " + before);
         }
         received.incrementAndGet();
         lastReceivedNanos.set(System.nanoTime());
     }
 
-    /** @param carried messages that were delivered or, in etcd's dialect, where nothing is acknowledged, written to a stream */
+    /** @param carried the number of messages delivered or, in etcd's unacknowledged dialect, written to a stream */
     private record Account(long carried, long inDoubt, long dropped) {}
 
     private static Account account(TestMember sender, TestMember receiver) {
@@ -184,7 +184,7 @@ class BrokenStreamIT {
         return new Account(carried, inDoubt, dropped);
     }
 
-    private static long onTheWay(TestMember sender, TestMember receiver, long sent) {
+    private static long inFlight(TestMember sender, TestMember receiver, long sent) {
         Account account = account(sender, receiver);
         return sent - account.carried - account.inDoubt - account.dropped;
     }

@@ -27,7 +27,7 @@ class CleanShutdownTest {
         leaving.transport().addPeer(staying.id(), List.of(staying.url()), dialect);
         await().until(() -> Stream.of(Lane.MSGAPP, Lane.MESSAGE)
                 .allMatch(lane -> staying.isAttached(leaving.id(), lane) && leaving.isAttached(staying.id(), lane)));
-        // A delivered message shows that the peer has accepted the stream at both ends.
+        // A delivered message proves that the stream is open at both ends.
         leaving.transport().send(TestMember.message(MessageType.MsgHeartbeat, 2, 1, 1));
         await().until(() -> staying.statusOf(leaving.id()).received() > 0);
 

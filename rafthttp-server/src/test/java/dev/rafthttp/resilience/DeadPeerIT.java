@@ -24,12 +24,12 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Peers that stop responding without closing their connections. */
+/** Tests peers that stop responding without closing their connections. */
 class DeadPeerIT {
     private static final MemberId PEER = new MemberId(2);
     private static final int FLOOD = 100_000;
 
-    /** A full queue of these messages, twice over; a tenth of the flood. */
+    /** Twice the size of a full queue, and a tenth of the flood. */
     private static final long KEPT_BYTES = 10L << 20;
 
     @Test
@@ -53,7 +53,7 @@ class DeadPeerIT {
             sender.unreachableAtNanos.clear();
             long start = System.nanoTime();
             link.silent(true);
-            expectUnreachable(sender, start, "a network that swallows");
+            expectUnreachable(sender, start, "a black-holed network");
         }
     }
 
@@ -81,7 +81,7 @@ class DeadPeerIT {
                 .until(() -> sender.isAttached(PEER, Lane.MSGAPP) && sender.isAttached(PEER, Lane.MESSAGE));
     }
 
-    /** Notices without help from a full queue; then sends far more than the queue holds. */
+    /** Asserts that the outage is detected while idle, and that memory stays bounded when the queue then overflows. */
     private static void expectUnreachable(TestMember sender, long start, String what) {
         await().pollInterval(10, TimeUnit.MILLISECONDS)
                 .atMost(1, TimeUnit.MINUTES)
@@ -100,7 +100,7 @@ class DeadPeerIT {
             }
         }
         assertThat(usedHeap() - heapBefore)
-                .as("what is kept of %d MiB", FLOOD >> 10)
+                .as("heap retained after sending %d MiB", FLOOD >> 10)
                 .isLessThan(KEPT_BYTES);
     }
 
@@ -123,13 +123,13 @@ class DeadPeerIT {
                 .build();
     }
 
-    /** The other process: a member that knows the sender, tells its URL and lives until it is killed. */
+    /** The child process: starts a member, prints its URL, and runs until killed. */
     static final class PausedProcess {
         private PausedProcess() {}
 
         public static void main(String[] args) throws InterruptedException {
             TestMember member = new TestMember(2, (lane, message) -> {});
-            // It does not have to reach the sender.
+            // The sender need not be reachable.
             member.transport().addPeer(new MemberId(1), List.of(URI.create("http://127.0.0.1:1")));
             System.out.println(member.url());
             new CountDownLatch(1).await();

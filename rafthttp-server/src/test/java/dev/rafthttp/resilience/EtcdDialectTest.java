@@ -16,7 +16,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Two members that speak etcd's dialect to each other: each asks for the other's messages. */
+/** Tests two members that use etcd's dialect, in which each pulls the other's messages. */
 class EtcdDialectTest {
     private final Map<Lane, Queue<Message>> atOne = inbox();
     private final Map<Lane, Queue<Message>> atTwo = inbox();
@@ -92,10 +92,10 @@ class EtcdDialectTest {
 
     @Test
     void shouldPostWhenThePeerHasNotDialled() {
-        // Two takes one for a peer of the push dialect, and so never asks for its messages.
+        // Member 2 uses the push dialect, so it never opens a pull stream.
         introduce(Dialect.ETCD, Dialect.PUSH);
 
-        // Again and again: a post is dropped when it cannot connect in time.
+        // Retry, because a post is dropped if it cannot connect in time.
         await().until(() -> {
             one.transport().send(heartbeat(1, 2, 7));
             return !atTwo.get(Lane.PIPELINE).isEmpty();
@@ -107,15 +107,15 @@ class EtcdDialectTest {
         introduce(Dialect.ETCD, Dialect.ETCD);
         for (int i = 0; i < 10; i++) {
             awaitStreams();
-            awaitOnAStream(i);
+            awaitStreamDelivery(i);
             toOne.cut();
             toTwo.cut();
         }
-        awaitOnAStream(10);
+        awaitStreamDelivery(10);
     }
 
-    /** Sends again and again, since what is sent into a cut connection is lost. */
-    private void awaitOnAStream(long index) {
+    /** Retries, because messages written to a dropped connection are lost. */
+    private void awaitStreamDelivery(long index) {
         await().until(() -> {
             one.transport().send(heartbeat(1, 2, index));
             return atTwo.get(Lane.MESSAGE).stream().anyMatch(each -> each.getIndex() == index);
@@ -140,7 +140,7 @@ class EtcdDialectTest {
     @Test
     void shouldSaySinceWhenThePeerIsActiveWhenOnlyItsMessagesAreRead() {
         one.transport().addPeer(two.id(), List.of(toTwo.url()), Dialect.ETCD);
-        // Two does not reach one, and so never asks for its messages.
+        // Member 2 cannot reach member 1, so it never opens a pull stream.
         two.transport().addPeer(one.id(), List.of(URI.create("http://127.0.0.1:1")), Dialect.ETCD);
 
         await().until(() -> one.transport().activeSince(two.id()).isPresent());

@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** A group harms only itself, with the default limits of a real heap. */
+/** Verifies that a misbehaving group does not affect other groups, in a JVM with a limited heap. */
 @Timeout(300)
 class GroupIsolationIT {
     @ParameterizedTest

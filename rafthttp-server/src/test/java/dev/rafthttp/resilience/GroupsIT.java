@@ -49,7 +49,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Many groups between two transports. */
+/** Tests many Raft groups between two transports. */
 class GroupsIT {
     private static final Duration LIMIT = Duration.ofMinutes(1);
     private static final MemberId A = new MemberId(0xa);
@@ -150,7 +150,7 @@ class GroupsIT {
                 .sum();
     }
 
-    /** Between replicas whose IDs are no member's. */
+    /** Returns a message whose replica IDs differ from the member IDs. */
     private static Message.Builder message(MessageType type) {
         return Message.newBuilder().setType(type).setFrom(101).setTo(102).setTerm(1);
     }
@@ -224,7 +224,7 @@ class GroupsIT {
         await().atMost(LIMIT).until(() -> a.drops.contains("2 backlog_full") || a.drops.contains("2 memory_limit"));
         assertThat(a.drops).isSubsetOf("1 memory_limit", "2 memory_limit", "2 backlog_full");
         if (chunked == HttpProxy.Chunked.PASSED) {
-            // Before batches begin, dials fail.
+            // With a proxy that rejects streams, dials fail until the sender switches to batches.
             assertThat(a.unreachable).hasValue(0);
         }
 
@@ -336,7 +336,7 @@ class GroupsIT {
     void shouldGiveEachGroupItsOwnDataWhenSnapshotsHaveTheSameTermAndIndex() throws IOException {
         connect();
 
-        // More than the limits of one group, for snapshots that wait and for small ones.
+        // Exceeds the per-group limits for queued and small snapshots.
         List<CompletableFuture<Void>> sent = LongStream.rangeClosed(1, 70)
                 .mapToObj(group -> sender.sendSnapshot(
                                 snapshot(group),

@@ -14,7 +14,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** A reverse proxy on loopback, with the habits of real ones. It parses requests, and passes responses on as they come. */
+/**
+ * A loopback reverse proxy that simulates the quirks of real ones. It parses requests and streams responses unchanged.
+ */
 final class HttpProxy implements AutoCloseable {
     private static final Pattern LENGTH = Pattern.compile("\r\nContent-Length: (\\d+)");
 
@@ -24,37 +26,37 @@ final class HttpProxy implements AutoCloseable {
     volatile int maxBodyBytes = 1_000_000;
     volatile Filter filter = (headers, body) -> {};
 
-    /** Sees each request that has a length. It may block, change the body, or throw to close the connection. */
+    /** Intercepts each fixed-length request. May block, modify the body, or throw to close the connection. */
     interface Filter {
         void pass(String headers, byte[] body) throws IOException;
     }
 
-    /** How many streams of messages have passed to their proper end. */
+    /** The number of message streams that ended normally. */
     final AtomicInteger endedStreams = new AtomicInteger();
 
-    /** How many echoes have begun, and how many have passed to their proper end. */
+    /** The number of echo requests that started, and that ended normally. */
     final AtomicInteger echoes = new AtomicInteger();
 
     final AtomicInteger endedEchoes = new AtomicInteger();
 
-    /** Runs before each piece of a response is passed on. It may block. */
+    /** Runs before each response buffer is forwarded. May block. */
     volatile Runnable beforeResponse = () -> {};
 
     volatile Chunked chunked;
 
-    /** Requests with a length to this path get 404. */
+    /** Fixed-length requests to this path receive 404. */
     volatile String blockedPath = "/none";
 
-    /** Whether probes get a response that names no cluster, as through a relay from etcd. */
+    /** Whether the proxy responds to probes itself without a cluster ID, as etcd behind a relay does. */
     volatile boolean respondsToProbes;
 
-    /** A chunked request is cut when a chunk comes at this age. */
+    /** A chunked request is aborted when a chunk arrives after this age. */
     volatile Duration maxAge = Duration.ofDays(1);
 
-    /** What becomes of a chunked request. */
+    /** The handling of chunked requests. */
     enum Chunked {
         PASSED,
-        /** Waits for its end, which a stream does not have. */
+        /** Buffers the entire body, so a stream is never forwarded. */
         BUFFERED,
         REFUSED
     }

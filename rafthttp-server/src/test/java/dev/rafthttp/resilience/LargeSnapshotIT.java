@@ -28,14 +28,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A snapshot takes the same memory whatever the size of its data. */
+/** Verifies that a snapshot's memory use is independent of its size. */
 @Tag("network")
 class LargeSnapshotIT {
     private static final long SNAPSHOT_DATA_BYTES = 1L << 30;
 
     @Test
     void shouldSendAndReceiveOneGibibyteWhenTheHeapIsAnEighthOfThat(@TempDir Path directory) throws Exception {
-        // Beside the heap the limit holds for what Jetty's pools have outside of it.
+        // Also limit direct memory, which Jetty's buffer pools use.
         List<String> limits = List.of("-Xmx128m", "-XX:MaxDirectMemorySize=32m");
         String output =
                 Jvm.main(limits, SmallHeap.class, List.of(directory.toString())).check();
@@ -44,7 +44,7 @@ class LargeSnapshotIT {
                 .containsPattern("sent 1073741824 bytes of checksum ([0-9a-f]+), received 1073741824 of \\1\\R");
     }
 
-    /** Both members in a JVM whose heap holds an eighth of the snapshot data. */
+    /** Runs both members in a JVM whose heap is an eighth of the snapshot size. */
     static final class SmallHeap {
         public static void main(String[] args) throws Exception {
             long[] received = new long[2];

@@ -13,23 +13,23 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/** Transports and peers that come and go leave no thread, socket, buffer or file behind. */
+/** Verifies that closed transports and removed peers leak no threads, sockets, buffers or files. */
 class LeakIT {
     private static final int CYCLES = 50;
     private static final int WARM_UP = 10;
 
-    /** A buffer of 64 KiB left behind by each cycle would be three times this. */
+    /** Leaking one 64 KiB buffer per cycle would exceed this threefold. */
     private static final long BUFFER_BYTES = 1 << 20;
 
-    /** Polls until a message is sent again. */
-    private static final int PATIENCE = 500;
+    /** The number of polls between retransmissions. */
+    private static final int POLLS_PER_RETRY = 500;
 
     private final AtomicLong received = new AtomicLong();
 
     @Test
     void shouldLeaveNothingBehindWhenTransportsStartAndClose() {
         repeat(WARM_UP, this::startAndClose);
-        Held before = Held.now();
+        Resources before = Resources.now();
         repeat(CYCLES, this::startAndClose);
         expectNoMoreThan(before);
     }
@@ -55,20 +55,20 @@ class LeakIT {
                 b.transport().removePeer(a.id());
             };
             repeat(WARM_UP, addAndRemove);
-            Held before = Held.now();
+            Resources before = Resources.now();
             repeat(CYCLES, addAndRemove);
             expectNoMoreThan(before);
         }
     }
 
-    /** Sends until something arrives, as Raft does: on a busy machine a dial is given up, and with it what was sent meanwhile. */
+    /** Retries like Raft until a message arrives, because dials can time out on a busy machine. */
     private void expectDelivery(TestMember from, long to) {
         long base = received.get();
         AtomicInteger polls = new AtomicInteger();
         await().pollInterval(1, TimeUnit.MILLISECONDS)
                 .atMost(60, TimeUnit.SECONDS)
                 .until(() -> {
-                    if (polls.getAndIncrement() % PATIENCE == 0) {
+                    if (polls.getAndIncrement() % POLLS_PER_RETRY == 0) {
                         from.transport().send(TestMember.message(MessageType.MsgHeartbeat, 1, to, 0));
                     }
                     return received.get() > base;
@@ -81,11 +81,10 @@ class LeakIT {
         }
     }
 
-    private static void expectNoMoreThan(Held before) {
-        // Sockets close a moment after they were told to; threads and connections that are pooled go when they were
-        // idle.
+    private static void expectNoMoreThan(Resources before) {
+        // Sockets close asynchronously, and pooled threads and connections expire only after an idle period.
         await().atMost(60, TimeUnit.SECONDS).untilAsserted(() -> {
-            Held now = Held.now();
+            Resources now = Resources.now();
             assertThat(now.threads.size())
                     .as(() -> "threads " + now.threads)
                     .isLessThanOrEqualTo(before.threads.size());
@@ -94,7 +93,7 @@ class LeakIT {
                     .as("bytes of direct buffers")
                     .isLessThanOrEqualTo(before.bufferBytes + BUFFER_BYTES);
         });
-        Held now = Held.now();
+        Resources now = Resources.now();
         System.out.printf(
                 "%d cycles: threads %d to %d, open files %d to %d, direct buffers %d to %d KiB%n",
                 CYCLES,
@@ -106,21 +105,21 @@ class LeakIT {
                 now.bufferBytes >> 10);
     }
 
-    /** What this process holds: the names of its live threads, its open files and sockets, its direct buffers. */
-    private record Held(List<String> threads, long files, long bufferBytes) {
-        static Held now() {
+    /** A snapshot of the process's live threads, open file descriptors and direct buffers. */
+    private record Resources(List<String> threads, long files, long bufferBytes) {
+        static Resources now() {
             UnixOperatingSystemMXBean system = (UnixOperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
             List<String> threads = Thread.getAllStackTraces().keySet().stream()
                     .map(Thread::getName)
                     .filter(name -> !name.startsWith("awaitility"))
                     .sorted()
                     .toList();
-            // Buffers of threads and connections that are gone are given back by the garbage collector.
+            // Direct buffers of closed connections and terminated threads are freed only by garbage collection.
             System.gc();
             long bufferBytes = ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
                     .mapToLong(BufferPoolMXBean::getMemoryUsed)
                     .sum();
-            return new Held(threads, system.getOpenFileDescriptorCount(), bufferBytes);
+            return new Resources(threads, system.getOpenFileDescriptorCount(), bufferBytes);
         }
     }
 }

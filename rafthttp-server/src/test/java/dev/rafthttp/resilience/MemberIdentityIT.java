@@ -36,10 +36,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A member with a certificate of the right CA tries to speak, or to respond, for another member. */
+/** Tests a member with a trusted certificate that impersonates another member as a client or server. */
 class MemberIdentityIT {
     private static final Duration LIMIT = Duration.ofSeconds(60);
-    private static final String REFUSED = "HTTP/1.1 412 Precondition Failed";
+    private static final String REJECTED = "HTTP/1.1 412 Precondition Failed";
 
     private final LogLines refusals = LogLines.named("dev.rafthttp.internal.server.ClusterGuard");
     private final LogLines dials = LogLines.named("dev.rafthttp.internal.stats.OutageLog");
@@ -74,8 +74,8 @@ class MemberIdentityIT {
         return URI.create("https://" + host + ":" + member.url().getPort());
     }
 
-    /** The status line of the response to one request, and the body. */
-    private static String ask(TestMember member, PeerTls as, String headers, byte[] body) throws IOException {
+    /** Sends a request and returns the status line, plus the body if the status is 412. */
+    private static String exchange(TestMember member, PeerTls as, String headers, byte[] body) throws IOException {
         try (SSLSocket socket = (SSLSocket) TlsMaterial.load(as)
                 .newContext()
                 .getSocketFactory()
@@ -90,7 +90,7 @@ class MemberIdentityIT {
             BufferedReader in =
                     new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII));
             String status = in.readLine();
-            if (!REFUSED.equals(status)) {
+            if (!REJECTED.equals(status)) {
                 return String.valueOf(status);
             }
             return status + "\n"
@@ -124,32 +124,32 @@ class MemberIdentityIT {
                 .array();
 
         List<String> responses = List.of(
-                ask(one, three, from("GET " + Protocol.PULL_MSGAPP_PATH + "/2", 2), new byte[0]),
-                ask(one, three, from("GET " + Protocol.PULL_MESSAGE_PATH + "/2", 2), new byte[0]),
-                ask(one, three, from("POST " + Protocol.PUSH_MSGAPP_PATH, 2), new byte[0]),
-                ask(one, three, from("POST " + Protocol.PUSH_MESSAGE_PATH, 2), new byte[0]),
-                ask(one, three, from("POST " + Protocol.PIPELINE_PATH, 2), heartbeat),
-                ask(one, three, from("POST " + Protocol.SNAPSHOT_PATH, 2), posted));
+                exchange(one, three, from("GET " + Protocol.PULL_MSGAPP_PATH + "/2", 2), new byte[0]),
+                exchange(one, three, from("GET " + Protocol.PULL_MESSAGE_PATH + "/2", 2), new byte[0]),
+                exchange(one, three, from("POST " + Protocol.PUSH_MSGAPP_PATH, 2), new byte[0]),
+                exchange(one, three, from("POST " + Protocol.PUSH_MESSAGE_PATH, 2), new byte[0]),
+                exchange(one, three, from("POST " + Protocol.PIPELINE_PATH, 2), heartbeat),
+                exchange(one, three, from("POST " + Protocol.SNAPSHOT_PATH, 2), posted));
 
         assertThat(responses)
                 .allSatisfy(response -> assertThat(response)
-                        .isEqualTo(REFUSED + "\ncertificate of another member (not valid for member 2)"));
-        // Without a name in the headers, the certificate could be checked only after the body has taken memory.
+                        .isEqualTo(REJECTED + "\ncertificate of another member (not valid for member 2)"));
+        // Without a sender header, the certificate could be checked only after buffering the body.
         assertThat(List.of(
-                        ask(one, three, "POST " + Protocol.PIPELINE_PATH + " HTTP/1.1\r\n", heartbeat),
-                        ask(one, three, "POST " + Protocol.SNAPSHOT_PATH + " HTTP/1.1\r\n", posted)))
+                        exchange(one, three, "POST " + Protocol.PIPELINE_PATH + " HTTP/1.1\r\n", heartbeat),
+                        exchange(one, three, "POST " + Protocol.SNAPSHOT_PATH + " HTTP/1.1\r\n", posted)))
                 .containsOnly("HTTP/1.1 404 Not Found");
         assertThat(received).isEmpty();
         assertThat(refusals.warnings())
                 .anySatisfy(line -> assertThat(line)
                         .contains("the certificate of \"CN=three\" (serial number ")
                         .contains("SANs IP:127.0.0.1) does not match member 2, whose expected name is localhost"));
-        // The streams of the member itself have not noticed, and its own posts are taken.
+        // The real member's streams are unaffected, and its posts are accepted.
         assertThat(areAttached(one, two) && areAttached(two, one)).isTrue();
         assertThat(one.statusOf(two.id()).activeSince()).contains(since);
         PeerTls own =
                 PeerTls.mutual(folder.resolve("two.pem"), folder.resolve("two.key"), folder.resolve("two-ca.pem"));
-        assertThat(ask(one, own, from("POST " + Protocol.PIPELINE_PATH, 2), heartbeat))
+        assertThat(exchange(one, own, from("POST " + Protocol.PIPELINE_PATH, 2), heartbeat))
                 .isEqualTo("HTTP/1.1 204 No Content");
         assertThat(received).hasSize(1);
     }
@@ -161,16 +161,16 @@ class MemberIdentityIT {
         byte[] heartbeat = TestMember.message(MessageType.MsgHeartbeat, 2, 1, 7).toByteArray();
         one.transport().addPeer(new MemberId(2), List.of(URI.create("https://127.0.0.1:1")));
 
-        assertThat(ask(one, two, from("POST " + Protocol.PIPELINE_PATH, 2), heartbeat))
-                .startsWith(REFUSED);
+        assertThat(exchange(one, two, from("POST " + Protocol.PIPELINE_PATH, 2), heartbeat))
+                .startsWith(REJECTED);
 
         one.transport().updatePeer(new MemberId(2), List.of(URI.create("https://localhost:1")));
 
-        assertThat(ask(one, two, from("POST " + Protocol.PIPELINE_PATH, 2), heartbeat))
+        assertThat(exchange(one, two, from("POST " + Protocol.PIPELINE_PATH, 2), heartbeat))
                 .isEqualTo("HTTP/1.1 204 No Content");
     }
 
-    /** As SPIFFE's helper writes them: without a common name and without a host. */
+    /** Writes files as spiffe-helper does, with neither a common name nor a host in the certificate. */
     private PeerTls svid(long id) throws IOException {
         TestCa.Issued issued = ca.issueForUri("spiffe://example.org/member/" + id);
         Path own = Files.createDirectory(folder.resolve("m" + id));
@@ -191,7 +191,7 @@ class MemberIdentityIT {
         two.transport().addPeer(one.id(), List.of(one.url()), dialect);
         await().atMost(LIMIT).until(() -> areAttached(one, two) && areAttached(two, one));
 
-        // At the URL that member 1 has for member 4, member 3 responds.
+        // Member 3 listens on the URL that member 1 has configured for member 4.
         one.transport().addPeer(new MemberId(4), List.of(three.url()), dialect);
 
         await().atMost(LIMIT)

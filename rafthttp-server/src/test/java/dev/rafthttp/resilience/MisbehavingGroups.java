@@ -25,8 +25,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Two members in one JVM. Some groups stall or flood beside three healthy ones, whose Raft takes its messages on
- * another thread. Arguments: a {@link Behavior}, and how many groups have it. Exits with 0 if they harm only themselves.
+ * Runs two members in one JVM with stalled or flooding groups and three healthy, asynchronous groups. The arguments are
+ * a {@link Behavior} and the number of misbehaving groups. Exits with 0 if the healthy groups are unaffected.
  */
 final class MisbehavingGroups implements RaftCallback {
     private static final Duration LIMIT = Duration.ofMinutes(1);
@@ -39,16 +39,16 @@ final class MisbehavingGroups implements RaftCallback {
     private static final long BUDGET_BYTES = 16 << 20;
 
     enum Behavior {
-        /** Their Raft takes nothing, while their leaders send twice what the backlog holds, in all. */
+        /** The receivers accept nothing, while the leaders send twice the memory budget in total. */
         STALLED,
-        /** Their leaders offer twice what the queue holds in each round. */
+        /** The leaders send twice the memory budget in each round. */
         FLOODING
     }
 
     private final Behavior behavior;
     private final int groups;
     private final CompletableFuture<Void> never = new CompletableFuture<>();
-    private final AtomicInteger healthyTaken = new AtomicInteger();
+    private final AtomicInteger healthyProcessed = new AtomicInteger();
     private final AtomicInteger unreachable = new AtomicInteger();
     private final Set<Long> reported = ConcurrentHashMap.newKeySet();
 
@@ -64,7 +64,7 @@ final class MisbehavingGroups implements RaftCallback {
     @Override
     public CompletionStage<Void> process(Envelope envelope) {
         if (envelope.group() >= FIRST_HEALTHY) {
-            return CompletableFuture.runAsync(healthyTaken::incrementAndGet);
+            return CompletableFuture.runAsync(healthyProcessed::incrementAndGet);
         }
         return behavior == Behavior.STALLED ? never : ACCEPTED;
     }
@@ -106,7 +106,7 @@ final class MisbehavingGroups implements RaftCallback {
                 await().atMost(LIMIT).pollInterval(Duration.ofMillis(5)).untilAsserted(() -> {
                     assertThat(reported.stream().filter(group -> group >= FIRST_HEALTHY))
                             .isEmpty();
-                    assertThat(healthyTaken).hasValue(expected);
+                    assertThat(healthyProcessed).hasValue(expected);
                 });
             }
 

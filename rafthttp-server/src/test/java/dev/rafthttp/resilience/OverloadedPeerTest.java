@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 
-/** A peer that is slow for all requests alike, as under CPU load, is not taken for one behind a buffering proxy. */
+/** Verifies that a uniformly slow peer, as under CPU load, is not mistaken for one behind a buffering proxy. */
 class OverloadedPeerTest extends ProxyFixture {
     private final List<String> requests = new CopyOnWriteArrayList<>();
 

@@ -49,7 +49,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Two members whose connections are TLS, each with a certificate that the other verifies. */
+/** Tests members that connect with mutual TLS. */
 class PeerTlsIT {
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
@@ -75,9 +75,9 @@ class PeerTlsIT {
                 (lane, message) -> received.computeIfAbsent(lane, any -> new ConcurrentLinkedQueue<>())
                         .add(message),
                 config -> config.tls(tls)
-                        // Also how long a probe may take, with its handshake.
+                        // This also bounds a probe, including its handshake.
                         .unreachableTimeout(Duration.ofSeconds(10))
-                        // No stream may end because the machine is busy.
+                        // A long timeout keeps streams open on a busy machine.
                         .streamTimeout(LIMIT));
         members.add(member);
         return member;
@@ -117,7 +117,7 @@ class PeerTlsIT {
         assertThat(two.url().getScheme()).isEqualTo("https");
     }
 
-    /** More than a record of TLS takes, every now and then. */
+    /** Returns a MsgApp. Every hundredth one spans multiple TLS records. */
     private static Message large(int index) {
         return TestMember.message(MessageType.MsgApp, 1, 2, index).toBuilder()
                 .addEntries(Entry.newBuilder()
@@ -171,7 +171,7 @@ class PeerTlsIT {
         TestMember two = member(2, ca.mutual(folder, "two", "127.0.0.1"));
         TestCa other = new TestCa("other");
         PeerTls untrusted = other.mutual(folder, "unauthenticated client", "127.0.0.1");
-        // It trusts the others, but its certificate is of no CA that they trust.
+        // Member 3 trusts the others, but they do not trust its CA.
         TestMember three =
                 member(3, PeerTls.mutual(untrusted.certFile(), untrusted.keyFile(), folder.resolve("one-ca.pem")));
         one.transport().addPeer(three.id(), List.of(three.url()));
@@ -265,7 +265,7 @@ class PeerTlsIT {
         one.transport().addPeer(three.id(), List.of(three.url()));
         three.transport().addPeer(one.id(), List.of(one.url()));
 
-        // As a peer that dials, as a peer that is dialled, and what the peer itself says.
+        // The rejection is logged for inbound and outbound connections, and by the rejected peer.
         String reason = "none of the allowed CNs [one, two] is in the certificate of \"CN=three\" (serial number ";
         awaitLine(handshakes, "client certificate is not allowed (" + reason);
         awaitLine(dials, "peer 3 cannot be reached at " + three.url() + ": SSLHandshakeException: " + reason);
@@ -306,7 +306,7 @@ class PeerTlsIT {
         assertThat(areAttached(three, one) || areAttached(one, three)).isFalse();
     }
 
-    /** @param text without the name of the alert, with which only some JDKs begin what they say */
+    /** @param text the expected text without the alert name, which only some JDKs prepend */
     private static void awaitLine(LogLines log, String text) {
         await().atMost(LIMIT)
                 .untilAsserted(() -> assertThat(log.texts())

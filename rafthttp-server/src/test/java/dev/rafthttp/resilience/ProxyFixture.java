@@ -26,7 +26,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 
-/** Two members, of which the first reaches the second through a proxy. */
+/** Two members, with the sender connected to the receiver through a proxy. */
 abstract class ProxyFixture {
     static final Duration LIMIT = Duration.ofMinutes(1);
     static final List<Lane> STREAMS = List.of(Lane.MSGAPP, Lane.MESSAGE);
@@ -73,7 +73,7 @@ abstract class ProxyFixture {
         return STREAMS.stream().map(this::status).allMatch(lane -> lane.attached() && lane.batched() == batched);
     }
 
-    /** Sends a MsgApp with an entry of this size, and a heartbeat. */
+    /** Sends a heartbeat and a MsgApp with an entry of the given size. */
     void send(int entryBytes) {
         long index = apps.size();
         byte[] data = new byte[entryBytes];
@@ -117,7 +117,7 @@ abstract class ProxyFixture {
                 .toList();
     }
 
-    /** The warnings about the member behind the proxy. */
+    /** Returns the proxy detection and dial failure warnings for the receiver. */
     List<String> warnings() {
         return Stream.concat(
                         log.warnings().stream(), outages.warnings().stream().filter(line -> line.endsWith("retrying")))

@@ -7,7 +7,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Proxies whose habits show only after a timeout. */
+/** Tests proxy behavior that is detected only after a timeout. */
 @Tag("network")
 class ProxyIT extends ProxyFixture {
     ProxyIT() throws IOException {
@@ -36,7 +36,7 @@ class ProxyIT extends ProxyFixture {
         proxy.maxAge = Duration.ofSeconds(4);
         connect(HttpProxy.Chunked.PASSED);
 
-        // Six on each lane last longer than one may.
+        // Six streams per lane together outlast the proxy's maximum request age.
         sendUntil(() -> proxy.endedStreams.get() >= 12);
 
         assertNothingLost();

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
-/** A proxy that takes no chunked request, and no body above 1 MB. */
+/** Tests a proxy that rejects chunked requests and bodies above 1 MB. */
 class ProxyTest extends ProxyFixture {
     ProxyTest() throws IOException {
         super(builder -> builder.streamTimeout(LIMIT).unreachableTimeout(LIMIT));

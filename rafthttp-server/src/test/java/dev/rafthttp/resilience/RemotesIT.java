@@ -34,7 +34,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Member 1 has missed the addition of member 2, which has member 1 as a peer. */
+/** Tests remotes: member 2 has member 1 as a peer, but member 1 has missed the addition of member 2. */
 class RemotesIT {
     private static final MemberId ONE = new MemberId(1);
     private static final MemberId TWO = new MemberId(2);

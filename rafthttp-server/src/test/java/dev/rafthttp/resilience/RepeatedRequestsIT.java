@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Member 1 sends through a proxy that passes every finite request twice, and records it for later replays. */
+/** Tests at-most-once delivery through a proxy that duplicates every fixed-length request and records it for replay. */
 class RepeatedRequestsIT {
     private static final MemberId SENDER = new MemberId(1);
     private static final MemberId RECEIVER = new MemberId(2);
@@ -53,7 +53,6 @@ class RepeatedRequestsIT {
     private JettyRaftTransport sender;
     private HttpProxy proxy;
 
-    /** How the messages travel. */
     enum Route {
         POSTS,
         BATCHES
@@ -92,7 +91,7 @@ class RepeatedRequestsIT {
         proxy.close();
     }
 
-    /** Sends a copy first, so that the sender gets the response to a repeat. */
+    /** Sends a copy first, so that the sender receives the response to a duplicate. */
     private void duplicate(String headers, byte[] body) throws IOException {
         if (!headers.startsWith("GET ")) {
             recorded.add(request(headers, body));
@@ -149,7 +148,7 @@ class RepeatedRequestsIT {
     void shouldDeliverOnceWhenRequestsAreReplayedAfterReceiverRestarts(Route route) throws IOException {
         connect(route);
         if (route == Route.POSTS) {
-            // The response tells the sender which process it talks to.
+            // The sender learns the receiver's incarnation from the first response.
             sendAndAwait(route, 1);
             recorded.clear();
             raft.processed().clear();

@@ -15,9 +15,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/** Raft has no capacity for a MsgApp for longer than the stream timeout, while the other lane continues. */
+/** Tests backpressure on the MsgApp lane that outlasts the stream timeout while the other lane continues. */
 class SlowCallbackTest {
-    /** Long enough for the heartbeats of a machine that is busy with other tests. */
+    /** Long enough to avoid spurious timeouts on a busy machine. */
     private static final Duration STREAM_TIMEOUT = Duration.ofSeconds(3);
 
     private static final Duration BLOCKED = Duration.ofSeconds(4);
@@ -51,9 +51,8 @@ class SlowCallbackTest {
                         LaneStatus lane = lane(sender, receiver, Lane.MSGAPP);
                         assertThat(lane.queuedMessages()).isLessThanOrEqualTo(4_096);
 
-                        assertThat(lane.attached()).as("slow is not dead").isTrue();
-                        // Every heartbeat that was sent arrives before the next, though Raft takes none of the other
-                        // lane.
+                        assertThat(lane.attached()).as("stream attached during backpressure").isTrue();
+                        // Each heartbeat arrives before the next is sent, although the MsgApp lane is blocked.
                         boolean arrived = heartbeats.get() == sentHeartbeats.get();
                         if (arrived) {
                             sentHeartbeats.incrementAndGet();
@@ -61,15 +60,15 @@ class SlowCallbackTest {
                         }
                         return arrived && System.nanoTime() - start > BLOCKED.toNanos();
                     });
-            assertThat(msgApps).as("Raft has not taken the first").hasValue(0);
-            assertThat(heartbeats.get()).as("at one every 50 ms or more").isGreaterThan(5);
+            assertThat(msgApps).as("MsgApps processed during backpressure").hasValue(0);
+            assertThat(heartbeats.get()).as("heartbeats delivered during backpressure").isGreaterThan(5);
 
             receiver.backpressure.release();
             LaneStatus lane = lane(sender, receiver, Lane.MSGAPP);
-            long refused = lane.dropped().getOrDefault(DropReason.QUEUE_FULL, 0L);
+            long dropped = lane.dropped().getOrDefault(DropReason.QUEUE_FULL, 0L);
             await().atMost(30, TimeUnit.SECONDS)
-                    .untilAsserted(() -> assertThat(msgApps.get()).isEqualTo(MSG_APPS - refused));
-            assertThat(refused).as("the queue was too small for all").isPositive();
+                    .untilAsserted(() -> assertThat(msgApps.get()).isEqualTo(MSG_APPS - dropped));
+            assertThat(dropped).as("messages dropped by the full queue").isPositive();
             assertThat(lane(sender, receiver, Lane.MSGAPP).inDoubt()).isZero();
         }
     }

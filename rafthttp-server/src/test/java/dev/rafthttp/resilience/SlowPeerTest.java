@@ -13,11 +13,11 @@ import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** A connection becomes slow, and is well again. */
+/** Tests the detection of a slow link and of its recovery. */
 class SlowPeerTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    // Short intervals, so that the last round trips are soon those of the slow connection.
+    // Short intervals make the round-trip samples reflect the delay quickly.
     private final TestMember a = new TestMember(
             1,
             (lane, message) -> {},
@@ -36,13 +36,13 @@ class SlowPeerTest {
     void shouldReportThatAPeerIsSlowAndThatItIsWellAgain() {
         a.addPeer(b, link.url());
         b.addPeer(a, a.url());
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .until(() -> a.isAttached(b.id(), Lane.MSGAPP)
                         && a.statusOf(b.id()).link().isPresent());
 
         link.delay(Duration.ofMillis(150));
-        await().atMost(PATIENCE).untilAsserted(() -> {
-            // The first report may be older than the delay: a busy machine is slow by itself.
+        await().atMost(TIMEOUT).untilAsserted(() -> {
+            // Check the last report, because a busy machine may trigger one before the delay starts.
             assertThat(lastReport())
                     .hasValueSatisfying(report -> assertThat(report.slow()).isTrue());
             assertThat(a.statusOf(b.id()).link())
@@ -51,7 +51,7 @@ class SlowPeerTest {
         });
 
         link.delay(Duration.ZERO);
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(lastReport())
                         .hasValueSatisfying(report -> assertThat(report.slow()).isFalse()));
     }
@@ -63,7 +63,7 @@ class SlowPeerTest {
         await().until(() -> a.isAttached(b.id(), Lane.MESSAGE));
         b.removedIds.add(new MemberId(9));
 
-        // Sent again if a busy machine ends the stream.
+        // Retry in case the stream times out on a busy machine.
         await().until(() -> {
             a.transport().send(TestMember.message(MessageType.MsgProp, 9, 2, 1));
             return b.statusOf(a.id()).lanes().get(Lane.MESSAGE).dropped().containsKey(DropReason.FROM_REMOVED);

@@ -57,12 +57,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Resumable snapshots between two transports, through a proxy that interrupts them at a known byte. */
+/** Tests resumable snapshot uploads through a proxy that interrupts them at a known offset. */
 class SnapshotUploadIT {
     private static final MemberId LEADER = new MemberId(1);
     private static final MemberId FOLLOWER = new MemberId(2);
     private static final URI NOWHERE = URI.create("http://127.0.0.1:9");
-    private static final Duration PATIENCE = Duration.ofMinutes(1);
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final Pattern OFFSET = Pattern.compile("\r\nUpload-Offset: (\\d+)");
     private static final int BYTES = 3_000_000;
     private static final int HELD_FROM = 1_000_000;
@@ -98,14 +98,14 @@ class SnapshotUploadIT {
         await().until(() -> deflate.nativeBytes() == 0);
     }
 
-    /** No timeout is so short that a busy machine causes a retry. */
+    /** Uses long timeouts, so that a busy machine causes no retries. */
     private JettyRaftTransport.Builder member(MemberId id) {
         JettyRaftTransport.Builder builder = JettyRaftTransport.builder(id, new ClusterId(0xcafe));
         return (compressing.contains(id) ? builder.compression(deflate) : builder)
                 .checksums(checksums.getOrDefault(id, Checksums.AUTO))
-                .unreachableTimeout(PATIENCE)
-                .streamTimeout(PATIENCE)
-                .snapshotTimeout(PATIENCE)
+                .unreachableTimeout(TIMEOUT)
+                .streamTimeout(TIMEOUT)
+                .snapshotTimeout(TIMEOUT)
                 .listener(peer -> new PeerListener() {
                     @Override
                     public void snapshotRetried(Direction direction, RetryReason reason) {
@@ -147,8 +147,8 @@ class SnapshotUploadIT {
         return offset.find() && headers.contains("Content-Digest") ? Long.parseLong(offset.group(1)) : -1;
     }
 
-    /** Returns when the follower has stored the beginning, and the proxy holds the next part. */
-    private CompletionStage<Void> sendBeginning() {
+    /** Starts an upload and waits until the follower has stored a prefix and the proxy is blocking the next part. */
+    private CompletionStage<Void> sendPrefix() {
         AtomicBoolean isHeld = new AtomicBoolean();
         proxy.filter = (headers, body) -> {
             if (offsetOf(headers) >= HELD_FROM) {
@@ -181,7 +181,7 @@ class SnapshotUploadIT {
     }
 
     private void assertArrived(CompletionStage<Void> outcome, SnapshotStatus... reports) throws IOException {
-        assertThat(outcome).succeedsWithin(PATIENCE);
+        assertThat(outcome).succeedsWithin(TIMEOUT);
         assertThat(followerRaft.processed()).hasSize(1);
         assertThat(Files.mismatch(file, store.path(new Key(0, 1, 7)))).isEqualTo(-1);
         assertThat(store.directory().toFile().list()).hasSize(1);
@@ -198,7 +198,7 @@ class SnapshotUploadIT {
 
     @Test
     void shouldResumeWhenTheConnectionsAreReset() throws IOException {
-        CompletionStage<Void> outcome = sendBeginning();
+        CompletionStage<Void> outcome = sendPrefix();
         assertThat(leader.status().peers().get(0).snapshots()).singleElement().satisfies(progress -> {
             assertThat(progress.outbound()).isTrue();
             assertThat(progress.totalBytes()).hasValue(BYTES + message(0).getSerializedSize() + Long.BYTES);
@@ -213,7 +213,7 @@ class SnapshotUploadIT {
 
     @Test
     void shouldResumeOnAnotherUrlWhenThePeerHasMoved() throws IOException {
-        CompletionStage<Void> outcome = sendBeginning();
+        CompletionStage<Void> outcome = sendPrefix();
         try (HttpProxy other = new HttpProxy(proxy.target, HttpProxy.Chunked.PASSED)) {
             passAll(other);
 
@@ -226,7 +226,7 @@ class SnapshotUploadIT {
 
     @Test
     void shouldResumeWhenTheReceiverHasRestarted() throws IOException {
-        CompletionStage<Void> outcome = sendBeginning();
+        CompletionStage<Void> outcome = sendPrefix();
 
         proxy.target = NOWHERE;
         follower.close();
@@ -246,7 +246,7 @@ class SnapshotUploadIT {
         compressing.addAll(List.of(LEADER, FOLLOWER));
         follower = startFollower();
         leader = startLeader();
-        CompletionStage<Void> outcome = sendBeginning();
+        CompletionStage<Void> outcome = sendPrefix();
         assertThat(encoding(leader).bytesAfter()).isLessThan(encoding(leader).bytesBefore());
 
         proxy.target = NOWHERE;
@@ -255,7 +255,7 @@ class SnapshotUploadIT {
         compressing.removeIf(id -> id.equals(FOLLOWER) && !withCompression);
         follower = startFollower();
 
-        assertThat(outcome).succeedsWithin(PATIENCE);
+        assertThat(outcome).succeedsWithin(TIMEOUT);
         assertThat(encoding(leader).compression().isPresent()).isEqualTo(withCompression);
         assertArrived(outcome, FINISH);
         assertResumed();
@@ -268,10 +268,10 @@ class SnapshotUploadIT {
 
     @Test
     void shouldResumeAStreamWhenTheSenderHasRestarted() throws IOException {
-        CompletionStage<Void> first = sendBeginning();
+        CompletionStage<Void> first = sendPrefix();
 
         leader.close();
-        assertThat(first).failsWithin(PATIENCE);
+        assertThat(first).failsWithin(TIMEOUT);
         resetHeld();
         leader = startLeader();
 
@@ -284,9 +284,9 @@ class SnapshotUploadIT {
 
     @Test
     void shouldBeginAgainWhenTheDataHasChangedBetweenTwoTries() throws IOException {
-        CompletionStage<Void> first = sendBeginning();
+        CompletionStage<Void> first = sendPrefix();
         leader.close();
-        assertThat(first).failsWithin(PATIENCE);
+        assertThat(first).failsWithin(TIMEOUT);
         resetHeld();
         leader = startLeader();
 
@@ -321,7 +321,7 @@ class SnapshotUploadIT {
         GeneratedData data = new GeneratedData(1, 3L * BYTES);
 
         assertThat(leader.sendSnapshot(Envelope.of(message(0)), SnapshotSource.of(data, 3L * BYTES)))
-                .failsWithin(PATIENCE)
+                .failsWithin(TIMEOUT)
                 .withThrowableThat()
                 .withMessageContainingAll("507", length + " more bytes are needed", "allow " + 2 * BYTES);
 
@@ -333,7 +333,7 @@ class SnapshotUploadIT {
 
     @Test
     void shouldShrinkThePartsWhenAProxyRespondsWith413() throws IOException {
-        // Whether parts grow depends on the machine, so the proxy refuses the first ones.
+        // Part growth depends on machine speed, so the proxy rejects the initial size.
         proxy.maxBodyBytes = 1_000;
         AtomicInteger largest = new AtomicInteger();
         proxy.filter = (headers, body) -> largest.accumulateAndGet(body.length, Math::max);
@@ -361,7 +361,7 @@ class SnapshotUploadIT {
         checksums.put(new MemberId(requiring), Checksums.ON);
         restartBothWithoutUploads();
 
-        assertThat(send()).failsWithin(PATIENCE).withThrowableThat().withMessageContaining(error);
+        assertThat(send()).failsWithin(TIMEOUT).withThrowableThat().withMessageContaining(error);
 
         assertThat(followerRaft.processed()).isEmpty();
         assertReported(FAILURE);
@@ -387,7 +387,7 @@ class SnapshotUploadIT {
             leader.updatePeer(FOLLOWER, bare.urls());
 
             assertThat(send())
-                    .failsWithin(PATIENCE)
+                    .failsWithin(TIMEOUT)
                     .withThrowableThat()
                     .withMessageContaining("failed to save KV snapshot (no snapshot receiver is configured)");
         }
@@ -404,7 +404,7 @@ class SnapshotUploadIT {
     @Test
     void shouldReportAFailureWhenTheFileDoesNotExist() {
         assertThat(leader.sendSnapshot(Envelope.of(message(0)), SnapshotSource.of(file.resolveSibling("missing"))))
-                .failsWithin(PATIENCE)
+                .failsWithin(TIMEOUT)
                 .withThrowableThat()
                 .withMessageContainingAll("cannot be read", "missing");
 

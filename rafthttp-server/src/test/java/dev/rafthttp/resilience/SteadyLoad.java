@@ -19,13 +19,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Sends numbered messages on both lanes of each pair of members, in both directions, and checks that they arrive on
- * their lanes, in order, and none twice. Only so many are under way that a lane's queue never fills, however slow the
- * machine is.
+ * Sends numbered messages on both lanes between all members, and verifies lane, order and uniqueness. The number of
+ * in-flight messages is capped, so queues never overflow on a slow machine.
  */
 final class SteadyLoad implements AutoCloseable {
     private static final int PER_MILLISECOND = 5;
-    private static final int MOST_UNDER_WAY = 2_000;
+    private static final int MAX_IN_FLIGHT = 2_000;
     private static final Map<MessageType, Lane> LANES =
             Map.of(MessageType.MsgApp, Lane.MSGAPP, MessageType.MsgHeartbeat, Lane.MESSAGE);
 
@@ -36,9 +35,9 @@ final class SteadyLoad implements AutoCloseable {
     private record Flow(long from, long to, MessageType type) {}
 
     /**
-     * The numbers of the next messages.
+     * The next sequence numbers of a flow.
      *
-     * @param missing how many have not arrived, although a later one has
+     * @param missing the number of skipped messages
      */
     private record Progress(AtomicLong sent, AtomicLong received, AtomicLong missing) {
         Progress() {
@@ -46,13 +45,13 @@ final class SteadyLoad implements AutoCloseable {
         }
     }
 
-    /** What a member is given to take its messages. */
+    /** The members' receive callback. */
     void received(Lane lane, Message message) {
         Flow flow = new Flow(message.getFrom(), message.getTo(), message.getType());
         Progress progress = progress(flow);
         long expected = progress.received.getAndSet(message.getIndex() + 1);
         if (message.getIndex() < expected || lane != LANES.get(flow.type)) {
-            errors.add(flow + " brought " + message.getIndex() + " on the " + lane + " lane: expected " + expected);
+            errors.add(flow + " delivered " + message.getIndex() + " on the " + lane + " lane: expected " + expected);
         }
         progress.missing.addAndGet(message.getIndex() - expected);
     }
@@ -61,32 +60,32 @@ final class SteadyLoad implements AutoCloseable {
         return flows.computeIfAbsent(flow, first -> new Progress());
     }
 
-    /** Begins to send. All members must be connected. */
+    /** Starts sending. All members must be connected. */
     Future<?> start(List<TestMember> members) {
-        return thread.scheduleAtFixedRate(() -> sendSome(members), 0, 1, TimeUnit.MILLISECONDS);
+        return thread.scheduleAtFixedRate(() -> sendBatch(members), 0, 1, TimeUnit.MILLISECONDS);
     }
 
-    private void sendSome(List<TestMember> members) {
+    private void sendBatch(List<TestMember> members) {
         for (TestMember from : members) {
             for (TestMember to : members) {
                 if (from != to) {
-                    LANES.keySet().forEach(type -> sendSome(from, to, type));
+                    LANES.keySet().forEach(type -> sendBatch(from, to, type));
                 }
             }
         }
     }
 
-    private void sendSome(TestMember from, TestMember to, MessageType type) {
+    private void sendBatch(TestMember from, TestMember to, MessageType type) {
         long sender = from.id().value();
         long recipient = to.id().value();
         Progress progress = progress(new Flow(sender, recipient, type));
-        for (int i = 0; i < PER_MILLISECOND && progress.sent.get() - progress.received.get() < MOST_UNDER_WAY; i++) {
+        for (int i = 0; i < PER_MILLISECOND && progress.sent.get() - progress.received.get() < MAX_IN_FLIGHT; i++) {
             long index = progress.sent.getAndIncrement();
             from.transport().send(TestMember.message(type, sender, recipient, index));
         }
     }
 
-    /** Stops, and waits for the last messages. Returns how many there were. */
+    /** Stops sending, waits for in-flight messages, and returns the total count. */
     long finish(Future<?> sending, Duration limit) {
         sending.cancel(false);
         thread.shutdown();
@@ -102,7 +101,7 @@ final class SteadyLoad implements AutoCloseable {
                 .sum();
     }
 
-    /** How many messages have not arrived. Call after {@link #finish}. */
+    /** Returns the number of lost messages. Call after {@link #finish}. */
     long missing() {
         return flows.values().stream()
                 .mapToLong(progress -> progress.missing.get())

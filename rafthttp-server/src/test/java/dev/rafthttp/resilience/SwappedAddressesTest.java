@@ -22,12 +22,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Two members restart and exchange their addresses, and a third member does not know it. */
+/** Tests a sender that is unaware that two members have swapped addresses. */
 class SwappedAddressesTest {
     private static final int MESSAGES = 20;
 
     private final Queue<Message> atOthers = new ConcurrentLinkedQueue<>();
-    // A post that cannot connect in time is not refused.
+    // A long timeout ensures that posts are rejected instead of timing out.
     private final TestMember one =
             new TestMember(1, (lane, message) -> {}, config -> config.unreachableTimeout(Duration.ofSeconds(20)));
     private final TestMember two = new TestMember(2, (lane, message) -> atOthers.add(message));
@@ -45,16 +45,16 @@ class SwappedAddressesTest {
     void shouldTakeNothingThatIsForAnotherMemberByStreamOrPostOrSnapshot(Dialect dialect) {
         one.transport().addPeer(two.id(), List.of(three.url()), dialect);
         one.transport().addPeer(three.id(), List.of(two.url()), dialect);
-        // They do not ask for their messages, so member one posts them to the addresses that it knows, which are wrong.
+        // Members 2 and 3 open no pull streams, so member 1 posts to the swapped addresses.
         two.transport().addPeer(one.id(), List.of(one.url()), Dialect.PUSH);
         three.transport().addPeer(one.id(), List.of(one.url()), Dialect.PUSH);
 
-        // One after the other, so that the pipeline has capacity for each.
+        // Send sequentially, so that the pipeline never overflows.
         for (long i = 1; i <= MESSAGES; i++) {
             one.transport().send(TestMember.message(MessageType.MsgVote, 1, 2, i));
-            long refused = i;
+            long rejected = i;
             await().until(() ->
-                    toTwo(Lane.PIPELINE, DropReason.REFUSED) + toTwo(Lane.MESSAGE, DropReason.STREAM_LOST) == refused);
+                    droppedToTwo(Lane.PIPELINE, DropReason.REFUSED) + droppedToTwo(Lane.MESSAGE, DropReason.STREAM_LOST) == rejected);
         }
 
         assertThat(one.transport()
@@ -68,15 +68,15 @@ class SwappedAddressesTest {
         assertThat(atOthers).isEmpty();
         assertThat(one.statusOf(two.id()).lanes().values())
                 .allSatisfy(lane -> assertThat(lane.delivered()).isZero());
-        // Each post that came was counted where it came to, as was the snapshot.
-        long refused = toTwo(Lane.PIPELINE, DropReason.REFUSED);
-        assertThat(refused).as("posts and the snapshot").isGreaterThan(1);
+        // The actual recipient counts each post and the snapshot as dropped.
+        long rejected = droppedToTwo(Lane.PIPELINE, DropReason.REFUSED);
+        assertThat(rejected).as("posts and the snapshot").isGreaterThan(1);
         assertThat(three.statusOf(one.id()).lanes().get(Lane.PIPELINE).dropped())
-                .containsExactly(Map.entry(DropReason.TO_MISMATCH, refused));
+                .containsExactly(Map.entry(DropReason.TO_MISMATCH, rejected));
     }
 
-    /** How many messages from one to two were dropped. */
-    private long toTwo(Lane lane, DropReason reason) {
+    /** Returns the number of dropped messages from member 1 to member 2. */
+    private long droppedToTwo(Lane lane, DropReason reason) {
         return one.statusOf(two.id()).lanes().get(lane).dropped().getOrDefault(reason, 0L);
     }
 }

@@ -8,10 +8,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/**
- * A TCP forwarder between two members, on loopback, that can cut its connections, delay what it forwards, or fall silent and keep
- * them.
- */
+/** A loopback TCP proxy that can drop its connections, add latency, or stall without closing them. */
 final class TcpLink implements AutoCloseable {
     private final SocketServer server = SocketServer.bind(0);
     private final URI target;
@@ -32,13 +29,13 @@ final class TcpLink implements AutoCloseable {
         server.closeConnections();
     }
 
-    /** Forwards nothing in either direction, and keeps connections open, until called with false. */
+    /** Suspends or resumes forwarding in both directions. Connections stay open. */
     synchronized void silent(boolean silent) {
         this.silent = silent;
         notifyAll();
     }
 
-    /** Delays what it forwards by this time in each direction. */
+    /** Sets the one-way delay. */
     void delay(Duration time) {
         delay = time;
     }

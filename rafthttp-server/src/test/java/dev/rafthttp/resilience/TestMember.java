@@ -27,20 +27,20 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
 
-/** A member of a test's cluster: a transport on a free port, and a callback that notes what it is told. */
+/** A transport on an ephemeral port, with a recording callback. */
 final class TestMember implements RaftCallback, AutoCloseable {
     private final MemberId id;
     private final JettyRaftTransport transport;
 
     private final BiConsumer<Lane, Message> inbox;
 
-    /** Whether this thread takes a post next. The metrics are told just before. */
+    /** Whether this thread's next message is a post. The listener is notified just before a post is processed. */
     private final ThreadLocal<Boolean> isPost = ThreadLocal.withInitial(() -> false);
 
-    /** What this thread has taken from a stream. The metrics are told of which lane that was when it has read on. */
+    /** Stream messages processed by this thread. The listener reports their lane afterward. */
     private final ThreadLocal<Deque<Message>> read = ThreadLocal.withInitial(ArrayDeque::new);
 
-    /** What it has held comes as if it were a post. */
+    /** Released messages are reported on the pipeline lane. */
     final Backpressure backpressure;
 
     final Queue<Long> unreachableAtNanos = new ConcurrentLinkedQueue<>();
@@ -151,9 +151,9 @@ final class TestMember implements RaftCallback, AutoCloseable {
                         isPost.set(true);
                         return;
                     }
-                    Deque<Message> taken = read.get();
-                    for (int i = 0; i < messages && !taken.isEmpty(); i++) {
-                        inbox.accept(lane, taken.remove());
+                    Deque<Message> pending = read.get();
+                    for (int i = 0; i < messages && !pending.isEmpty(); i++) {
+                        inbox.accept(lane, pending.remove());
                     }
                 }
             };

@@ -31,15 +31,15 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The files of peer TLS change while streams are open. */
+/** Tests changes to the TLS files while streams are open. */
 @Tag("network")
 class TlsRotationIT {
     private static final Duration LIMIT = Duration.ofSeconds(60);
 
-    /** No stream may end because the machine is busy. */
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    /** Long enough to keep streams open on a busy machine. */
+    private static final Duration STREAM_TIMEOUT = Duration.ofSeconds(30);
 
-    /** A short time, so that a test can rotate often. */
+    /** Short, so that tests can rotate certificates often. */
     private static final Duration RENEWAL = Duration.ofMillis(400);
 
     private final LogLines closed = LogLines.named("dev.rafthttp.internal.jetty.TrustSweep");
@@ -64,22 +64,22 @@ class TlsRotationIT {
         TestMember member = new TestMember(
                 id,
                 (lane, message) -> {},
-                config -> config.tls(tls).streamTimeout(PATIENCE).unreachableTimeout(PATIENCE));
+                config -> config.tls(tls).streamTimeout(STREAM_TIMEOUT).unreachableTimeout(STREAM_TIMEOUT));
         members.add(member);
         return member;
     }
 
-    /** A member that renews its streams soon. */
+    /** Starts a member with a short stream renewal period. */
     private TestMember rotating(long id, RotatingFiles files, Dialect dialect) {
         TestMember member = new TestMember(
                 id,
                 load::received,
                 config -> config.tls(files.files().withRenewal(RENEWAL))
                         .peerDialect(dialect)
-                        // Unused connections with earlier certificates are closed after some seconds.
+                        // Raise the limits, because idle connections with old certificates linger for several seconds.
                         .accessLimits(new AccessLimits(4096, 2000, Duration.ofSeconds(30), 0, 0))
-                        .streamTimeout(PATIENCE)
-                        .unreachableTimeout(PATIENCE));
+                        .streamTimeout(STREAM_TIMEOUT)
+                        .unreachableTimeout(STREAM_TIMEOUT));
         members.add(member);
         return member;
     }
@@ -136,13 +136,13 @@ class TlsRotationIT {
     }
 
     private interface Change {
-        void make() throws IOException;
+        void apply() throws IOException;
     }
 
-    /** Changes a member's files, and waits until its new connections use them. */
+    /** Changes a member's TLS files and waits for the reload. */
     private void change(RotatingFiles files, Change change) throws IOException {
         long before = reloadsOf(files);
-        change.make();
+        change.apply();
         await().pollInterval(Duration.ofMillis(5)).atMost(LIMIT).until(() -> reloadsOf(files) > before);
     }
 
@@ -152,7 +152,7 @@ class TlsRotationIT {
                 .count();
     }
 
-    /** Waits until each stream between the members shows these certificates, which nobody had before. */
+    /** Waits until all streams between the members use the given new certificates. */
     private void awaitStreamsWith(String one, String two) {
         for (StreamType type : StreamType.values()) {
             awaitLine(
@@ -176,7 +176,7 @@ class TlsRotationIT {
         assertThat(from.unreachableAtNanos).isEmpty();
     }
 
-    /** 100 times a certificate, and ten times the CA, which is first trusted beside the old one. */
+    /** Rotates certificates 100 times and the CA 10 times, with both CAs trusted during each transition. */
     @Test
     void shouldLoseNothingWhenCertificatesAndCasAreRotatedUnderLoad() throws Exception {
         RotatingFiles first = new RotatingFiles(folder, "one", ca);
@@ -213,10 +213,7 @@ class TlsRotationIT {
         assertThat(streams.warnings()).isEmpty();
     }
 
-    /**
-     * The writer of a stream of etcd's dialect ends it when the reader has dialled another one, perhaps within a
-     * message.
-     */
+    /** In etcd's dialect, the writer closes the old stream when the reader redials, possibly mid-message. */
     @Test
     void shouldLoseOnlyWhatIsCountedWhenCertificatesAreRotatedInEtcdsDialect() throws Exception {
         RotatingFiles first = new RotatingFiles(folder, "one", ca);

@@ -17,14 +17,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Two processes that both use the ID of member 2. */
+/** Tests two processes that both use the ID of member 2. */
 class TwoProcessesIT {
     private static final List<Lane> LANES = List.of(Lane.MSGAPP, Lane.MESSAGE);
 
-    private final LogLines refusals = LogLines.named("dev.rafthttp.internal.server.ClusterGuard");
-    private final LogLines outages = LogLines.named("dev.rafthttp.internal.stats.OutageLog");
+    private final LogLines refusals = LogLines.duplicateWarnings("dev.rafthttp.internal.server.ClusterGuard");
+    private final LogLines outages = LogLines.duplicateWarnings("dev.rafthttp.internal.stats.OutageLog");
     private final TestMember first = new TestMember(1, (lane, message) -> {});
-    // Their hosts and URLs are the same.
+    // Both have the same host and advertised URL.
     private final TestMember one = second("http://10.0.0.2:2380");
     private final TestMember other = second("http://10.0.0.2:2380");
 
@@ -32,7 +32,7 @@ class TwoProcessesIT {
         return new TestMember(
                 2,
                 (lane, message) -> {},
-                // A post that cannot connect in time has no response.
+                // A long timeout ensures that every post receives a response.
                 builder -> builder.advertisedUrls(List.of(URI.create(url))).unreachableTimeout(Duration.ofSeconds(20)));
     }
 
@@ -59,10 +59,10 @@ class TwoProcessesIT {
         one.addPeer(first, first.url());
         other.addPeer(first, first.url());
 
-        // At the latest the first probe decides for the one at the peer's URL.
+        // The first probe, at the latest, selects the process at the peer's URL.
         await().atMost(Duration.ofMinutes(1)).during(Duration.ofSeconds(2)).until(() -> hasAll(one) && hasNone(other));
 
-        assertNamed();
+        assertBothLogged();
         assertThat(posted(one)).isEqualTo("delivered");
         // Posts are rejected once a stream of the same process has been rejected.
         await().atMost(Duration.ofMinutes(1))
@@ -71,7 +71,7 @@ class TwoProcessesIT {
         await().atMost(Duration.ofMinutes(1)).until(() -> hasAll(other));
     }
 
-    /** The fate of a MsgSnap, which always uses the pipeline. */
+    /** Sends a MsgSnap, which always uses the pipeline, and returns the outcome. */
     private String posted(TestMember member) {
         LaneStatus before = pipeline(member);
         member.transport().send(TestMember.message(MessageType.MsgSnap, 2, 1, 1));
@@ -95,21 +95,21 @@ class TwoProcessesIT {
         one.transport().addPeer(first.id(), List.of(first.url()), dialect);
         other.transport().addPeer(first.id(), List.of(first.url()), dialect);
 
-        await().atMost(Duration.ofMinutes(1)).until(() -> !named().isEmpty());
-        assertNamed();
-        // Without the detector they would keep replacing each other's streams.
+        await().atMost(Duration.ofMinutes(1)).until(() -> !duplicateWarnings().isEmpty());
+        assertBothLogged();
+        // Without duplicate detection, the processes would keep replacing each other's streams.
         await().during(Duration.ofSeconds(3))
-                .until(() -> named().size() <= 3 && outages.warnings().size() <= 6);
+                .until(() -> duplicateWarnings().size() <= 3 && outages.warnings().size() <= 6);
     }
 
-    private List<String> named() {
+    private List<String> duplicateWarnings() {
         return refusals.texts().stream()
                 .filter(line -> line.contains("two processes claim to be member 2"))
                 .toList();
     }
 
-    private void assertNamed() {
-        assertThat(named())
+    private void assertBothLogged() {
+        assertThat(duplicateWarnings())
                 .isNotEmpty()
                 .allSatisfy(line -> assertThat(line)
                         .containsPattern("at 127.0.0.1:\\d+ \\(http://10.0.0.2:2380\\) as instance (\\S{36}) and"

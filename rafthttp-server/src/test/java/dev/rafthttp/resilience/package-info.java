@@ -1,4 +1,4 @@
-/** Members against networks, peers and callbacks that fail. */
+/** Tests with failing networks, peers and callbacks. */
 @NullMarked
 package dev.rafthttp.resilience;
 

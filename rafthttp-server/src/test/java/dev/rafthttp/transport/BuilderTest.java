@@ -30,7 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What the builder derives, and what it rejects. */
+/** Tests the builder's defaults, derived settings and validation. */
 class BuilderTest {
     private static final MemberId MEMBER = new MemberId(1);
     private static final ClusterId CLUSTER = new ClusterId(2);

@@ -36,7 +36,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a member needs to dial from behind proxies: server names, TLS beside a plain listener, and a forward proxy. */
+/** Tests dialing from behind proxies: SNI, TLS with a plaintext listener, and forward proxies. */
 class DiallingIT {
     private static final MemberId A = new MemberId(1);
     private static final MemberId B = new MemberId(2);
@@ -91,7 +91,7 @@ class DiallingIT {
         };
     }
 
-    private void assertStreamsCarryAMessage(JettyRaftTransport a) {
+    private void assertStreamDelivery(JettyRaftTransport a) {
         await().until(() -> a.status().peers().get(0).lanes().get(Lane.MESSAGE).attached());
         Message heartbeat = Message.newBuilder()
                 .setType(MessageType.MsgHeartbeat)
@@ -134,7 +134,7 @@ class DiallingIT {
         a.addPeer(B, b.urls());
 
         assertThat(a.urls()).extracting(URI::getScheme).containsExactly("http");
-        assertStreamsCarryAMessage(a);
+        assertStreamDelivery(a);
         await().until(() -> b.status().peers().get(0).lanes().get(Lane.MESSAGE).attached());
     }
 
@@ -158,7 +158,7 @@ class DiallingIT {
 
         Files.writeString(trusted, ca.pem());
 
-        assertStreamsCarryAMessage(a);
+        assertStreamDelivery(a);
     }
 
     @ParameterizedTest
@@ -178,7 +178,7 @@ class DiallingIT {
         b.addPeer(A, a.urls(), dialect);
         a.addPeer(B, List.of(URI.create(scheme + "://" + target)), dialect);
 
-        assertStreamsCarryAMessage(a);
+        assertStreamDelivery(a);
         await().until(() -> b.status().peers().get(0).lanes().get(Lane.MESSAGE).attached());
         assertThat(proxy.targets()).containsExactly(target);
     }

@@ -34,7 +34,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A user's executor, scheduler and {@link SSLContext}, through the public API. Member 1 sends to member 2. */
+/** Tests an application-supplied executor, scheduler and {@link SSLContext}. Member 1 sends to member 2. */
 class InjectionTest {
     private static final MemberId ONE = new MemberId(1);
     private static final MemberId TWO = new MemberId(2);
@@ -111,7 +111,7 @@ class InjectionTest {
 
     @Test
     void shouldRefuseAClientWhenItsCertificateIsNotTrusted() throws Exception {
-        // The same name, so that the client offers the certificate.
+        // Use the same CA name, so that the client offers its certificate.
         connect(tls(context(new TestCa("injected"), "127.0.0.1"), false), tls(context(ca, "127.0.0.1"), true));
 
         assertRefused();
@@ -175,7 +175,7 @@ class InjectionTest {
         return builder -> builder.sslContext(context, clientCertAuth);
     }
 
-    /** Trusts the test's CA. Has a certificate of the issuer if there are hosts. */
+    /** Returns a context that trusts the test CA. If hosts are given, it includes a certificate from the issuer. */
     private SSLContext context(TestCa issuer, String... hosts) throws Exception {
         char[] password = "secret".toCharArray();
         KeyStore own = KeyStore.getInstance("JKS");

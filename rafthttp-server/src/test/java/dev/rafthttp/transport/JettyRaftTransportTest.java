@@ -56,7 +56,7 @@ class JettyRaftTransportTest {
                     .isInstanceOf(UncheckedIOException.class)
                     .hasMessage("cannot listen on 127.0.0.1:" + taken.getLocalPort() + ": Address already in use");
 
-            // All that was dialled before the failure stands in the backlog by now.
+            // Any connection dialed before the failure would be in the backlog by now.
             peer.setSoTimeout(1);
             assertThatThrownBy(peer::accept).isInstanceOf(SocketTimeoutException.class);
         }
@@ -89,7 +89,7 @@ class JettyRaftTransportTest {
         AppenderBase<ILoggingEvent> failing = new AppenderBase<>() {
             @Override
             protected void append(ILoggingEvent event) {
-                // The server logs this last, when it already handles requests.
+                // The server logs this last, after it has started handling requests.
                 if (event.getFormattedMessage().contains("listening on")) {
                     throw failure;
                 }

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Batches over real sockets, through the public API. {@code BatchTest} counts their writes. */
+/** Tests {@code sendAll} over real sockets. {@code BatchTest} covers the number of writes. */
 class SendListTest {
     private static final int QUEUE = 4096;
 
@@ -74,7 +74,7 @@ class SendListTest {
         }
     }
 
-    /** Whether any is dropped depends on the socket, and on what other threads write. */
+    /** Whether messages are dropped depends on the socket and on concurrent writers. */
     @Test
     void shouldDeliverInOrderOrCountADropWhenAListIsLongerThanTheQueue() {
         List<Message> batch =

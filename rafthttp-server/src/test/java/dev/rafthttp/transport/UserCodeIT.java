@@ -47,7 +47,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Each kind of user code, called by member A's transport, calls back into that transport or throws. */
+/** Verifies that every application callback of member A may reenter the transport or throw. */
 class UserCodeIT {
     private static final ClusterId CLUSTER = new ClusterId(0xcafe);
     private static final MemberId A = new MemberId(0xa54);
@@ -75,7 +75,7 @@ class UserCodeIT {
     private JettyRaftTransport b;
     private volatile boolean isRemovedAtB;
 
-    /** What the user's code does, once. */
+    /** The action that the callback performs once. */
     private enum Call {
         USE,
         REMOVE_PEER,
@@ -84,7 +84,7 @@ class UserCodeIT {
         THROW
     }
 
-    /** What makes the transport call the user's code, and the methods that it calls then. */
+    /** A trigger, and the callback methods that it invokes. */
     private enum Event {
         CONNECT(
                 UserCodeIT::connect,
@@ -164,7 +164,7 @@ class UserCodeIT {
         start();
         if (event != Event.CONNECT) {
             connect();
-            // So that messages take the streams, and not the pipeline.
+            // Wait for the streams, so that messages do not use the pipeline.
             until(() -> isAttached(a) && isAttached(b));
         }
 
@@ -193,7 +193,7 @@ class UserCodeIT {
     private void start() throws IOException {
         TransportListener listener = peer -> spy(PeerListener.class, PeerListener.NONE);
         JettyRaftTransport.Builder builder = builder(A, urlA)
-                // A close that waits for its own thread fails the test, instead of giving up.
+                // With a long timeout, a close that waits for its own thread fails the test.
                 .closeTimeout(LIMIT.multipliedBy(20))
                 .listener(spy(TransportListener.class, listener))
                 .remotePolicy(spy(RemotePolicy.class, (id, urls) -> false))
@@ -201,7 +201,7 @@ class UserCodeIT {
         if (call == Call.CLOSE_ON_USERS_EXECUTOR) {
             builder.executor(usersExecutor);
         }
-        a = builder.build(spy(RaftCallback.class, this::take));
+        a = builder.build(spy(RaftCallback.class, this::record));
         transports.add(a);
         a.start();
         Files.createDirectory(directory.resolve("others"));
@@ -223,7 +223,7 @@ class UserCodeIT {
                 .build(new RaftCallback() {
                     @Override
                     public CompletionStage<Void> process(Envelope envelope) {
-                        return take(envelope);
+                        return record(envelope);
                     }
 
                     @Override
@@ -236,7 +236,7 @@ class UserCodeIT {
         return transport;
     }
 
-    private CompletionStage<Void> take(Envelope envelope) {
+    private CompletionStage<Void> record(Envelope envelope) {
         received.add(envelope.message().getIndex());
         return RaftCallback.ACCEPTED;
     }
@@ -307,7 +307,7 @@ class UserCodeIT {
         a.addPeer(B, List.of(urlB));
     }
 
-    /** Ends when a message has passed in each direction, or when the user's code has just made that impossible. */
+    /** Waits until a message is delivered in each direction, or until the callback's action prevents that. */
     private void exchange() {
         boolean wasCalled = called.isDone();
         Message toB = message(A, B);

@@ -98,7 +98,7 @@ class EventLoopTest {
         client.write(US_ASCII.encode("GET " + path + " HTTP/1.1\r\nHost: localhost\r\n\r\n"));
     }
 
-    /** Returns the status line. The response has no body and comes in one read. */
+    /** Sends a GET and returns the status line. The response has no body and arrives in one read. */
     private static String get(SocketChannel client) throws IOException {
         send(client, "/");
         return new BufferedReader(new InputStreamReader(Channels.newInputStream(client), US_ASCII)).readLine();
@@ -200,7 +200,7 @@ class EventLoopTest {
                     .setTo(2)
                     .build();
 
-            // Now and then the timer has the lane just then, and writes in the loop's place.
+            // Retry, because the timer occasionally owns the lane and writes instead of the loop.
             await().untilAsserted(() -> {
                 writes.clear();
                 loop.execute(() -> {

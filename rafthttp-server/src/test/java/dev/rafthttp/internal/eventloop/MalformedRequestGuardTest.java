@@ -34,7 +34,7 @@ class MalformedRequestGuardTest {
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
     private EventLoopConnector connector;
 
-    /** Pauses the thread that hands it a task, as the operating system may. */
+    /** Pauses the submitting thread to simulate preemption. */
     private static final class PausingPool extends QueuedThreadPool {
         final AtomicBoolean pausesNext = new AtomicBoolean();
         final CompletableFuture<Void> resumed = new CompletableFuture<>();

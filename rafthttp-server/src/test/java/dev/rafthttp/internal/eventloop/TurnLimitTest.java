@@ -31,8 +31,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Floods that never pause. The thread that serves the connection also plays the client, over a Unix socket, so the
- * socket is never empty or full and only the turn limit can end the loop.
+ * Tests the turn limit with endless reads and writes. The serving thread also acts as the client of a Unix socket, so
+ * the socket is never empty or full and only the turn limit can end the loop.
  */
 class TurnLimitTest {
     private static final int BLOCK_BYTES = 1 << 10;

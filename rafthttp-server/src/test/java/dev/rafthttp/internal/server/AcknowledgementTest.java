@@ -15,9 +15,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The return path of push streams: what is acknowledged, and when. */
+/** Tests the content and timing of acknowledgements on push streams. */
 class AcknowledgementTest {
-    /** Longer than any test runs: what is acknowledged then is so for another reason. */
+    /** Longer than any test, which effectively disables timer-driven acknowledgements. */
     private static final Duration NEVER = Duration.ofMinutes(10);
 
     private ReceivingMember member;

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** {@code POST /raft/stream/batch/message}. */
+/** Tests {@code POST /raft/stream/batch/message}. */
 class BatchPostTest {
     private final ReceivingMember member =
             new ReceivingMember(builder -> builder.acknowledgements(Duration.ofMillis(50), Duration.ofMillis(50)));
@@ -39,7 +39,7 @@ class BatchPostTest {
         member.close();
     }
 
-    /** The status, and the acknowledgement or the text. */
+    /** Sends a request and returns the status, followed by the acknowledgement or the body. */
     private String outcome(Request request, byte... body) throws IOException {
         Response response = ScriptedPeer.exchange(member, request, body);
         assertThat(response.header(Protocol.CLUSTER_ID)).isEqualTo("cafe");

@@ -23,7 +23,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What a member does with bytes that were damaged on their way. */
+/** Tests the handling of data corrupted in transit. */
 class ChecksumTest {
     private final ReceivingMember member = new ReceivingMember(builder -> builder.streamTimeout(Duration.ofMinutes(1)));
     private final LogLines log = LogLines.named("dev.rafthttp");
@@ -124,7 +124,7 @@ class ChecksumTest {
         return ScriptedPeer.exchange(to, request, body).status();
     }
 
-    /** An intact block, and then one with two messages, of which the second is damaged. */
+    /** Returns an intact block followed by a two-message block whose second message is corrupt. */
     private byte[] blocks() throws IOException {
         ByteBuffer stream = ByteBuffer.allocate(1 << 10);
         try (BlockEncoder encoder = new BlockEncoder(true, Optional.empty(), MemoryBudget.unlimited())) {

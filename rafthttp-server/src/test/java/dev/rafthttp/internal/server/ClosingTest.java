@@ -39,32 +39,32 @@ import org.eclipse.jetty.server.ServerConnector;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** A transport that closes while Raft holds its threads, and how it responds while it closes and after. */
+/** Tests closing a transport while callbacks block, and its responses during and after the close. */
 class ClosingTest {
     private static final MemberId LOCAL = new MemberId(1);
     private static final MemberId PEER = new MemberId(2);
 
     private final CountDownLatch released = new CountDownLatch(1);
-    private final AtomicInteger held = new AtomicInteger();
+    private final AtomicInteger blocked = new AtomicInteger();
     private final AtomicInteger reported = new AtomicInteger();
 
     /** Blocks until the test ends, even if its thread is interrupted. */
-    private void hold() {
-        held.incrementAndGet();
+    private void block() {
+        blocked.incrementAndGet();
         while (released.getCount() > 0) {
             try {
                 released.await();
-            } catch (InterruptedException stubborn) {
-                // It blocks even then.
+            } catch (InterruptedException ignored) {
+                // Ignore the interrupt.
                 continue;
             }
         }
     }
 
-    private final class StubbornRaft implements RaftCallback {
+    private final class BlockingRaft implements RaftCallback {
         @Override
         public CompletionStage<Void> process(Envelope envelope) {
-            held.incrementAndGet();
+            blocked.incrementAndGet();
             return new CompletableFuture<>();
         }
 
@@ -75,32 +75,32 @@ class ClosingTest {
 
         @Override
         public void reportUnreachable(MemberId id) {
-            hold();
+            block();
         }
 
         @Override
         public void reportSnapshot(Envelope snapshot, SnapshotStatus status) {
-            hold();
+            block();
             reported.incrementAndGet();
         }
 
         @Override
         public void reportRemoved(RemovedMemberException cause) {
-            hold();
+            block();
         }
     }
 
-    /** Snapshot data that is neither read to its end nor closed. */
-    private final class StubbornSnapshotData extends InputStream {
+    /** Snapshot data whose read and close methods block. */
+    private final class BlockingSnapshotData extends InputStream {
         @Override
         public int read() {
-            hold();
+            block();
             return -1;
         }
 
         @Override
         public void close() {
-            hold();
+            block();
         }
     }
 
@@ -131,21 +131,21 @@ class ClosingTest {
     @Test
     void shouldCloseWithinItsTimeAndReportEverySnapshotOnceWhenEveryThreadIsHeld() throws Exception {
         JettyRaftTransport transport =
-                builder(Duration.ofSeconds(1)).listen("127.0.0.1", 0).build(new StubbornRaft());
+                builder(Duration.ofSeconds(1)).listen("127.0.0.1", 0).build(new BlockingRaft());
         transport.addPeer(PEER, List.of(FreeUrls.next()));
         transport.start();
         URI url = transport.urls().get(0);
         try (Socket post = new Socket(url.getHost(), url.getPort())) {
             post.getOutputStream().write(post(message(MessageType.MsgHeartbeat).build()));
-            transport.sendSnapshot(Envelope.of(snapshot()), SnapshotSource.of(new StubbornSnapshotData(), -1));
-            // More than there are threads, so that some wait for one.
+            transport.sendSnapshot(Envelope.of(snapshot()), SnapshotSource.of(new BlockingSnapshotData(), -1));
+            // More than the pool has threads, so that some reports are queued.
             int snapshots = 250;
             for (int i = 0; i < snapshots; i++) {
                 transport.send(snapshot());
             }
-            await().atMost(Duration.ofSeconds(30)).until(() -> held.get() >= 150);
+            await().atMost(Duration.ofSeconds(30)).until(() -> blocked.get() >= 150);
 
-            // Ten seconds and more on a busy machine; without a limit for each part, until the test releases them.
+            // May take over ten seconds on a busy machine, but would hang if any component ignored the deadline.
             assertThat(CompletableFuture.runAsync(transport::close)).succeedsWithin(Duration.ofSeconds(60));
 
             released.countDown();
@@ -188,7 +188,7 @@ class ClosingTest {
         }
     }
 
-    /** A node's full inbox does this if it is closed before the transport. */
+    /** Simulates a node whose full inbox is closed before the transport. */
     private static final class FullRaft implements RaftCallback {
         private final Queue<CompletableFuture<Void>> waiting = new ConcurrentLinkedQueue<>();
 
@@ -198,9 +198,9 @@ class ClosingTest {
 
         @Override
         public CompletionStage<Void> process(Envelope envelope) {
-            CompletableFuture<Void> taken = new CompletableFuture<>();
-            waiting.add(taken);
-            return taken;
+            CompletableFuture<Void> result = new CompletableFuture<>();
+            waiting.add(result);
+            return result;
         }
 
         @Override
@@ -210,17 +210,17 @@ class ClosingTest {
 
         @Override
         public void reportUnreachable(MemberId id) {
-            // Nobody is there to be dialled.
+            // The peer is expected to be unreachable.
         }
 
         @Override
         public void reportSnapshot(Envelope snapshot, SnapshotStatus status) {
-            // None is sent.
+            // The test sends no snapshots.
         }
 
         @Override
         public void reportRemoved(RemovedMemberException cause) {
-            throw new AssertionError("nobody was removed", cause);
+            throw new AssertionError("unexpected removal", cause);
         }
     }
 
@@ -259,10 +259,10 @@ class ClosingTest {
         }
     }
 
-    /** In a server of the user's, which outlives the transport. */
+    /** Uses an application server, which outlives the transport. */
     @Test
     void shouldRespondWith503ToStreamsPostsAndSnapshotsWhileItClosesAndAfter() throws Exception {
-        JettyRaftTransport transport = builder(Duration.ofSeconds(1)).build(new StubbornRaft());
+        JettyRaftTransport transport = builder(Duration.ofSeconds(1)).build(new BlockingRaft());
         Server server = new Server();
         ServerConnector connector = new ServerConnector(server);
         connector.setHost(InetAddress.getLoopbackAddress().getHostAddress());
@@ -275,12 +275,12 @@ class ClosingTest {
         try {
             transport.addPeer(PEER, List.of(FreeUrls.next()));
             transport.start();
-            // The report keeps the transport closing until it is released.
+            // The blocked report delays the close until it is released.
             transport.send(snapshot());
-            await().until(() -> held.get() > 0);
+            await().until(() -> blocked.get() > 0);
             assertThat(responseTo(url, postSnapshot())).doesNotStartWith("503");
             CompletableFuture<Void> closing = CompletableFuture.runAsync(transport::close);
-            // Not by a message, which Raft would hold if it came first.
+            // Poll with a snapshot, because Raft would block a message that arrived before the close.
             await().until(() -> responseTo(url, postSnapshot()).startsWith("503"));
 
             assertAll503(url);

@@ -37,13 +37,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Streams that peers ask for, and that a coupler responds to later. */
+/** Tests stream requests that a coupler accepts or rejects asynchronously. */
 class CoupledStreamTest {
     private final Coupler coupler = new Coupler();
     private final ReceivingMember member =
             new ReceivingMember(ReceivingMember.ID, ReceivingMember.PEER, Dialect.ETCD, coupler, builder -> builder);
 
-    /** Keeps requests for the test to respond to, and notes what it is told. */
+    /** Queues stream requests for the test, and records events. */
     private static final class Coupler implements StreamCoupler, PeerListener {
         private final BlockingQueue<StreamRequest> requests = new LinkedBlockingQueue<>();
         private final List<String> events = new CopyOnWriteArrayList<>();
@@ -97,7 +97,7 @@ class CoupledStreamTest {
         return Objects.requireNonNull(member.peers.get(ReceivingMember.PEER));
     }
 
-    private ScriptedPeer asking(StreamType type) throws Exception {
+    private ScriptedPeer requestStream(StreamType type) throws Exception {
         ScriptedPeer peer = new ScriptedPeer(member.url());
         peer.send(Request.pull(type).bytes());
         return peer;
@@ -105,7 +105,7 @@ class CoupledStreamTest {
 
     @Test
     void shouldNotRespondBeforeItIsAcceptedOnAnotherThread() throws Exception {
-        try (ScriptedPeer reader = asking(StreamType.MSGAPP)) {
+        try (ScriptedPeer reader = requestStream(StreamType.MSGAPP)) {
             StreamCoupler.StreamRequest request = coupler.next();
             await().during(Duration.ofMillis(300)).until(() -> !reader.hasResponse());
             assertThat(peer().isAttached(StreamType.MSGAPP)).isFalse();
@@ -129,7 +129,7 @@ class CoupledStreamTest {
     @MethodSource("refusals")
     void shouldRefuseInEtcdsWordsWhenTheOtherHalfIsRefused(RaftTransportException cause, int status, String body)
             throws Exception {
-        try (ScriptedPeer reader = asking(StreamType.MESSAGE)) {
+        try (ScriptedPeer reader = requestStream(StreamType.MESSAGE)) {
             coupler.next().refuse(cause);
 
             Response response = reader.readResponse();
@@ -143,7 +143,7 @@ class CoupledStreamTest {
     @Test
     void shouldCutTheConnectionWhenThereIsNoMemoryToOpenTheStream() throws Exception {
         Error failure = new OutOfMemoryError("of this test");
-        try (ScriptedPeer reader = asking(StreamType.MSGAPP)) {
+        try (ScriptedPeer reader = requestStream(StreamType.MSGAPP)) {
             StreamCoupler.StreamRequest request = coupler.next();
             coupler.failure = failure;
 
@@ -155,7 +155,7 @@ class CoupledStreamTest {
 
     @Test
     void shouldCountTheFirstResponseOnly() throws Exception {
-        try (ScriptedPeer reader = asking(StreamType.MESSAGE)) {
+        try (ScriptedPeer reader = requestStream(StreamType.MESSAGE)) {
             StreamCoupler.StreamRequest request = coupler.next();
             request.accept();
             request.refuse(new PeerUnreachableException("too late"));
@@ -168,7 +168,7 @@ class CoupledStreamTest {
 
     @Test
     void shouldTellOfTheEndOnceWhenTheStreamIsClosed() throws Exception {
-        try (ScriptedPeer reader = asking(StreamType.MESSAGE)) {
+        try (ScriptedPeer reader = requestStream(StreamType.MESSAGE)) {
             coupler.next().accept();
             assertThat(reader.readHeaders().status()).isEqualTo(200);
             awaitEvents("requested message OUTBOUND", "opened message OUTBOUND");
@@ -187,10 +187,10 @@ class CoupledStreamTest {
 
     @Test
     void shouldTellOfTheOlderEndBeforeTheNewerBeginningWhenItIsReplaced() throws Exception {
-        try (ScriptedPeer older = asking(StreamType.MESSAGE)) {
+        try (ScriptedPeer older = requestStream(StreamType.MESSAGE)) {
             coupler.next().accept();
             awaitEvents("requested message OUTBOUND", "opened message OUTBOUND");
-            try (ScriptedPeer newer = asking(StreamType.MESSAGE)) {
+            try (ScriptedPeer newer = requestStream(StreamType.MESSAGE)) {
                 coupler.next().accept();
 
                 assertThat(newer.readHeaders().status()).isEqualTo(200);
@@ -208,7 +208,7 @@ class CoupledStreamTest {
 
     @Test
     void shouldOpenAndEndTheStreamWhenItIsAcceptedAfterTheReaderHungUp() throws Exception {
-        asking(StreamType.MESSAGE).close();
+        requestStream(StreamType.MESSAGE).close();
         StreamCoupler.StreamRequest request = coupler.next();
 
         request.accept();

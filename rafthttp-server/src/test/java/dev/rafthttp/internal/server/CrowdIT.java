@@ -18,7 +18,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Unauthenticated clients who open connections without end keep no member out, and cut none off. All come from one address. */
+/**
+ * Verifies that a connection flood from unauthenticated clients neither blocks nor disconnects members at the same
+ * address.
+ */
 class CrowdIT {
     private static final AccessLimits FEW = new AccessLimits(64, 8, Duration.ofMinutes(1), 0, 0);
     private static final int CROWD = 4 * FEW.connections();
@@ -35,26 +38,26 @@ class CrowdIT {
         member.close();
     }
 
-    private void open(String beginning) throws IOException {
+    private void open(String prefix) throws IOException {
         for (int i = 0; i < CROWD; i++) {
             ScriptedPeer client = new ScriptedPeer(member.url());
             crowd.add(client);
-            client.send(beginning);
+            client.send(prefix);
         }
         await().untilAsserted(() -> assertThat(member.connections()).isLessThanOrEqualTo(FEW.connections()));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "POST /ra", "GET /raft/probing HTTP/1.1\r\nHost: x\r\nX-A: a"})
-    void shouldKeepAndAcceptStreamsWhenUnauthenticatedClientsHoldTheirConnections(String beginning) throws Exception {
+    void shouldKeepAndAcceptStreamsWhenUnauthenticatedClientsHoldTheirConnections(String prefix) throws Exception {
         Frames frames = new Frames(StreamType.MESSAGE);
         try (ScriptedPeer before = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
-            open(beginning);
+            open(prefix);
 
             before.sendChunk(frames.of(frames.message(1)));
             before.readAcksUpTo(1);
             try (ScriptedPeer late = ScriptedPeer.onStream(member, StreamType.MSGAPP)) {
-                open(beginning);
+                open(prefix);
 
                 Frames appends = new Frames(StreamType.MSGAPP);
                 late.sendChunk(appends.of(appends.message(1)));
@@ -77,7 +80,7 @@ class CrowdIT {
     @Test
     void shouldCloseAConnectionWhoseNextHeadersDoNotEnd() throws Exception {
         member.close();
-        // The first headers have to arrive in this time too.
+        // The timeout also applies to the first request.
         member = new ReceivingMember(builder -> builder.access(new AccessLimits(64, 8, Duration.ofSeconds(1), 0, 0)));
         try (ScriptedPeer slow = new ScriptedPeer(member.url())) {
             slow.send(new Request("GET", Protocol.PROBING_PATH).bytes());
@@ -101,10 +104,10 @@ class CrowdIT {
                 .isEqualTo("too many connections of this member\n");
     }
 
-    /** At one request per second, none of the test is forgotten while it runs. */
+    /** At one request per second, the allowance barely replenishes during a test. */
     private static final AccessLimits ONE_PER_SECOND = new AccessLimits(64, 8, Duration.ofMinutes(1), 0, 1);
 
-    private static final byte[] NO_MESSAGE = {-1};
+    private static final byte[] MALFORMED = {-1};
     private static final byte[] VOTE = Frames.message(MessageType.MsgVote, 7).toByteArray();
 
     @Test
@@ -113,8 +116,8 @@ class CrowdIT {
         member = new ReceivingMember(builder -> builder.access(ONE_PER_SECOND));
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             for (int i = 0; i < 12 && member.rejectedConnections().isEmpty(); i++) {
-                peer.send(Request.post(NO_MESSAGE.length).bytes());
-                peer.send(NO_MESSAGE);
+                peer.send(Request.post(MALFORMED.length).bytes());
+                peer.send(MALFORMED);
                 assertThat(peer.readResponse().status()).isEqualTo(400);
                 assertThat(i >= 10 || member.rejectedConnections().isEmpty()).isTrue();
             }
@@ -123,13 +126,13 @@ class CrowdIT {
         assertThat(member.rejectedConnections()).containsOnly(entry("too_fast", 1L));
     }
 
-    /** Each of these streams counts as a hundred requests of its address, which may send a thousand at once. */
-    private void useUpTheRateOfTheAddress() throws IOException {
+    /** Each corrupt stream costs 100 requests, and the burst limit is 1000. */
+    private void exhaustAddressRateLimit() throws IOException {
         member.close();
         member = new ReceivingMember(builder -> builder.access(ONE_PER_SECOND));
         for (int i = 0; i < 11; i++) {
             try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MSGAPP)) {
-                peer.sendChunk(NO_MESSAGE);
+                peer.sendChunk(MALFORMED);
                 peer.readToEndOfConnection();
             }
         }
@@ -137,7 +140,7 @@ class CrowdIT {
 
     @Test
     void shouldLetRequestsOfNoMemberWaitWhenTheirAddressHasSentStreamsThatAreNoFrames() throws Exception {
-        useUpTheRateOfTheAddress();
+        exhaustAddressRateLimit();
         assertThat(member.rejectedConnections()).isEmpty();
 
         ScriptedPeer.exchange(member, Request.post(0).with(Protocol.CLUSTER_ID, "beef"), new byte[0]);
@@ -147,7 +150,7 @@ class CrowdIT {
 
     @Test
     void shouldDelayNoRequestOfAMemberWhenAnotherClientHasUsedUpTheRateOfItsAddress() throws Exception {
-        useUpTheRateOfTheAddress();
+        exhaustAddressRateLimit();
         Request probe = new Request("GET", Protocol.PROBING_PATH).without(Protocol.CLUSTER_ID);
 
         assertThat(ScriptedPeer.exchange(member, Request.post(VOTE.length), VOTE)
@@ -199,8 +202,8 @@ class CrowdIT {
     @Test
     void shouldCountRefusedRequestsByTheirStatus() throws Exception {
         ScriptedPeer.exchange(member, new Request("GET", Protocol.PROBING_PATH), new byte[0]);
-        ScriptedPeer.exchange(member, Request.post(1), NO_MESSAGE);
-        ScriptedPeer.exchange(member, Request.post(1).with(Protocol.CLUSTER_ID, "beef"), NO_MESSAGE);
+        ScriptedPeer.exchange(member, Request.post(1), MALFORMED);
+        ScriptedPeer.exchange(member, Request.post(1).with(Protocol.CLUSTER_ID, "beef"), MALFORMED);
 
         await().untilAsserted(() -> assertThat(member.rejectedRequests()).containsOnly(entry(400, 1L), entry(412, 1L)));
     }

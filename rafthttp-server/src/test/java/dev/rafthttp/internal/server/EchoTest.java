@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@code POST /raft/stream/echo}. */
+/** Tests {@code POST /raft/stream/echo}. */
 class EchoTest {
     private final ReceivingMember member = new ReceivingMember();
 

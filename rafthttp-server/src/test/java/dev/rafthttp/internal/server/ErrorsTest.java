@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** An {@link Error} in any exchange ends that exchange, keeps nothing of it, and does not harm the next one. */
+/** Verifies that an {@link Error} ends its exchange without leaking resources or affecting later requests. */
 class ErrorsTest {
     private static final byte[] VOTE = Frames.message(MessageType.MsgVote, 7).toByteArray();
     private static final byte[] SNAPSHOT = SnapshotPosts.body(SnapshotPosts.MESSAGE, new byte[Quota.FREE_BYTES]);
@@ -34,7 +34,7 @@ class ErrorsTest {
         member.close();
     }
 
-    /** Fresh each time, because a JVM may throw one and the same error again, with suppressed ones in it. */
+    /** Creates a new error each time, because a reused one would accumulate suppressed exceptions. */
     private enum Failure implements Supplier<Error> {
         MEMORY {
             @Override
@@ -123,7 +123,7 @@ class ErrorsTest {
         assertWorks();
     }
 
-    /** No exchange is left, nothing of any is kept, and a message arrives. */
+    /** Asserts that no connection or memory has leaked and that a post succeeds. */
     private void assertWorks() throws IOException {
         await().untilAsserted(() -> assertThat(member.connections()).isZero());
         assertThat(member.received.usedBytes()).isZero();

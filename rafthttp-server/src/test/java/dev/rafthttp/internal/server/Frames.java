@@ -12,7 +12,7 @@ import dev.rafthttp.raftpb.MessageType;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 
-/** The frames that peer 2 writes to member 1 on one stream. */
+/** Encodes the frames of one stream from peer 2 to member 1. */
 final class Frames {
     private final FrameEncoder encoder;
     private final StreamType type;
@@ -24,7 +24,7 @@ final class Frames {
                 : new MessageEncoder();
     }
 
-    /** A message that a stream of its type carries. */
+    /** Returns a message of a type that this stream carries. */
     Message message(long index) {
         return message(type == StreamType.MSGAPP ? MessageType.MsgApp : MessageType.MsgHeartbeat, index);
     }
@@ -41,7 +41,7 @@ final class Frames {
                 .build();
     }
 
-    /** A message whose type only a later Raft knows. */
+    /** Returns a message with a type from a future Raft version. */
     static Message ofUnknownType() {
         UnknownFieldSet.Field type =
                 UnknownFieldSet.Field.newBuilder().addVarint(99).build();

@@ -10,12 +10,12 @@ import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** Streams leave nothing behind, in whichever way they end. */
+/** Verifies that inbound streams leak no resources, however they end. */
 class InboundLeakTest {
     private static final int WARM_UP = 30;
     private static final int CYCLES = 500;
 
-    /** Otherwise a peer with so many corrupt streams would have to wait. */
+    /** Disables the rate limit, which the corrupt streams would otherwise trigger. */
     private static final AccessLimits UNLIMITED = new AccessLimits(4096, 1024, Duration.ofMinutes(1), 0, 0);
 
     @Test

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What members ask one another beside Raft, byte for byte as etcd serves it. */
+/** Verifies that the non-Raft peer endpoints match etcd's responses byte for byte. */
 class MemberEndpointsTest {
     private static final Pattern HEALTH = Pattern.compile("\\{\"OK\":true,\"Now\":\"([^\"]+)\"}\n");
 

@@ -47,7 +47,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A transport in an application's own server, which has other protocols and other rules of trust. */
+/** Tests a transport mounted in an application server with its own protocols and trust settings. */
 class MountedIT {
     private static final MemberId PEER = ReceivingMember.PEER;
 
@@ -100,7 +100,7 @@ class MountedIT {
                 .get();
     }
 
-    /** A request of peer 2 on one HTTP/2 stream. The body of a POST never ends. */
+    /** A request from peer 2 on one HTTP/2 stream. A POST body never ends. */
     private final class Exchange implements Stream.Listener {
         private final CompletableFuture<Integer> status = new CompletableFuture<>();
         private final Stream stream;
@@ -130,7 +130,7 @@ class MountedIT {
         }
     }
 
-    private void assertThatOnlyItIsReset(Exchange exchange, Session session) throws Exception {
+    private void assertOnlyStreamIsReset(Exchange exchange, Session session) throws Exception {
         await().until(() -> exchange.stream.isReset() || session.isClosed());
 
         assertThat(new Exchange(session, "GET", "/application", "cafe").status())
@@ -145,7 +145,7 @@ class MountedIT {
         Exchange silent = new Exchange(session, "POST", Protocol.PUSH_MESSAGE_PATH, "cafe");
 
         assertThat(silent.status()).isEqualTo(200);
-        assertThatOnlyItIsReset(silent, session);
+        assertOnlyStreamIsReset(silent, session);
     }
 
     @Test
@@ -156,7 +156,7 @@ class MountedIT {
 
         transport.removePeer(PEER);
 
-        assertThatOnlyItIsReset(pull, session);
+        assertOnlyStreamIsReset(pull, session);
     }
 
     @Test
@@ -166,7 +166,7 @@ class MountedIT {
         Exchange post = new Exchange(session, "POST", Protocol.PIPELINE_PATH, "beef");
 
         assertThat(post.status()).isEqualTo(412);
-        assertThatOnlyItIsReset(post, session);
+        assertOnlyStreamIsReset(post, session);
     }
 
     @Test
@@ -190,18 +190,18 @@ class MountedIT {
                 new HttpConnectionFactory());
         byte[] vote = Frames.message(MessageType.MsgVote, 7).toByteArray();
 
-        for (PeerTls refused : List.of(revoked, other.mutual(folder, "foreign", "127.0.0.1"))) {
+        for (PeerTls rejected : List.of(revoked, other.mutual(folder, "foreign", "127.0.0.1"))) {
             assertThat(List.of(
-                            ask(context(refused, both), Request.post(vote.length), vote),
-                            ask(context(refused, both), Request.stream(StreamType.MESSAGE), new byte[0]),
-                            ask(context(refused, both), SnapshotPosts.withLength(0), new byte[0]),
-                            ask(context(refused, both), new Request("GET", Protocol.MEMBERS_PATH), new byte[0])))
+                            exchange(context(rejected, both), Request.post(vote.length), vote),
+                            exchange(context(rejected, both), Request.stream(StreamType.MESSAGE), new byte[0]),
+                            exchange(context(rejected, both), SnapshotPosts.withLength(0), new byte[0]),
+                            exchange(context(rejected, both), new Request("GET", Protocol.MEMBERS_PATH), new byte[0])))
                     .containsOnly("412 certificate not trusted");
         }
 
         assertThat(raft.processed()).isEmpty();
         PeerTls two = ca.mutual(folder, "two", "127.0.0.1");
-        assertThat(ask(context(two, both), Request.post(vote.length), vote)).isEqualTo("204");
+        assertThat(exchange(context(two, both), Request.post(vote.length), vote)).isEqualTo("204");
 
         try (ScriptedPeer stream = send(
                         context(two, both), Request.stream(StreamType.MESSAGE).without("Expect"));
@@ -229,7 +229,7 @@ class MountedIT {
         return peer;
     }
 
-    private String ask(SSLContext as, Request request, byte[] body) throws IOException {
+    private String exchange(SSLContext as, Request request, byte[] body) throws IOException {
         try (ScriptedPeer peer = send(as, request)) {
             peer.send(body);
             Response response = peer.readResponse();

@@ -16,7 +16,7 @@ import java.time.Duration;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/** Streams that peers open and close leave nothing behind, in whichever way they end. */
+/** Verifies that outbound pull streams leak no resources, however they end. */
 class OutboundLeakIT {
     private static final int WARM_UP = 30;
     private static final int CYCLES = 250;
@@ -58,7 +58,7 @@ class OutboundLeakIT {
                 .build();
         try (ScriptedPeer peer = ScriptedPeer.onPull(member, type)) {
             Peer reader = Objects.requireNonNull(member.peers.get(ReceivingMember.PEER));
-            // The headers of the response come a moment before.
+            // The response headers arrive just before the stream is attached.
             await().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(1)).until(() -> reader.isAttached(type));
             reader.send(Envelope.of(message));
             switch (cycle % 3) {

@@ -13,11 +13,11 @@ import java.util.List;
 import org.eclipse.jetty.server.Response;
 import org.junit.jupiter.api.Test;
 
-/** A stream is closed while a write is under way. A reader must see that the connection is cut, and no proper end. */
+/** Verifies that closing a stream during a write aborts the connection instead of ending the response normally. */
 class OutboundPullStreamTest {
     private final List<String> events = new ArrayList<>();
-    private Runnable atTheCut = () -> {};
-    private Runnable inTheWrite = () -> {};
+    private Runnable onAbort = () -> {};
+    private Runnable onWrite = () -> {};
     private final OutboundPullStream stream = new OutboundPullStream(
             Stubs.of(
                     AsyncContext.class,
@@ -25,11 +25,11 @@ class OutboundPullStreamTest {
                             ? Stubs.of(HttpServletRequest.class, (getter, name) -> null)
                             : events.add(method)),
             Stubs.of(Response.class, (method, given) -> {
-                inTheWrite.run();
+                onWrite.run();
                 return null;
             }),
             () -> {
-                atTheCut.run();
+                onAbort.run();
                 events.add("cut");
             });
 
@@ -47,7 +47,7 @@ class OutboundPullStreamTest {
 
     @Test
     void shouldCutTheConnectionFirstWhenTheWriteEndsMeanwhile() {
-        atTheCut = stream::succeeded;
+        onAbort = stream::succeeded;
         stream.write(ByteBuffer.allocate(1), completion);
 
         stream.close(new IOException("replaced"));
@@ -69,7 +69,7 @@ class OutboundPullStreamTest {
 
     @Test
     void shouldCompleteTheRequestWhenThereIsNoMemoryToWrite() {
-        inTheWrite = () -> {
+        onWrite = () -> {
             throw new OutOfMemoryError("of this test");
         };
         stream.write(ByteBuffer.allocate(1), completion);

@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@code POST /raft}: which messages are taken, how others are refused, and how much memory a post may take. */
+/** Tests validation, delivery and memory limits of {@code POST /raft}. */
 class PipelineServletTest {
     private static final int LIMIT = 1 << 20;
     private static final String TOO_LARGE = "raft message too large (the limit is 1048576 bytes)";
@@ -90,17 +90,17 @@ class PipelineServletTest {
                         "Unsupported Media Type (Content-Encoding \"gzip\" is not supported)"),
                 refusal("for another member", to(9), 412, "to field mismatch"),
                 refusal("from another member", from(9), 404, "invalid from"),
-                refusal("from nobody", from(0), 404, "invalid from"),
+                refusal("from ID 0", from(0), 404, "invalid from"),
                 refusal("sender without an ID", post().with(Protocol.SERVER_FROM, "b!"), BODY, 404, "invalid from"),
                 refusal("local type", type(MessageType.MsgHup), 400, "wrong raft message type"),
                 refusal("zero bytes", new byte[0], 400, "error unmarshalling raft message"),
                 refusal(
-                        "zero bytes of nobody",
+                        "zero bytes without a sender",
                         Request.post(0).without(Protocol.SERVER_FROM),
                         new byte[0],
                         400,
                         "error unmarshalling raft message"),
-                // Not 403, which would tell the member that forwards it that it has been removed itself.
+                // A 403 would make the forwarding member conclude that it has been removed itself.
                 refusal(
                         "forwarded for a removed member",
                         Request.post(forwarded(9).length),
@@ -198,7 +198,7 @@ class PipelineServletTest {
         assertThat(member.processed).isEmpty();
     }
 
-    /** All streams wait for the selector's thread. */
+    /** Blocking the selector thread would stall all streams. */
     @Test
     void shouldNotDecodeOnTheSelectorsThreadWhenAPostIsLarge() throws Exception {
         byte[] body = VOTE.toBuilder()
@@ -221,10 +221,7 @@ class PipelineServletTest {
                 .noneMatch(frame -> frame.getClassName().equals(AdaptiveExecutionStrategy.class.getName()));
     }
 
-    /**
-     * Such a client writes everything, and looks for a response after that: what is unread at the close resets the
-     * response.
-     */
+    /** This client reads only after writing its entire body. Closing with unread data would reset the connection. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void shouldTellTheLimitToASenderThatWritesFirst(boolean isChunked) throws Exception {
@@ -232,7 +229,7 @@ class PipelineServletTest {
         Request request = isChunked
                 ? Request.post(0).without("Content-Length").with("Transfer-Encoding", "chunked")
                 : Request.post(body.length);
-        // The server reads what still comes for half a second only, in which a busy machine may not send all of it.
+        // Retry, because the server drains for only 500 ms, which may be too short on a busy machine.
         Response response = await().ignoreExceptionsInstanceOf(IOException.class)
                 .until(() -> responseAfter(request, body, isChunked), any -> true);
 
@@ -255,7 +252,7 @@ class PipelineServletTest {
 
     @Test
     void shouldRefuseAMessageWhenItWouldBecomeMoreThanTheLimitOnceItIsDecoded() throws Exception {
-        // Entries of no bytes.
+        // Empty entries.
         byte[] body = new byte[LIMIT];
         for (int i = 0; i < LIMIT; i += 2) {
             body[i] = 0x3a;
@@ -281,7 +278,7 @@ class PipelineServletTest {
 
         assertThat(response.status()).isEqualTo(503);
         assertThat(response.body()).isEqualTo("no memory for the raft message\n");
-        // What is small is taken all the same.
+        // Small messages are still accepted.
         assertThat(ScriptedPeer.exchange(member, post(), BODY).status()).isEqualTo(204);
 
         member.received.release(member.received.maxBytes());
@@ -451,7 +448,7 @@ class PipelineServletTest {
         }
     }
 
-    /** The announced lengths add up to at least four times what the JVM of the tests has. */
+    /** The declared lengths total about four times the test JVM's heap. */
     @Test
     void shouldTakeMemoryForWhatArrivedOnlyWhenManyAnnounceMuch() throws Exception {
         int announced = 100 << 20;
@@ -481,7 +478,7 @@ class PipelineServletTest {
                 builder -> builder.access(new AccessLimits(4096, 1024, Duration.ofMinutes(1), 0, 0)));
         List<ScriptedPeer> slow = new ArrayList<>();
         try {
-            // More than there are threads.
+            // Open more posts than the pool has threads.
             for (int i = 0; i <= member.threads().getMaxThreads(); i++) {
                 ScriptedPeer peer = new ScriptedPeer(member.url());
                 slow.add(peer);
@@ -503,15 +500,15 @@ class PipelineServletTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void shouldDeliverAnUnknownTypeOnlyWhenRaftAsksForIt(boolean asks) throws Exception {
+    void shouldDeliverAnUnknownTypeOnlyWhenRaftAsksForIt(boolean enabled) throws Exception {
         member.close();
-        member = ReceivingMember.acceptingUnknownTypes(asks);
+        member = ReceivingMember.acceptingUnknownTypes(enabled);
         byte[] body = Frames.ofUnknownType().toByteArray();
 
         Response response = ScriptedPeer.exchange(member, Request.post(body.length), body);
 
-        assertThat(response.status()).isEqualTo(asks ? 204 : 400);
-        assertThat(member.processed).hasSize(asks ? 1 : 0);
+        assertThat(response.status()).isEqualTo(enabled ? 204 : 400);
+        assertThat(member.processed).hasSize(enabled ? 1 : 0);
     }
 
     @Test

@@ -55,8 +55,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ArgumentsSource;
 
 /**
- * Gives any headers and any body to {@code POST /raft}, without a connection: to all that {@link PipelineServlet} calls. An input is
- * lines of headers, an empty line, and the body.
+ * Fuzzes the {@code POST /raft} logic behind {@link PipelineServlet} without a connection. An input consists of header
+ * lines, an empty line and the body.
  */
 public class PostFuzzTest {
     private static final int ALLOCATED_PER_BYTE = 2_000;
@@ -74,12 +74,12 @@ public class PostFuzzTest {
             List.of(URI.create("http://127.0.0.1:1")),
             Dialect.PUSH,
             false,
-            (base, message, outcome) -> outcome.failed(new IOException("nothing is posted")));
+            (base, message, outcome) -> outcome.failed(new IOException("outbound posts are not supported")));
     private static final ClusterGuard GUARD =
             new ClusterGuard(ENVIRONMENT, registry(), ClientTrust.of(ENVIRONMENT.config(), Optional.empty()));
     private static final ServletChannel CHANNEL = channel();
 
-    /** Jazzer's entry. */
+    /** Jazzer entry point. */
     public static void fuzzerTestOneInput(byte[] input) {
         Cost.check(input, ALLOCATED_PER_BYTE, each -> new Post(each).check());
     }
@@ -90,7 +90,7 @@ public class PostFuzzTest {
         fuzzerTestOneInput(input);
     }
 
-    /** One post, and what became of it. */
+    /** One post and its outcome. */
     private static final class Post {
         private final Map<String, String> headers = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
         private final byte[] body;
@@ -114,7 +114,7 @@ public class PostFuzzTest {
         void check() {
             PROCESSED.clear();
             checkHeadersOfStream();
-            HttpServletRequest request = Stubs.of(HttpServletRequest.class, this::responseOfRequest);
+            HttpServletRequest request = Stubs.of(HttpServletRequest.class, this::stubRequest);
             try {
                 GUARD.checkCluster(request);
                 Optional<Peer> sender = GUARD.postSender(request);
@@ -137,7 +137,7 @@ public class PostFuzzTest {
         }
 
         private void checkHeadersOfStream() {
-            HttpServletRequest request = Stubs.of(HttpServletRequest.class, this::responseOfRequest);
+            HttpServletRequest request = Stubs.of(HttpServletRequest.class, this::stubRequest);
             try {
                 assertThat(GUARD.streamSender(headers.get("X-Server-From"), Dialect.PUSH, request))
                         .isSameAs(KNOWN);
@@ -151,7 +151,7 @@ public class PostFuzzTest {
                     ENVIRONMENT,
                     GUARD,
                     sender,
-                    Stubs.of(AsyncContext.class, this::responseOfExchange),
+                    Stubs.of(AsyncContext.class, this::stubExchange),
                     CHANNEL.getConnectionMetaData(),
                     BUDGET.open(),
                     body.length);
@@ -163,7 +163,7 @@ public class PostFuzzTest {
                 }
                 post.end();
             } catch (IOException e) {
-                throw new AssertionError("nothing here fails to be written", e);
+                throw new AssertionError("unexpected I/O failure", e);
             }
         }
 
@@ -171,14 +171,14 @@ public class PostFuzzTest {
             try {
                 return Message.parseFrom(body);
             } catch (InvalidProtocolBufferException e) {
-                throw new AssertionError("the body is no message, and was taken", e);
+                throw new AssertionError("malformed body was accepted", e);
             }
         }
 
-        private Object responseOfExchange(String method, Object[] given) {
+        private Object stubExchange(String method, Object[] args) {
             return switch (method) {
-                case "getRequest" -> Stubs.of(HttpServletRequest.class, this::responseOfRequest);
-                case "getResponse" -> Stubs.of(HttpServletResponse.class, this::responseOfResponse);
+                case "getRequest" -> Stubs.of(HttpServletRequest.class, this::stubRequest);
+                case "getResponse" -> Stubs.of(HttpServletResponse.class, this::stubResponse);
                 case "complete" -> {
                     completions++;
                     yield null;
@@ -187,11 +187,11 @@ public class PostFuzzTest {
             };
         }
 
-        private Object responseOfRequest(String method, Object[] given) {
+        private Object stubRequest(String method, Object[] args) {
             return switch (method) {
-                case "getHeader" -> headers.get((String) given[0]);
+                case "getHeader" -> headers.get((String) args[0]);
                 case "getHeaders" -> {
-                    String value = headers.get((String) given[0]);
+                    String value = headers.get((String) args[0]);
                     yield Collections.enumeration(value == null ? List.of() : List.of(value));
                 }
                 case "getAttribute" -> CHANNEL;
@@ -203,11 +203,11 @@ public class PostFuzzTest {
             };
         }
 
-        private Object responseOfResponse(String method, Object[] given) {
+        private Object stubResponse(String method, Object[] args) {
             switch (method) {
-                case "setStatus" -> statuses.add((Integer) given[0]);
+                case "setStatus" -> statuses.add((Integer) args[0]);
                 case "setContentType", "setHeader" -> {
-                    // Its status is what counts.
+                    // Only the status is checked.
                 }
                 default -> throw new AssertionError(method);
             }
@@ -220,17 +220,17 @@ public class PostFuzzTest {
                 TestConfig.of(MEMBER, ClusterId.parse("cdf818194e3a8c32"))
                         .maxMessageBytes(LIMIT)
                         .build(),
-                Stubs.of(RaftCallback.class, (method, given) -> switch (method) {
+                Stubs.of(RaftCallback.class, (method, args) -> switch (method) {
                     case "process" -> {
-                        PROCESSED.add(((Envelope) given[0]).message());
+                        PROCESSED.add(((Envelope) args[0]).message());
                         yield RaftCallback.ACCEPTED;
                     }
-                    case "isIdRemoved" -> given[0].equals(REMOVED);
+                    case "isIdRemoved" -> args[0].equals(REMOVED);
                     default -> throw new AssertionError(method);
                 }),
                 Stubs.of(
                         Scheduler.class,
-                        (method, given) -> method.equals("nanoTime") ? (Object) 0L : (Scheduler.Cancellable) () -> {}),
+                        (method, args) -> method.equals("nanoTime") ? (Object) 0L : (Scheduler.Cancellable) () -> {}),
                 Runnable::run,
                 new Random(1),
                 List.of(),
@@ -238,8 +238,8 @@ public class PostFuzzTest {
     }
 
     private static PeerRegistry registry() {
-        return Stubs.of(PeerRegistry.class, (method, given) -> switch (method) {
-            case "find" -> Optional.of(KNOWN).filter(peer -> peer.id().equals(given[0]));
+        return Stubs.of(PeerRegistry.class, (method, args) -> switch (method) {
+            case "find" -> Optional.of(KNOWN).filter(peer -> peer.id().equals(args[0]));
             case "isRunning" -> true;
             case "introduced" -> true;
             case "receiveEpoch" -> 0;
@@ -248,26 +248,28 @@ public class PostFuzzTest {
         });
     }
 
-    /** What {@link Exchanges} finds beneath a servlet's request: a connection that stays, and writes that succeed at once. */
+    /**
+     * Stubs the Jetty channel that {@link Exchanges} uses: the connection stays open, and writes succeed immediately.
+     */
     private static ServletChannel channel() {
-        EndPoint endPoint = Stubs.of(EndPoint.class, (method, given) -> {
-            throw new AssertionError("the connection is to stay: " + method);
+        EndPoint endPoint = Stubs.of(EndPoint.class, (method, args) -> {
+            throw new AssertionError("unexpected call on the endpoint: " + method);
         });
-        Connection connection = Stubs.of(Connection.class, (method, given) -> endPoint);
-        ConnectionMetaData metaData = Stubs.of(ConnectionMetaData.class, (method, given) -> switch (method) {
+        Connection connection = Stubs.of(Connection.class, (method, args) -> endPoint);
+        ConnectionMetaData metaData = Stubs.of(ConnectionMetaData.class, (method, args) -> switch (method) {
             case "getConnection" -> connection;
             case "getHttpVersion" -> HttpVersion.HTTP_1_1;
             case "getHttpConfiguration" -> new HttpConfiguration();
             default -> null;
         });
-        Request request = Stubs.of(Request.class, (method, given) -> switch (method) {
+        Request request = Stubs.of(Request.class, (method, args) -> switch (method) {
             case "getConnectionMetaData" -> metaData;
             case "getHttpURI" -> HttpURI.from("/raft");
             default -> null;
         });
-        Response response = Stubs.of(Response.class, (method, given) -> {
+        Response response = Stubs.of(Response.class, (method, args) -> {
             if (method.equals("write")) {
-                ((Callback) given[2]).succeeded();
+                ((Callback) args[2]).succeeded();
             }
             return null;
         });

@@ -43,7 +43,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Streams of etcd's dialect that the peer asks for, and we write. */
+/** Tests outbound streams in etcd's dialect. */
 class PullStreamTest {
     private ReceivingMember member = member(builder -> builder.serverVersion(new ServerVersion(3, 4, 23)));
 
@@ -97,7 +97,7 @@ class PullStreamTest {
                 .setTerm(1);
     }
 
-    /** The bytes of the message stream. */
+    /** Encodes messages for the message stream. */
     private static byte[] frames(List<Message> messages) {
         FrameBuffer buffer = new FrameBuffer();
         messages.forEach(each -> new MessageEncoder().encode(each, buffer));
@@ -114,7 +114,7 @@ class PullStreamTest {
         return frames(List.of(messages));
     }
 
-    /** etcd 3.4.23 was seen to respond with these and {@code Date}. */
+    /** etcd 3.4.23 responds with these headers and {@code Date}. */
     @ParameterizedTest
     @EnumSource
     void shouldRespondAtOnceAndAsEtcdDoesWhenNothingIsToBeSent(StreamType type) throws Exception {
@@ -168,7 +168,7 @@ class PullStreamTest {
         List<Message> golden = GoldenStream.all()
                 .filter(each -> each.name().endsWith("/message-all-types"))
                 .flatMap(each -> each.messages().stream())
-                // The others have another lane, or one class on this one that urgent messages overtake.
+                // Exclude types that use another lane or that urgent messages can overtake.
                 .filter(each -> each.getType() != MessageType.MsgApp
                         && each.getType() != MessageType.MsgSnap
                         && each.getType() != MessageType.MsgProp)
@@ -243,7 +243,7 @@ class PullStreamTest {
                 assertThat(reader.readBytes(1)).as("entries only").containsExactly(1);
             }
             await().until(() -> {
-                // Only a write shows that nobody reads the stream any more.
+                // Only a write detects that the reader has disconnected.
                 send(app(9, 8));
                 return !status(Lane.MSGAPP).attached();
             });
@@ -257,7 +257,7 @@ class PullStreamTest {
                 .pullStreams(Duration.ofMillis(600), Duration.ofMillis(100)));
         try (ScriptedPeer reader = ScriptedPeer.onPull(member, StreamType.MSGAPP)) {
             awaitAttached(StreamType.MSGAPP);
-            // More than the sockets' buffers and the queue hold.
+            // Overflow the socket buffers and the queue.
             long index = 0;
             for (; index < 1_000; index++) {
                 send(app(index, 256 << 10));
@@ -270,7 +270,7 @@ class PullStreamTest {
             assertThat(reader.isCut()).isTrue();
 
             await().until(() -> member.connections() == 0);
-            // What came after the cut was to be posted.
+            // Messages sent after the abort fall back to the pipeline.
             long sent = index;
             await().untilAsserted(() ->
                     assertThat(total(status(Lane.MSGAPP)) + pipelineTotal()).isEqualTo(sent));
@@ -282,7 +282,7 @@ class PullStreamTest {
                 + lane.dropped().values().stream().mapToLong(Long::longValue).sum();
     }
 
-    /** What came after the cut. */
+    /** Returns the number of messages that fell back to the pipeline. */
     private long pipelineTotal() {
         LaneStatus pipeline = status(Lane.PIPELINE);
         return pipeline.sent()

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Push streams without failures: opened, read and ended. */
+/** Tests opening, reading and ending push streams. */
 class PushStreamTest {
     private ReceivingMember member;
 
@@ -117,7 +117,7 @@ class PushStreamTest {
             peer.sendChunk(new Frames(StreamType.MESSAGE).linkHeartbeats(1));
             peer.endBody();
             peer.readToEndOfResponse();
-            // What would close the stream, were it still one.
+            // Opening a new stream would close the old connection if it still carried a stream.
             ScriptedPeer.onStream(member, StreamType.MESSAGE).close();
 
             peer.send(new Request("GET", Protocol.PROBING_PATH).bytes());
@@ -169,17 +169,17 @@ class PushStreamTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void shouldDeliverAnUnknownTypeOnlyWhenRaftAsksForIt(boolean asks) throws Exception {
+    void shouldDeliverAnUnknownTypeOnlyWhenRaftAsksForIt(boolean enabled) throws Exception {
         member.close();
-        member = ReceivingMember.acceptingUnknownTypes(asks);
+        member = ReceivingMember.acceptingUnknownTypes(enabled);
         Frames frames = new Frames(StreamType.MESSAGE);
         try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
             peer.sendChunk(frames.of(Frames.ofUnknownType(), frames.message(2)));
             await().until(() -> member.processed.contains(frames.message(2)));
         }
 
-        assertThat(member.processed.contains(Frames.ofUnknownType())).isEqualTo(asks);
-        assertThat(member.dropped(Lane.MESSAGE)).isEqualTo(asks ? Map.of() : Map.of(DropReason.UNKNOWN_TYPE, 1L));
+        assertThat(member.processed.contains(Frames.ofUnknownType())).isEqualTo(enabled);
+        assertThat(member.dropped(Lane.MESSAGE)).isEqualTo(enabled ? Map.of() : Map.of(DropReason.UNKNOWN_TYPE, 1L));
     }
 
     @Test

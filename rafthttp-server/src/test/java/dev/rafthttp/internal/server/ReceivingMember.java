@@ -47,19 +47,20 @@ import java.util.stream.Collectors;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.jspecify.annotations.Nullable;
 
-/** The inbound half of member 1 of cluster cafe on a free port, with peer 2, and a Raft node that notes what it is given. */
+/**
+ * The server side of member 1 in cluster cafe, with peer 2 and a recording Raft callback. Listens on an ephemeral port.
+ */
 final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable {
     static final MemberId ID = new MemberId(1);
     static final MemberId PEER = new MemberId(2);
 
     final Queue<Message> processed = new ConcurrentLinkedQueue<>();
 
-    /** Which member brought each of them. */
+    /** The sender of each processed message. */
     final Queue<MemberId> senders = new ConcurrentLinkedQueue<>();
 
     final Queue<Lane> corrupted = new ConcurrentLinkedQueue<>();
     final Queue<String> snapshotOutcomes = new ConcurrentLinkedQueue<>();
-    /** How many exchanges an error has ended. */
     final Map<MemberId, String> introduced = new ConcurrentHashMap<>();
 
     final Map<MemberId, Peer> peers = new ConcurrentHashMap<>();
@@ -68,15 +69,15 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
     final MemoryBudget received;
     volatile boolean running = true;
 
-    /** Whether a member that introduces itself becomes a remote. */
+    /** Whether unknown senders are accepted as remotes. */
     volatile boolean joining;
 
-    /** Thrown while the headers of a request are looked at; null: nothing. */
+    /** If not null, supplies an error to throw during header validation. */
     volatile @Nullable Supplier<Error> failure;
 
     volatile Raft raft = message -> {};
 
-    /** To be set before a snapshot is posted. */
+    /** Must be set before a snapshot is posted. */
     volatile @Nullable SnapshotReceiver snapshots;
 
     private final TransportRuntime runtime;
@@ -85,13 +86,13 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
     private final PeerEnvironment environment;
     private final RaftHttpServer server;
 
-    /** What the node does with a message before it is noted. */
+    /** A hook that runs before a message is recorded. */
     @FunctionalInterface
     interface Raft {
         void take(Message message) throws Exception;
     }
 
-    /** Notes what tests ask for. */
+    /** Records corrupt streams and snapshot outcomes. */
     private final class Metrics implements TransportListener {
         @Override
         public PeerListener forPeer(MemberId peer) {
@@ -119,11 +120,11 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
         this(ID, PEER, Dialect.PUSH, StreamCoupler.NONE, configured);
     }
 
-    /** One whose peers speak that dialect, which are then watched as a transport watches its own. */
+    /** Creates a member whose peers use the given dialect. */
     ReceivingMember(
             MemberId id, MemberId peer, Dialect dialect, StreamCoupler coupler, UnaryOperator<TestConfig> configured) {
         this.dialect = dialect;
-        // No stream may end because a test got no processor for a second.
+        // A long timeout keeps streams open on a busy machine.
         TransportConfig config = configured
                 .apply(TestConfig.of(id, new ClusterId(0xcafe)).streamTimeout(Duration.ofMinutes(1)))
                 .build();
@@ -172,7 +173,7 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
         return server.connections();
     }
 
-    /** The connections that were closed, and the requests that had to wait, because of limits. */
+    /** Returns the number of closed connections and delayed requests, by reason. */
     Map<String, Long> rejectedConnections() {
         return server.rejectedConnections();
     }
@@ -185,7 +186,7 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
         return (QueuedThreadPool) runtime.threads();
     }
 
-    /** Adds a peer to which nothing is sent. */
+    /** Adds a peer with an unreachable URL. */
     Peer addPeer(MemberId id) {
         Peer peer = new Peer(
                 environment,
@@ -193,14 +194,14 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
                 List.of(URI.create("http://127.0.0.1:1")),
                 dialect,
                 false,
-                // Nothing is posted here, and each post is told so: none stays without an account.
-                (base, message, outcome) -> outcome.failed(new IOException("nothing listens there")));
+                // Fail every post, so that all messages are accounted for.
+                (base, message, outcome) -> outcome.failed(new IOException("connection refused")));
         peers.put(id, peer);
         peer.start();
         return peer;
     }
 
-    /** What was dropped of what came from peer 2, by reason. */
+    /** Returns the drop counts for peer 2, by reason. */
     Map<DropReason, Long> dropped(Lane lane) {
         return peers.get(PEER).status().lanes().get(lane).dropped();
     }
@@ -216,7 +217,7 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
 
     @Override
     public List<Peer> all() {
-        failIfAsked();
+        throwInjectedError();
         return List.copyOf(peers.values());
     }
 
@@ -241,7 +242,7 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
 
     @Override
     public boolean isRunning() {
-        failIfAsked();
+        throwInjectedError();
         return running;
     }
 
@@ -250,10 +251,10 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
         return instance;
     }
 
-    private void failIfAsked() {
-        Supplier<Error> asked = failure;
-        if (asked != null) {
-            throw asked.get();
+    private void throwInjectedError() {
+        Supplier<Error> injected = failure;
+        if (injected != null) {
+            throw injected.get();
         }
     }
 

@@ -20,7 +20,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Without TLS, another client takes a lane of a member while that restarts. */
+/** Tests recovery when, without TLS, another client occupies a member's lane while the member restarts. */
 class RestartedMemberTest {
     private static JettyRaftTransport started(MemberId id, RecordingCallback raft, int port) {
         JettyRaftTransport transport = JettyRaftTransport.builder(id, new ClusterId(0xcafe))
@@ -48,7 +48,7 @@ class RestartedMemberTest {
             try (JettyRaftTransport two = started(ReceivingMember.PEER, new RecordingCallback(), url.getPort())) {
                 two.addPeer(ReceivingMember.ID, one.urls());
 
-                await().until(() -> isRefused(other, alive));
+                await().until(() -> isClosed(other, alive));
                 await().until(() ->
                         two.status().peers().get(0).lanes().get(Lane.MESSAGE).attached());
                 try (ScriptedPeer again = new ScriptedPeer(one.urls().get(0))) {
@@ -61,7 +61,7 @@ class RestartedMemberTest {
         }
     }
 
-    private static boolean isRefused(ScriptedPeer peer, byte[] frame) throws IOException {
+    private static boolean isClosed(ScriptedPeer peer, byte[] frame) throws IOException {
         try {
             peer.sendChunk(frame);
             return false;

@@ -19,10 +19,9 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** A member's end of one connection, over a bare socket: writes the bytes it is told to, and reads what comes. */
+/** A raw-socket HTTP client that lets tests control every byte that a peer sends. */
 final class ScriptedPeer implements AutoCloseable {
-    /** How long to wait for something that should arrive. */
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     private final Socket socket;
     private final InputStream in;
@@ -32,19 +31,19 @@ final class ScriptedPeer implements AutoCloseable {
         this(new Socket(), url);
     }
 
-    /** @param socket not connected yet */
+    /** @param socket an unconnected socket */
     ScriptedPeer(Socket socket, URI url) throws IOException {
         this.socket = socket;
-        socket.setSoTimeout((int) PATIENCE.toMillis());
+        socket.setSoTimeout((int) TIMEOUT.toMillis());
         socket.setTcpNoDelay(true);
         socket.connect(new InetSocketAddress(url.getHost(), url.getPort()));
         in = new BufferedInputStream(socket.getInputStream());
     }
 
-    /** The status and headers of a response. Header names in lower case. */
+    /** The status and headers of a response, with lowercase header names. */
     record ResponseHeaders(int status, Map<String, String> fields) {}
 
-    /** A response that is not a stream. */
+    /** A non-streaming response. */
     record Response(ResponseHeaders headers, String body) {
         int status() {
             return headers.status;
@@ -55,7 +54,7 @@ final class ScriptedPeer implements AutoCloseable {
         }
     }
 
-    /** The headers of a request of peer 2 to member 1, to be changed where a test wants it wrong. */
+    /** A builder for the headers of a request from peer 2 to member 1. The defaults are valid. */
     static final class Request {
         private final String line;
         private final Map<String, String> headers = new TreeMap<>();
@@ -82,7 +81,7 @@ final class ScriptedPeer implements AutoCloseable {
                     .with("Content-Type", Protocol.OCTETS);
         }
 
-        /** A batch of the message stream "one". */
+        /** Returns a batch request for the message stream with ID "one". */
         static Request batch(long offset, int contentLength) {
             return new Request("POST", Protocol.batchPath(StreamType.MESSAGE))
                     .with(Protocol.RAFT_TO, ReceivingMember.ID.toString())
@@ -95,7 +94,7 @@ final class ScriptedPeer implements AutoCloseable {
             return batch(0, 0).with(Protocol.POSITION, "first");
         }
 
-        /** Asks member 1 for its messages to peer 2, as etcd does. */
+        /** Returns an etcd-style request for member 1's messages to peer 2. */
         static Request pull(StreamType type) {
             return pull(Protocol.pullPath(type, ReceivingMember.PEER));
         }
@@ -128,7 +127,7 @@ final class ScriptedPeer implements AutoCloseable {
         }
     }
 
-    /** Opens a stream and sees it accepted. */
+    /** Opens a push stream and asserts that it is accepted. */
     static ScriptedPeer onStream(ReceivingMember member, StreamType type) throws IOException {
         ScriptedPeer peer = new ScriptedPeer(member.url());
         peer.send(Request.stream(type).bytes());
@@ -137,7 +136,7 @@ final class ScriptedPeer implements AutoCloseable {
         return peer;
     }
 
-    /** Asks for a stream, and sees that it gets it. */
+    /** Opens a pull stream and asserts that it is accepted. */
     static ScriptedPeer onPull(ReceivingMember member, StreamType type) throws IOException {
         ScriptedPeer peer = new ScriptedPeer(member.url());
         peer.send(Request.pull(type).bytes());
@@ -198,14 +197,14 @@ final class ScriptedPeer implements AutoCloseable {
         return in.available() > 0;
     }
 
-    /** Reads until the connection ends, and throws away what comes. */
+    /** Discards input until the connection closes. */
     void readToEndOfConnection() throws IOException {
         try {
             while (in.read() >= 0) {
-                // A careless peer does this.
+                // Discard.
             }
         } catch (SocketException reset) {
-            // An end too: something was sent after the other side had closed.
+            // A reset also counts as a close. It occurs if data was sent after the server closed.
             return;
         }
     }
@@ -217,12 +216,12 @@ final class ScriptedPeer implements AutoCloseable {
         return new Response(headers, new String(body, StandardCharsets.US_ASCII));
     }
 
-    /** The next acknowledgement of a stream's response; throws if the response has ended. */
+    /** Reads the next acknowledgement. Throws if the response has ended. */
     long readAck() throws IOException {
         return ByteBuffer.wrap(readBytes(Long.BYTES)).getLong();
     }
 
-    /** The next bytes of a stream's response, without its chunk headers; throws if the response ends before. */
+    /** Reads bytes from a chunked response. Throws if the response ends first. */
     byte[] readBytes(int count) throws IOException {
         byte[] bytes = new byte[count];
         for (int at = 0; at < count; ) {
@@ -236,12 +235,12 @@ final class ScriptedPeer implements AutoCloseable {
         return bytes;
     }
 
-    /** Reads acknowledgements up to one of this many messages. */
+    /** Reads acknowledgements until one reports the given message count. */
     void readAcksUpTo(long delivered) throws IOException {
         long last;
         long start = System.nanoTime();
         do {
-            expectPatience(start, "no acknowledgement of " + delivered);
+            checkTimeout(start, "no acknowledgement of " + delivered);
             last = readAck();
         } while (last < delivered);
         if (last > delivered) {
@@ -249,9 +248,9 @@ final class ScriptedPeer implements AutoCloseable {
         }
     }
 
-    /** Reads the next chunk of a response; false if it was the last. */
+    /** Reads the next chunk, and returns false if it was the last. */
     private boolean readChunk() throws IOException {
-        // A chunk's closing line break may come with the next chunk only.
+        // A chunk's trailing CRLF may not arrive until the next chunk.
         String line = readLine();
         int length = Integer.parseInt(line.isEmpty() ? readLine() : line, 16);
         byte[] bytes = in.readNBytes(length);
@@ -262,7 +261,7 @@ final class ScriptedPeer implements AutoCloseable {
         return length > 0;
     }
 
-    /** Reads a stream's response to its proper end; the last acknowledgement in it. */
+    /** Reads a stream response to its normal end, and returns the last acknowledgement. */
     long readToEndOfResponse() throws IOException {
         ByteArrayOutputStream acks = new ByteArrayOutputStream();
         do {
@@ -271,12 +270,12 @@ final class ScriptedPeer implements AutoCloseable {
         return ByteBuffer.wrap(acks.toByteArray()).getLong(acks.size() - Long.BYTES);
     }
 
-    /** Reads until the connection ends; whether it was cut within a response rather than ended by it. */
+    /** Reads until the response ends, and returns whether the connection was aborted before the last chunk. */
     boolean isCut() throws IOException {
         long start = System.nanoTime();
         try {
             while (readChunk()) {
-                expectPatience(start, "the connection goes on");
+                checkTimeout(start, "connection still open");
             }
             return false;
         } catch (EOFException | SocketException cut) {
@@ -284,9 +283,9 @@ final class ScriptedPeer implements AutoCloseable {
         }
     }
 
-    private static void expectPatience(long startNanos, String what) {
-        if (System.nanoTime() - startNanos > PATIENCE.toNanos()) {
-            throw new AssertionError(what + " after " + PATIENCE);
+    private static void checkTimeout(long startNanos, String what) {
+        if (System.nanoTime() - startNanos > TIMEOUT.toNanos()) {
+            throw new AssertionError(what + " after " + TIMEOUT);
         }
     }
 

@@ -22,13 +22,13 @@ import java.util.Collections;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ArgumentsSource;
 
-/** Gives anything to what reads the body of {@code POST /raft/snapshot}. */
+/** Fuzzes the parser for {@code POST /raft/snapshot} bodies. */
 public class SnapshotBodyFuzzTest {
     private static final int ALLOCATED_PER_BYTE = 1_000;
     private static final int LIMIT = 4 << 10;
     private static final long BUDGET = 128 << 10;
 
-    /** Jazzer's entry. */
+    /** Jazzer entry point. */
     public static void fuzzerTestOneInput(byte[] input) {
         Cost.check(input, ALLOCATED_PER_BYTE, SnapshotBodyFuzzTest::check);
     }

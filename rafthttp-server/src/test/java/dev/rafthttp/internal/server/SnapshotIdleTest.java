@@ -24,7 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which connections may be silent, in a server that closes idle connections after 500 ms. */
+/** Tests snapshot posts against a server with an idle timeout of 500 ms. */
 class SnapshotIdleTest {
     private static final int IDLE_MILLIS = 500;
     private static final byte[] BODY = body(MESSAGE, new byte[100_000]);

@@ -12,7 +12,7 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 
-/** Requests of {@code POST /raft/snapshot}, and the one that etcd was captured making. */
+/** Builds {@code POST /raft/snapshot} requests. */
 final class SnapshotPosts {
     static final Message MESSAGE = snapshot(42).build();
 
@@ -24,7 +24,7 @@ final class SnapshotPosts {
                         .setMetadata(SnapshotMetadata.newBuilder().setTerm(6).setIndex(index)));
     }
 
-    /** The body: a message, and the snapshot data after it. */
+    /** Encodes a body: the length-prefixed message, followed by the snapshot data. */
     static byte[] body(Message message, byte[] snapshotData) {
         byte[] bytes = message.toByteArray();
         return ByteBuffer.allocate(Long.BYTES + bytes.length + snapshotData.length)
@@ -34,19 +34,18 @@ final class SnapshotPosts {
                 .array();
     }
 
-    /** The headers of one with a length. */
     static Request withLength(long length) {
         return new Request("POST", Protocol.SNAPSHOT_PATH)
                 .with("Content-Type", Protocol.OCTETS)
                 .with("Content-Length", Long.toString(length));
     }
 
-    /** The headers of a chunked one, as etcd sends it. */
+    /** Returns the headers of a chunked request, as etcd sends them. */
     static Request chunked() {
         return withLength(0).without("Content-Length").with("Transfer-Encoding", "chunked");
     }
 
-    /** etcd's body. */
+    /** Returns a body captured from etcd. */
     static byte[] golden() {
         return resource("raft-snapshot.bin");
     }

@@ -52,10 +52,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * {@code POST /raft/snapshot}: which snapshots are stored, how others are refused, and that an incomplete one is never
- * stored.
- */
+/** Tests validation and storage of {@code POST /raft/snapshot}, including incomplete bodies. */
 class SnapshotServletTest {
     private static final int LIMIT = 1 << 20;
     private static final byte[] SNAPSHOT_DATA = snapshotData();
@@ -93,7 +90,7 @@ class SnapshotServletTest {
         }
     }
 
-    private void expectNothingTaken() throws IOException {
+    private void assertNothingAccepted() throws IOException {
         assertThat(stored()).isEmpty();
         assertThat(member.processed).isEmpty();
     }
@@ -238,7 +235,7 @@ class SnapshotServletTest {
                         body(snapshot(42).setFrom(9).build(), SNAPSHOT_DATA),
                         404,
                         "invalid from"),
-                refusal("from nobody", body(snapshot(42).clearFrom().build(), SNAPSHOT_DATA), 404, "invalid from"),
+                refusal("from ID 0", body(snapshot(42).clearFrom().build(), SNAPSHOT_DATA), 404, "invalid from"),
                 refusal("sender without an ID", post().with(Protocol.SERVER_FROM, "b!"), 404, "invalid from"),
                 refusal("unknown sender", post().with(Protocol.SERVER_FROM, "77"), 404, "error sender not found"),
                 refusal("nothing", new byte[0], 400, "failed to decode raft message (EOF)"),
@@ -292,7 +289,7 @@ class SnapshotServletTest {
                         500,
                         "failed to save KV snapshot (disk full)"),
                 refusal(
-                        "removed, says the member behind a relay",
+                        "next hop reports removal",
                         post(),
                         receiving((message, snapshotData) -> {
                             throw new RemovedMemberException(ReceivingMember.PEER, "removed");
@@ -300,7 +297,7 @@ class SnapshotServletTest {
                         403,
                         "cannot process message from removed member"),
                 refusal(
-                        "another cluster, says the member behind a relay",
+                        "next hop reports cluster mismatch",
                         post(),
                         receiving((message, snapshotData) -> {
                             throw new ClusterMismatchException("another");
@@ -308,7 +305,7 @@ class SnapshotServletTest {
                         412,
                         "cluster ID mismatch"),
                 refusal(
-                        "another version, says the member behind a relay",
+                        "next hop reports incompatible version",
                         post(),
                         receiving((message, snapshotData) -> {
                             throw new IncompatibleVersionException("old");
@@ -361,7 +358,7 @@ class SnapshotServletTest {
 
         assertThat(member.dropped(Lane.PIPELINE)).containsExactly(Map.entry(DropReason.TO_MISMATCH, 1L));
         assertThat(member.snapshotOutcomes).isEmpty();
-        expectNothingTaken();
+        assertNothingAccepted();
     }
 
     @Test
@@ -377,8 +374,8 @@ class SnapshotServletTest {
         Files.createDirectory(folder);
     }
 
-    /** A receipt begins when the message is there, and is counted when it has ended. */
-    private void expectNothingTakenOf(int sent) throws IOException {
+    /** A failed snapshot is counted only if its message was received completely. */
+    private void assertTruncatedSnapshotDiscarded(int sent) throws IOException {
         await().until(() -> member.connections() == 0);
         if (sent >= HEADER_BYTES) {
             await().untilAsserted(() -> assertThat(member.snapshotOutcomes)
@@ -386,7 +383,7 @@ class SnapshotServletTest {
                     .asString()
                     .startsWith("failed "));
         }
-        expectNothingTaken();
+        assertNothingAccepted();
     }
 
     static Stream<Integer> truncations() {
@@ -411,7 +408,7 @@ class SnapshotServletTest {
             peer.send(Arrays.copyOf(BODY, sent));
             await().until(() -> member.connections() == 1);
         }
-        expectNothingTakenOf(sent);
+        assertTruncatedSnapshotDiscarded(sent);
     }
 
     @ParameterizedTest
@@ -424,10 +421,10 @@ class SnapshotServletTest {
             }
             await().until(() -> member.connections() == 1);
         }
-        expectNothingTakenOf(sent);
+        assertTruncatedSnapshotDiscarded(sent);
     }
 
-    /** Within a chunk's data, within its length, and where the last chunk should be. */
+    /** Truncates the body within chunk data, within a chunk length, and at the last chunk. */
     @ParameterizedTest
     @ValueSource(strings = {"ff\r\nabc", "f", "5\r\nabcde", "5\r\nabcde\r\n0"})
     void shouldTakeNothingWhenTheConnectionIsLostWithinAChunk(String end) throws Exception {
@@ -437,7 +434,7 @@ class SnapshotServletTest {
             peer.send(end);
             await().until(() -> member.connections() == 1);
         }
-        expectNothingTakenOf(BODY.length);
+        assertTruncatedSnapshotDiscarded(BODY.length);
     }
 
     @Test
@@ -449,7 +446,7 @@ class SnapshotServletTest {
 
             assertThat(peer.readResponse().status()).isEqualTo(500);
         }
-        expectNothingTaken();
+        assertNothingAccepted();
     }
 
     @Test
@@ -460,7 +457,7 @@ class SnapshotServletTest {
 
         assertThat(response.status()).isEqualTo(500);
         assertThat(response.body()).startsWith("failed to save KV snapshot (").contains("the disk and the quota allow");
-        expectNothingTaken();
+        assertNothingAccepted();
     }
 
     @Test
@@ -515,7 +512,7 @@ class SnapshotServletTest {
         await().until(() -> ScriptedPeer.exchange(member, post(), BODY).status() == 204);
     }
 
-    /** The announced lengths add up to far more than the JVM of the tests has. */
+    /** The declared lengths far exceed the test JVM's heap. */
     @Test
     void shouldTakeMemoryForWhatArrivedOnlyWhenAMessageAnnouncesMuch() throws Exception {
         member.close();

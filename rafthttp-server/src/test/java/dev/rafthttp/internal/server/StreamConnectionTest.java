@@ -10,7 +10,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Which of closing, releasing and completing takes effect, and in which order. */
+/** Tests the ordering of close, release and complete. */
 class StreamConnectionTest {
     private static final Throwable CAUSE = new PeerUnreachableException("no byte");
 

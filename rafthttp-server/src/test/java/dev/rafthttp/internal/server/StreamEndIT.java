@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Push streams that are ended by this side, and what their senders see of it. */
+/** Tests the conditions under which the receiver closes a push stream. */
 class StreamEndIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(1);
     private static final UnaryOperator<TestConfig> QUICK = builder -> builder.streamTimeout(TIMEOUT)
@@ -37,7 +37,7 @@ class StreamEndIT {
         member = new ReceivingMember(configured);
     }
 
-    private void holdUpMessage(long index) {
+    private void blockMessage(long index) {
         member.backpressure.holdWhen(message -> message.getIndex() == index);
     }
 
@@ -67,7 +67,7 @@ class StreamEndIT {
 
     @Test
     void shouldCutTheOlderStreamAtOnceWhenRaftHoldsItUp() throws Exception {
-        holdUpMessage(1);
+        blockMessage(1);
         Frames frames = new Frames(StreamType.MESSAGE);
         try (ScriptedPeer older = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
             older.sendChunk(frames.of(frames.message(1), frames.message(2)));
@@ -80,14 +80,14 @@ class StreamEndIT {
                 newer.readAcksUpTo(1);
             }
         }
-        // Message 2 came on the older stream after that was replaced: it is in doubt, and not delivered.
+        // Message 2 was still pending when its stream was replaced, so it is in doubt and not delivered.
         assertThat(member.processed).containsExactly(frames.message(1), frames.message(3));
     }
 
     @Test
     void shouldEndTheRequestsOfClosedStreamsThatWaitedForRaft() throws Exception {
         restart(builder -> QUICK.apply(builder).streamTimeout(Duration.ofMinutes(1)));
-        holdUpMessage(1);
+        blockMessage(1);
         Frames frames = new Frames(StreamType.MESSAGE);
         try (ScriptedPeer first = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
             first.sendChunk(frames.of(frames.message(1)));
@@ -126,7 +126,7 @@ class StreamEndIT {
     @Test
     void shouldCutAStreamWhenItsLinkHeartbeatsComeWithoutEnd() throws Exception {
         try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MSGAPP)) {
-            // More than 10,000 in each second that it may take to read them.
+            // Enough to exceed the limit of 10,000 per second even if reading is slow.
             peer.sendChunk(new Frames(StreamType.MSGAPP).linkHeartbeats(100_000));
             assertThat(peer.isCut()).isTrue();
         }
@@ -141,7 +141,7 @@ class StreamEndIT {
             while (System.nanoTime() < end) {
                 peer.sendChunk(frames.linkHeartbeats(1));
                 assertThat(peer.readAck()).isZero();
-                // More than 10,000 in a second would end the stream.
+                // Stay below the limit of 10,000 link heartbeats per second.
                 Thread.sleep(1);
             }
             peer.sendChunk(frames.of(frames.message(1)));
@@ -152,7 +152,7 @@ class StreamEndIT {
     @Test
     void shouldKeepAStreamForLongerThanTheTimeoutWhenRaftHoldsItUp() throws Exception {
         restart(QUICK);
-        holdUpMessage(1);
+        blockMessage(1);
         Frames frames = new Frames(StreamType.MSGAPP);
         try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MSGAPP)) {
             peer.sendChunk(frames.of(frames.message(1)));
@@ -250,7 +250,7 @@ class StreamEndIT {
 
     @Test
     void shouldCutTheStreamOfARemovedPeerAtOnceWhenRaftHoldsItUp() throws Exception {
-        holdUpMessage(1);
+        blockMessage(1);
         Frames frames = new Frames(StreamType.MESSAGE);
         try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
             peer.sendChunk(frames.of(frames.message(1), frames.message(2)));

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Every refusal of a stream: its status, its words and when it comes. */
+/** Tests the status, body and precedence of every stream rejection. */
 class StreamRefusalTest {
     private static final String PATH = Protocol.PUSH_MESSAGE_PATH;
     private static final byte[] NO_BODY = {};
@@ -228,8 +228,8 @@ class StreamRefusalTest {
     @ParameterizedTest
     @ValueSource(strings = {"2", "02", "0000000000000002", "2?x=1"})
     void shouldAcceptEveryFormOfAnIdThatEtcdReads(String id) throws Exception {
-        try (ReceivingMember amongEtcd = etcdMember();
-                ScriptedPeer peer = new ScriptedPeer(amongEtcd.url())) {
+        try (ReceivingMember etcdMember = etcdMember();
+                ScriptedPeer peer = new ScriptedPeer(etcdMember.url())) {
             peer.send(Request.pull(Protocol.PULL_MSGAPP_PATH + "/" + id).bytes());
 
             assertThat(peer.readHeaders().status()).isEqualTo(200);
@@ -238,8 +238,8 @@ class StreamRefusalTest {
 
     @Test
     void shouldRefuseAPushedStreamWhenThePeerIsOfEtcdsDialect() throws Exception {
-        try (ReceivingMember amongEtcd = etcdMember()) {
-            Response response = ScriptedPeer.exchange(amongEtcd, push(), NO_BODY);
+        try (ReceivingMember etcdMember = etcdMember()) {
+            Response response = ScriptedPeer.exchange(etcdMember, push(), NO_BODY);
 
             assertThat(response.status()).isEqualTo(412);
             assertThat(response.body()).isEqualTo("dialect mismatch\n");

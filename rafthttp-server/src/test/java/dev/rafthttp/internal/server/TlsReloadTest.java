@@ -35,7 +35,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which certificate dialling peers get after the files of peer TLS have changed. */
+/** Tests incoming connections after the TLS files change. */
 class TlsReloadTest {
     private final ManualRepeats repeats = new ManualRepeats();
     private final ReceivingMember member = new ReceivingMember();
@@ -81,7 +81,7 @@ class TlsReloadTest {
         handshakes.close();
     }
 
-    /** One connection of a peer that dials. */
+    /** A TLS client connection. */
     private final class Connection implements AutoCloseable {
         private final SSLSocket socket;
         private final BufferedReader in;
@@ -95,18 +95,18 @@ class TlsReloadTest {
             in = new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII));
         }
 
-        /** In TLS 1.3 only the response shows that the server has taken the certificate. */
+        /** Returns the status line of a probe. In TLS 1.3, only a response proves that the certificate was accepted. */
         String probe() throws IOException {
             String request = "GET " + Protocol.PROBING_PATH + " HTTP/1.1\r\nHost: any\r\n\r\n";
             socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
             String status = in.readLine();
             for (String line = in.readLine(); line != null && !line.startsWith("{"); line = in.readLine()) {
-                // The headers, and the empty line after them.
+                // Skip the headers.
             }
             return String.valueOf(status);
         }
 
-        X509Certificate shown() throws IOException {
+        X509Certificate serverCertificate() throws IOException {
             return (X509Certificate) socket.getSession().getPeerCertificates()[0];
         }
 
@@ -129,7 +129,7 @@ class TlsReloadTest {
                 StandardCopyOption.REPLACE_EXISTING);
     }
 
-    private void pass() {
+    private void reload() {
         repeats.run();
     }
 
@@ -138,14 +138,14 @@ class TlsReloadTest {
         X509Certificate first = in(files);
         try (Connection old = new Connection(peer)) {
             assertThat(old.probe()).isEqualTo("HTTP/1.1 200 OK");
-            assertThat(old.shown()).isEqualTo(first);
+            assertThat(old.serverCertificate()).isEqualTo(first);
 
             ca.mutual(folder, "member", "127.0.0.1");
-            pass();
+            reload();
 
             try (Connection fresh = new Connection(peer)) {
                 assertThat(fresh.probe()).isEqualTo("HTTP/1.1 200 OK");
-                assertThat(fresh.shown()).isEqualTo(in(files)).isNotEqualTo(first);
+                assertThat(fresh.serverCertificate()).isEqualTo(in(files)).isNotEqualTo(first);
             }
             assertThat(old.probe()).isEqualTo("HTTP/1.1 200 OK");
         }
@@ -160,13 +160,13 @@ class TlsReloadTest {
         }
 
         copy(untrusted, files);
-        pass();
+        reload();
 
-        try (Connection refused = new Connection(trustsBoth)) {
-            assertThatThrownBy(refused::probe).isInstanceOf(IOException.class);
+        try (Connection rejected = new Connection(trustsBoth)) {
+            assertThatThrownBy(rejected::probe).isInstanceOf(IOException.class);
         }
-        try (Connection taken = new Connection(untrusted)) {
-            assertThat(taken.probe()).isEqualTo("HTTP/1.1 200 OK");
+        try (Connection accepted = new Connection(untrusted)) {
+            assertThat(accepted.probe()).isEqualTo("HTTP/1.1 200 OK");
         }
         await().untilAsserted(() -> assertThat(handshakes.warnings())
                 .singleElement()
@@ -178,11 +178,11 @@ class TlsReloadTest {
     void shouldShowTheOldCertificateWhenTheNewOneHasNoKeyYet() throws Exception {
         X509Certificate first = in(files);
         Files.writeString(files.certFile(), ca.issue("member", "127.0.0.1").certificatePem());
-        pass();
+        reload();
 
         try (Connection connection = new Connection(peer)) {
             assertThat(connection.probe()).isEqualTo("HTTP/1.1 200 OK");
-            assertThat(connection.shown()).isEqualTo(first);
+            assertThat(connection.serverCertificate()).isEqualTo(first);
         }
         assertThat(reloads.all()).hasSize(1);
     }

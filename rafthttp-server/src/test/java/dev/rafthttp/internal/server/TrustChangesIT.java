@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A client was member 2 when it came, and is no longer. */
+/** Tests clients that lose their authorization as member 2 while connected. */
 class TrustChangesIT {
     private static final MemberId PEER = ReceivingMember.PEER;
     private static final List<URI> NEW_URLS = List.of(URI.create("https://127.0.0.1:1"));
@@ -78,7 +78,7 @@ class TrustChangesIT {
         handshakes.close();
     }
 
-    private void make(Change change) {
+    private void apply(Change change) {
         switch (change) {
             case MOVED -> transport.updatePeer(PEER, NEW_URLS);
             case ADDED_AGAIN_AT_ANOTHER_HOST -> {
@@ -111,7 +111,7 @@ class TrustChangesIT {
         try (ScriptedPeer before = send(old, stream.with(Protocol.INSTANCE, "old"))) {
             assertThat(before.readHeaders().status()).isEqualTo(200);
 
-            make(Change.MOVED);
+            apply(Change.MOVED);
 
             assertThat(before.isCut()).isTrue();
             try (ScriptedPeer again = send(old, stream);
@@ -135,7 +135,7 @@ class TrustChangesIT {
         try (ScriptedPeer peer = send(old, Request.post(VOTE.length).with("Expect", "100-continue"))) {
             assertThat(peer.readHeaders().status()).isEqualTo(100);
 
-            make(change);
+            apply(change);
             peer.send(VOTE);
 
             assertThat(peer.readResponse().status()).isEqualTo(status);
@@ -151,7 +151,7 @@ class TrustChangesIT {
             peer.sendChunk(SnapshotPosts.body(SnapshotPosts.MESSAGE, new byte[100]));
             await().until(() -> !transport.status().peers().get(0).snapshots().isEmpty());
 
-            make(change);
+            apply(change);
             peer.endBody();
 
             assertThat(peer.readResponse().status()).isBetween(400, 499);
@@ -166,7 +166,7 @@ class TrustChangesIT {
             assertThat(peer.readResponse().status()).isEqualTo(204);
         }
 
-        make(Change.MOVED);
+        apply(Change.MOVED);
 
         for (Request request : List.of(Request.batch(0, 0), Request.firstBatch(), Request.stream(Protocol.ECHO_PATH))) {
             try (ScriptedPeer peer = send(old, request)) {
@@ -182,7 +182,7 @@ class TrustChangesIT {
                 .newContext();
     }
 
-    /** @param sessionCreated the same for a session and those that resume it; 0 if the handshake failed */
+    /** @param sessionCreated the session's creation time, which resumption preserves; 0 if the handshake failed */
     private record Outcome(long sessionCreated, boolean hasResponse) {}
 
     private Outcome probe(SSLContext as, String protocol) throws IOException {

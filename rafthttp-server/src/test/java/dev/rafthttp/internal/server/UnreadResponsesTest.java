@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A client that does not read its response blocks no thread. Each of its responses is larger than the socket's buffers. */
+/** Verifies that a client that never reads blocks no thread. Responses are padded to exceed the socket buffers. */
 class UnreadResponsesTest {
     private static final String UNREAD = "X-Unread";
     private static final int PADDING_BYTES = 1 << 20;
@@ -125,7 +125,7 @@ class UnreadResponsesTest {
                 .bytes());
         await().until(() -> unread.isDone() && unread.join().isFillInterested());
 
-        // In one write, so that the body ends before the time for the rest of a refused body is over.
+        // Use one write, so that the body ends before the drain timeout.
         client.send(Integer.toHexString(bytes) + "\r\n" + "\017".repeat(bytes) + "\r\n0\r\n\r\n");
 
         assertThatNothingIsBlocked();

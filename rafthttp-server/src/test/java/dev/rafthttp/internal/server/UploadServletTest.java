@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** How the bodies of parts are read. */
+/** Tests how the bodies of upload parts are read. */
 class UploadServletTest {
     private final Quota budget;
     private final CountedDeflate deflate = new CountedDeflate();

@@ -20,18 +20,18 @@ class ConnectionLimiterTest {
     private static final MemberId A = new MemberId(0xa);
     private static final MemberId B = new MemberId(0xb);
 
-    /** Unauthenticated clients may have 8 connections, 4 from one address. */
+    /** Allows 8 unauthenticated connections, 4 per address. */
     private static final AccessLimits LIMITS = new AccessLimits(32, 8, Duration.ofSeconds(10), 0, 0);
 
     private final AtomicLong nanos = new AtomicLong();
     private final ConnectionLimiter limiter = new ConnectionLimiter(LIMITS, nanos::get);
 
-    /** A connection from an address, without a socket. */
-    private final class Guest extends AbstractConnection {
+    /** A fake connection from the given address. */
+    private final class FakeConnection extends AbstractConnection {
         private long bytes;
 
-        Guest(String address) {
-            super(new From(address), Runnable::run);
+        FakeConnection(String address) {
+            super(new FakeEndPoint(address), Runnable::run);
             limiter.onOpened(this);
         }
 
@@ -48,10 +48,10 @@ class ConnectionLimiterTest {
         }
     }
 
-    private static final class From extends ByteArrayEndPoint {
+    private static final class FakeEndPoint extends ByteArrayEndPoint {
         private final SocketAddress address;
 
-        From(String address) {
+        FakeEndPoint(String address) {
             this.address = new InetSocketAddress(address, 1);
         }
 
@@ -61,78 +61,78 @@ class ConnectionLimiterTest {
         }
     }
 
-    private List<Guest> guests(int count, String address) {
-        List<Guest> guests = new ArrayList<>();
+    private List<FakeConnection> connect(int count, String address) {
+        List<FakeConnection> connect = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            guests.add(new Guest(address));
+            connect.add(new FakeConnection(address));
         }
-        return guests;
+        return connect;
     }
 
     @Test
     void shouldCloseTheOldestUnauthenticatedConnectionOfAnAddressWhenThereAreTooManyFromIt() {
-        Guest other = new Guest("10.0.0.2");
-        List<Guest> crowd = guests(5, "10.0.0.1");
+        FakeConnection other = new FakeConnection("10.0.0.2");
+        List<FakeConnection> crowd = connect(5, "10.0.0.1");
 
-        assertThat(crowd).extracting(Guest::isOpen).containsExactly(false, true, true, true, true);
+        assertThat(crowd).extracting(FakeConnection::isOpen).containsExactly(false, true, true, true, true);
         assertThat(other.isOpen()).isTrue();
         assertThat(limiter.count(Reason.TOO_MANY_FROM_ADDRESS)).isOne();
     }
 
     @Test
     void shouldCloseTheOldestUnauthenticatedConnectionWhenThereAreTooManyFromAllAddresses() {
-        List<Guest> crowd = new ArrayList<>();
+        List<FakeConnection> crowd = new ArrayList<>();
         for (int i = 1; i <= 9; i++) {
-            crowd.add(new Guest("10.0.0." + i));
+            crowd.add(new FakeConnection("10.0.0." + i));
         }
 
-        assertThat(crowd).extracting(Guest::isOpen).startsWith(false, true).doesNotContainSequence(true, false);
+        assertThat(crowd).extracting(FakeConnection::isOpen).startsWith(false, true).doesNotContainSequence(true, false);
         assertThat(limiter.count(Reason.TOO_MANY)).isOne();
     }
 
     @Test
     void shouldKeepTheConnectionsOfMembersWhateverUnauthenticatedClientsOpen() {
-        List<Guest> members = guests(4, "10.0.0.1");
-        for (Guest each : members) {
+        List<FakeConnection> members = connect(4, "10.0.0.1");
+        for (FakeConnection each : members) {
             assertThat(limiter.admit(A, each.getEndPoint())).isTrue();
         }
 
-        guests(1000, "10.0.0.1");
+        connect(1000, "10.0.0.1");
 
-        assertThat(members).allMatch(Guest::isOpen);
+        assertThat(members).allMatch(FakeConnection::isOpen);
     }
 
     @Test
     void shouldLetAMemberInWhileUnauthenticatedClientsHoldAllTheirConnections() {
-        guests(1000, "10.0.0.1");
+        connect(1000, "10.0.0.1");
 
-        Guest member = new Guest("10.0.0.1");
+        FakeConnection member = new FakeConnection("10.0.0.1");
         assertThat(limiter.admit(A, member.getEndPoint())).isTrue();
-        guests(1000, "10.0.0.1");
+        connect(1000, "10.0.0.1");
 
         assertThat(member.isOpen()).isTrue();
     }
 
     @Test
     void shouldCloseAnUnusedConnectionOfAMemberThatHasTooMany() {
-        List<Guest> first = guests(4, "10.0.0.1");
+        List<FakeConnection> first = connect(4, "10.0.0.1");
         first.forEach(each -> limiter.admit(A, each.getEndPoint()));
-        List<Guest> second = guests(4, "10.0.0.1");
+        List<FakeConnection> second = connect(4, "10.0.0.1");
         second.forEach(each -> limiter.admit(A, each.getEndPoint()));
 
-        Guest newest = new Guest("10.0.0.1");
+        FakeConnection newest = new FakeConnection("10.0.0.1");
         assertThat(limiter.admit(A, newest.getEndPoint())).isTrue();
 
-        assertThat(first).extracting(Guest::isOpen).containsExactly(false, true, true, true);
-        assertThat(second).allMatch(Guest::isOpen);
+        assertThat(first).extracting(FakeConnection::isOpen).containsExactly(false, true, true, true);
+        assertThat(second).allMatch(FakeConnection::isOpen);
         assertThat(newest.isOpen()).isTrue();
-        assertThat(limiter.admit(B, new Guest("10.0.0.1").getEndPoint())).isTrue();
+        assertThat(limiter.admit(B, new FakeConnection("10.0.0.1").getEndPoint())).isTrue();
     }
 
     @Test
     void shouldCloseAConnectionWhoseFirstHeadersDoNotArriveInTime() {
-        Guest silent = new Guest("10.0.0.1");
-        Guest slow = new Guest("10.0.0.1");
+        FakeConnection silent = new FakeConnection("10.0.0.1");
+        FakeConnection slow = new FakeConnection("10.0.0.1");
         advance(9);
         slow.bytes++;
         limiter.closeTimedOut();
@@ -148,10 +148,10 @@ class ConnectionLimiterTest {
 
     @Test
     void shouldKeepTheNewConnectionOfAMemberWhenOtherAddressesOpenMany() {
-        Guest member = new Guest("10.0.0.1");
+        FakeConnection member = new FakeConnection("10.0.0.1");
 
         for (int i = 0; i < 1030; i++) {
-            guests(1, "10.0.1." + i % 3);
+            connect(1, "10.0.1." + i % 3);
         }
 
         assertThat(member.isOpen()).isTrue();
@@ -160,14 +160,14 @@ class ConnectionLimiterTest {
 
     @Test
     void shouldCloseTheOldestOfTheAddressWithTheMostWhenThereAreTooMany() {
-        List<Guest> few = guests(2, "10.0.0.1");
-        List<Guest> most = guests(4, "10.0.0.2");
+        List<FakeConnection> few = connect(2, "10.0.0.1");
+        List<FakeConnection> most = connect(4, "10.0.0.2");
 
-        List<Guest> latest = guests(3, "10.0.0.3");
+        List<FakeConnection> latest = connect(3, "10.0.0.3");
 
-        assertThat(most).extracting(Guest::isOpen).containsExactly(false, true, true, true);
-        assertThat(few).allMatch(Guest::isOpen);
-        assertThat(latest).allMatch(Guest::isOpen);
+        assertThat(most).extracting(FakeConnection::isOpen).containsExactly(false, true, true, true);
+        assertThat(few).allMatch(FakeConnection::isOpen);
+        assertThat(latest).allMatch(FakeConnection::isOpen);
     }
 
     private void advance(int seconds) {

@@ -23,8 +23,8 @@ class HandshakeFailureLogTest {
         log.close();
     }
 
-    private void refuse(String said) {
-        handshakes.log(new InetSocketAddress("192.0.2.7", 4711), new SSLHandshakeException(said));
+    private void failHandshake(String message) {
+        handshakes.log(new InetSocketAddress("192.0.2.7", 4711), new SSLHandshakeException(message));
     }
 
     @ParameterizedTest
@@ -40,24 +40,24 @@ class HandshakeFailureLogTest {
                 "Broken pipe | client closed the connection",
                 "anything else | TLS failed",
             })
-    void shouldSayInWordsWhyWhenTlsFails(String said, String reason) {
-        refuse(said);
+    void shouldSayInWordsWhyWhenTlsFails(String message, String reason) {
+        failHandshake(message);
 
         assertThat(log.warnings())
                 .singleElement()
                 .asString()
                 .startsWith("rejected TLS connection from /192.0.2.7:4711: " + reason)
-                .endsWith(" (" + said + "); 0 more since the last such line");
+                .endsWith(" (" + message + "); 0 more since the last such line");
     }
 
     @Test
     void shouldSayOncePerReasonAndIntervalWhenManyAreRefused() {
         for (int i = 0; i < 3; i++) {
-            refuse("Empty client certificate chain");
-            refuse("the certificate of CN=a is refused");
+            failHandshake("Empty client certificate chain");
+            failHandshake("the certificate of CN=a is refused");
         }
         scheduler.advance(Duration.ofSeconds(5));
-        refuse("Empty client certificate chain");
+        failHandshake("Empty client certificate chain");
 
         assertThat(log.warnings())
                 .satisfiesExactly(
@@ -68,7 +68,7 @@ class HandshakeFailureLogTest {
 
     @Test
     void shouldLogOneShortLineWhenACertificateQuotesManyAndControlCharacters() {
-        refuse("the certificate of CN=evil\n2026 ERROR \u001b[31mforged" + "x".repeat(10_000));
+        failHandshake("the certificate of CN=evil\n2026 ERROR \u001b[31mforged" + "x".repeat(10_000));
 
         assertThat(log.warnings())
                 .singleElement()

@@ -18,14 +18,14 @@ import org.junit.jupiter.api.Test;
 class RequestRateTest {
     private static final int PER_SECOND = 10;
 
-    /** An eighth of them is more than the test opens, so none is closed for being one too many. */
+    /** Large enough that the limit for unauthenticated connections is never reached. */
     private static final int CONNECTIONS = 16 * RequestRate.BURST;
 
     private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1) / PER_SECOND;
 
     private final RequestRate rate = new RequestRate(PER_SECOND);
 
-    private void useUp(Object sender, long now) {
+    private void exhaustBurst(Object sender, long now) {
         for (int i = 0; i < RequestRate.BURST; i++) {
             assertThat(rate.waitNanos(sender, 1, now)).isZero();
         }
@@ -33,7 +33,7 @@ class RequestRateTest {
 
     @Test
     void shouldLetRequestsWaitUntilTheyComeAtTheRate() {
-        useUp("a", 0);
+        exhaustBurst("a", 0);
 
         assertThat(rate.waitNanos("a", 1, 0)).isEqualTo(INTERVAL_NANOS);
         assertThat(rate.waitNanos("a", 1, 0)).isEqualTo(2 * INTERVAL_NANOS);
@@ -47,14 +47,14 @@ class RequestRateTest {
             assertThat(rate.waitNanos("a", 1, 0)).isLessThanOrEqualTo(RequestRate.MAX_DELAY_NANOS);
         }
 
-        useUp("a", RequestRate.BURST * INTERVAL_NANOS + RequestRate.MAX_DELAY_NANOS);
+        exhaustBurst("a", RequestRate.BURST * INTERVAL_NANOS + RequestRate.MAX_DELAY_NANOS);
     }
 
     @Test
     void shouldCountAnUnusableBodyAsManyRequests() {
         for (int i = 0; i < RequestRate.BURST / RequestRate.INVALID_BODY_COST; i++) {
             assertThat(rate.waitNanos("a", 1, 0)).isZero();
-            assertThat(rate.penalize("a", 0)).as("whether it sends too much").isEqualTo(i == 9);
+            assertThat(rate.penalize("a", 0)).as("rate limit exceeded").isEqualTo(i == 9);
         }
 
         assertThat(rate.waitNanos("a", 1, 0)).isPositive();
@@ -63,7 +63,7 @@ class RequestRateTest {
 
     @Test
     void shouldForgetASenderWhenItHasBeenSilent() {
-        useUp("a", 0);
+        exhaustBurst("a", 0);
 
         rate.evictIdle(INTERVAL_NANOS);
         assertThat(rate).hasToString("RequestRate[senders=1, intervalNanos=100000000]");
@@ -71,7 +71,7 @@ class RequestRateTest {
         assertThat(rate).hasToString("RequestRate[senders=0, intervalNanos=100000000]");
     }
 
-    /** Responds with 204, and does not handle a request for {@code /unknown}. */
+    /** Responds with 204, except that it declines {@code /unknown}. */
     private static final class Responses extends Handler.Abstract {
         @Override
         public boolean handle(Request request, Response response, Callback callback) {
@@ -86,7 +86,7 @@ class RequestRateTest {
 
     @Test
     void shouldRespondToRequestsThatHaveWaited() throws Exception {
-        // For this clock, all requests come at the same moment.
+        // The clock is frozen, so all requests arrive at the same instant.
         AccessLimits limits = new AccessLimits(CONNECTIONS, 8, Duration.ofMinutes(1), 0, PER_SECOND);
         ConnectionLimiter limiter = new ConnectionLimiter(limits, () -> 0);
         Server server = new Server();

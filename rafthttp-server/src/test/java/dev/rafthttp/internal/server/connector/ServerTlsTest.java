@@ -40,19 +40,19 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What clients may agree on with a connector, and how long they may take. */
+/** Tests TLS negotiation and the handshake timeout. */
 class ServerTlsTest {
     private static final String REQUEST = "GET / HTTP/1.1\r\nHost: any\r\n\r\n";
 
     private final Server jetty = new Server();
 
-    /** The time, and by how much each reading advances it. */
+    /** A fake clock that advances by {@code stepNanos} on every read. */
     private final AtomicLong now = new AtomicLong();
 
     private volatile long stepNanos;
 
     private final TestCa ca = new TestCa("ca");
-    private final LogLines refused = LogLines.of(HandshakeFailureLog.class);
+    private final LogLines failures = LogLines.of(HandshakeFailureLog.class);
 
     @TempDir
     private Path folder;
@@ -60,7 +60,7 @@ class ServerTlsTest {
     @AfterEach
     void close() {
         LifeCycle.stop(jetty);
-        refused.close();
+        failures.close();
     }
 
     private int listen(TlsVersion minVersion) throws Exception {
@@ -96,18 +96,18 @@ class ServerTlsTest {
         return socket;
     }
 
-    private static String ask(Socket socket) throws IOException {
+    private static String get(Socket socket) throws IOException {
         socket.getOutputStream().write(REQUEST.getBytes(StandardCharsets.US_ASCII));
         BufferedReader in =
                 new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII));
         String status = String.valueOf(in.readLine());
         for (String line = in.readLine(); line != null && !line.isEmpty(); line = in.readLine()) {
-            // The rest of the headers.
+            // Skip the headers.
         }
         return status;
     }
 
-    private static boolean isHungUpOn(Socket socket) throws IOException {
+    private static boolean isClosedByServer(Socket socket) throws IOException {
         socket.setSoTimeout(30_000);
         try {
             return socket.getInputStream().read() < 0;
@@ -122,15 +122,15 @@ class ServerTlsTest {
         try (SSLSocket whole = client(port);
                 Socket silent = new Socket("127.0.0.1", port);
                 Socket half = new Socket("127.0.0.1", port)) {
-            // The header of a record that holds a hello of 512 bytes, and its first byte.
+            // The record header and first byte of a 512-byte ClientHello.
             half.getOutputStream().write(new byte[] {22, 3, 1, 2, 0, 1});
-            assertThat(ask(whole)).isEqualTo("HTTP/1.1 204 No Content");
+            assertThat(get(whole)).isEqualTo("HTTP/1.1 204 No Content");
 
             stepNanos = AccessLimits.DEFAULT.headerTimeout().toNanos();
 
-            assertThat(isHungUpOn(silent)).isTrue();
-            assertThat(isHungUpOn(half)).isTrue();
-            assertThat(ask(whole)).isEqualTo("HTTP/1.1 204 No Content");
+            assertThat(isClosedByServer(silent)).isTrue();
+            assertThat(isClosedByServer(half)).isTrue();
+            assertThat(get(whole)).isEqualTo("HTTP/1.1 204 No Content");
         }
     }
 
@@ -141,7 +141,7 @@ class ServerTlsTest {
             parameters.setApplicationProtocols(new String[] {"h2", "http/1.1"});
             client.setSSLParameters(parameters);
 
-            assertThat(ask(client)).isEqualTo("HTTP/1.1 204 No Content");
+            assertThat(get(client)).isEqualTo("HTTP/1.1 204 No Content");
             assertThat(client.getApplicationProtocol()).isEmpty();
         }
     }
@@ -153,8 +153,8 @@ class ServerTlsTest {
                 SSLSocket current = client(port)) {
             old.setEnabledProtocols(new String[] {"TLSv1.2"});
 
-            assertThatThrownBy(() -> ask(old)).isInstanceOf(IOException.class);
-            assertThat(ask(current)).isEqualTo("HTTP/1.1 204 No Content");
+            assertThatThrownBy(() -> get(old)).isInstanceOf(IOException.class);
+            assertThat(get(current)).isEqualTo("HTTP/1.1 204 No Content");
             assertThat(current.getSession().getProtocol()).isEqualTo("TLSv1.3");
         }
     }
@@ -171,10 +171,10 @@ class ServerTlsTest {
         anonymous.init(null, trust.getTrustManagers(), null);
 
         try (Socket client = anonymous.getSocketFactory().createSocket("127.0.0.1", port)) {
-            assertThatThrownBy(() -> ask(client)).isInstanceOf(IOException.class);
+            assertThatThrownBy(() -> get(client)).isInstanceOf(IOException.class);
         }
 
-        await().untilAsserted(() -> assertThat(refused.warnings())
+        await().untilAsserted(() -> assertThat(failures.warnings())
                 .singleElement()
                 .asString()
                 .contains("no client certificate from a trusted CA"));
