@@ -29,7 +29,7 @@ class EmbeddedMetricsTest {
     }
 
     @Test
-    void shouldHaveMetricsInTheRegistryOfPrometheus() {
+    void shouldExportToPrometheusRegistry() {
         PrometheusRegistry registry = PrometheusRegistry.defaultRegistry;
         try (JettyRaftTransport transport = JettyRaftTransport.builder(id, cluster)
                 .listener(PrometheusMetrics.in(registry).of(id))
@@ -46,7 +46,7 @@ class EmbeddedMetricsTest {
     }
 
     @Test
-    void shouldHaveMetersInTheRegistryOfMicrometer() {
+    void shouldExportToMicrometerRegistry() {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
         Metrics.addRegistry(registry);
         try (JettyRaftTransport transport = JettyRaftTransport.builder(id, cluster)

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class FirstProgramTest {
 
     @Test
-    void shouldPrintTheHeartbeatWhenTheProgramRuns() throws InterruptedException {
+    void shouldPrintReceivedHeartbeat() throws InterruptedException {
         PrintStream stdout = System.out;
         ByteArrayOutputStream printed = new ByteArrayOutputStream();
         System.setOut(new PrintStream(printed, true, UTF_8));

@@ -49,7 +49,7 @@ class BrokenStreamIT {
 
     @ParameterizedTest
     @EnumSource
-    void shouldNeitherRepeatNorReorderNorAlterNorLoseCountWhenStreamsAreCut(Dialect dialect)
+    void shouldPreserveOrderAndAccountingWhenConnectionsDrop(Dialect dialect)
             throws InterruptedException {
         Random random = new Random(SEED);
         boolean isPush = dialect == Dialect.PUSH;

@@ -33,7 +33,7 @@ class DeadPeerIT {
     private static final long KEPT_BYTES = 10L << 20;
 
     @Test
-    void shouldReportUnreachableWhenAListenerNeverReads() throws IOException {
+    void shouldReportUnreachableWhenListenerNeverReads() throws IOException {
         try (ServerSocket mute = new ServerSocket(0, 64, InetAddress.getLoopbackAddress());
                 TestMember sender = new TestMember(1, (lane, message) -> {})) {
             long start = System.nanoTime();
@@ -43,7 +43,7 @@ class DeadPeerIT {
     }
 
     @Test
-    void shouldReportUnreachableWhenAnAttachedPeerFallsSilent() {
+    void shouldReportUnreachableWhenAttachedPeerGoesSilent() {
         try (TestMember receiver = new TestMember(2, (lane, message) -> {});
                 TestMember sender = new TestMember(1, (lane, message) -> {});
                 TcpLink link = new TcpLink(receiver.url())) {
@@ -58,10 +58,10 @@ class DeadPeerIT {
     }
 
     @Test
-    void shouldReportUnreachableAndRecoverWhenAProcessIsPaused(@TempDir Path folder)
+    void shouldReportUnreachableAndRecoverWhenProcessIsPaused(@TempDir Path directory)
             throws IOException, InterruptedException {
         try (ChildProcess peer =
-                        Jvm.main(List.of(), PausedProcess.class, List.of()).startPiped(folder.resolve("log"));
+                        Jvm.main(List.of(), PausedProcess.class, List.of()).startPiped(directory.resolve("log"));
                 BufferedReader out = peer.process().inputReader();
                 TestMember sender = new TestMember(1, (lane, message) -> {})) {
             URI url = URI.create(out.readLine());

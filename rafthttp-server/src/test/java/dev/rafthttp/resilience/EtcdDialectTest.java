@@ -64,7 +64,7 @@ class EtcdDialectTest {
     }
 
     @Test
-    void shouldCarryEachMessageOnItsLaneWhenEachMemberDialsTheOther() {
+    void shouldDeliverEachMessageOnCorrectLane() {
         introduce(Dialect.ETCD, Dialect.ETCD);
         awaitStreams();
 
@@ -91,7 +91,7 @@ class EtcdDialectTest {
     }
 
     @Test
-    void shouldPostWhenThePeerHasNotDialled() {
+    void shouldPostWhenPeerHasNotDialed() {
         // Member 2 uses the push dialect, so it never opens a pull stream.
         introduce(Dialect.ETCD, Dialect.PUSH);
 
@@ -103,7 +103,7 @@ class EtcdDialectTest {
     }
 
     @Test
-    void shouldDialAgainWhenConnectionsAreCut() {
+    void shouldRedialWhenConnectionsDrop() {
         introduce(Dialect.ETCD, Dialect.ETCD);
         for (int i = 0; i < 10; i++) {
             awaitStreams();
@@ -123,7 +123,7 @@ class EtcdDialectTest {
     }
 
     @Test
-    void shouldRefuseTheStreamsAndPostWhenTheMembersTakeEachOtherForPeersOfDifferentDialects() {
+    void shouldFallBackToPostsWhenDialectsDiffer() {
         introduce(Dialect.PUSH, Dialect.ETCD);
 
         for (int i = 0; i < 100; i++) {
@@ -138,7 +138,7 @@ class EtcdDialectTest {
     }
 
     @Test
-    void shouldSaySinceWhenThePeerIsActiveWhenOnlyItsMessagesAreRead() {
+    void shouldReportPeerActiveWithOnlyInboundStreams() {
         one.transport().addPeer(two.id(), List.of(toTwo.url()), Dialect.ETCD);
         // Member 2 cannot reach member 1, so it never opens a pull stream.
         two.transport().addPeer(one.id(), List.of(URI.create("http://127.0.0.1:1")), Dialect.ETCD);
@@ -149,7 +149,7 @@ class EtcdDialectTest {
     }
 
     @Test
-    void shouldTurnToTheNextUrlWhenOneCannotBeDialled() {
+    void shouldTryNextUrlWhenDialFails() {
         one.transport().addPeer(two.id(), List.of(URI.create("http://127.0.0.1:1"), toTwo.url()), Dialect.ETCD);
         two.transport().addPeer(one.id(), List.of(toOne.url()), Dialect.ETCD);
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class GroupIsolationIT {
     @ParameterizedTest
     @EnumSource
-    void shouldLoseNothingOfHealthyGroupsBesideAHundredOthers(Behavior behavior) {
+    void shouldIsolateHealthyGroupsFromHundredMisbehavingGroups(Behavior behavior) {
         run(behavior, 100, "128m");
     }
 
@@ -33,7 +33,7 @@ class GroupIsolationIT {
     @Tag("nodes")
     @ParameterizedTest(name = "{0}: {1} groups, heap of {2}")
     @MethodSource("sizes")
-    void shouldLoseNothingOfHealthyGroups(Behavior behavior, int groups, String heap) {
+    void shouldIsolateHealthyGroups(Behavior behavior, int groups, String heap) {
         run(behavior, groups, heap);
     }
 

@@ -51,7 +51,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests many Raft groups between two transports. */
 class GroupsIT {
-    private static final Duration LIMIT = Duration.ofMinutes(1);
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final MemberId A = new MemberId(0xa);
     private static final MemberId B = new MemberId(0xb);
     private static final ByteString MIB = ByteString.copyFrom(new byte[1 << 20]);
@@ -64,7 +64,7 @@ class GroupsIT {
     private HttpProxy proxy;
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private static final class Node implements RaftCallback {
         private final Map<Long, Queue<Message>> received = new ConcurrentHashMap<>();
@@ -106,9 +106,9 @@ class GroupsIT {
                         .listen("127.0.0.1", 0)
                         .groups(true)
                         .maxMemoryBytes(24 << 20)
-                        .snapshotReceiver(new FileSnapshotStore(folder.resolve(id.toString())))
-                        .streamTimeout(LIMIT)
-                        .unreachableTimeout(LIMIT))
+                        .snapshotReceiver(new FileSnapshotStore(directory.resolve(id.toString())))
+                        .streamTimeout(TIMEOUT)
+                        .unreachableTimeout(TIMEOUT))
                 .build(callback);
         open.add(transport);
         transport.start();
@@ -124,7 +124,7 @@ class GroupsIT {
         open.add(proxy);
         receiver.addPeer(A, sender.urls());
         sender.addPeer(B, List.of(proxy.url()));
-        await().atMost(LIMIT)
+        await().atMost(TIMEOUT)
                 .until(() -> lane(Lane.MSGAPP).attached() && lane(Lane.MESSAGE).attached());
     }
 
@@ -182,14 +182,14 @@ class GroupsIT {
     }
 
     private void awaitInEach(long first, long last, int messages) {
-        await().atMost(LIMIT)
+        await().atMost(TIMEOUT)
                 .pollDelay(Duration.ZERO)
                 .until(() -> LongStream.rangeClosed(first, last)
                         .allMatch(group -> b.of(group).size() == messages));
     }
 
     @Test
-    void shouldDeliverEveryHeartbeatOfTenThousandGroups() throws IOException {
+    void shouldDeliverHeartbeatsForTenThousandGroups() throws IOException {
         connect(b, HttpProxy.Chunked.PASSED, options -> options.heartbeatCoalescing(Duration.ofMillis(5)));
         Message heartbeat = message(MessageType.MsgHeartbeat).build();
 
@@ -199,14 +199,14 @@ class GroupsIT {
 
         awaitInEach(1, 10_000, 5);
         assertThat(b.of(10_000)).containsOnly(heartbeat);
-        await().atMost(LIMIT).until(() -> lane(Lane.MESSAGE).delivered() == 50_000);
+        await().atMost(TIMEOUT).until(() -> lane(Lane.MESSAGE).delivered() == 50_000);
     }
 
     @ParameterizedTest
     @EnumSource(
             value = HttpProxy.Chunked.class,
             names = {"PASSED", "REFUSED"})
-    void shouldLoseNothingOfOtherGroupsWhenOneFloodsAndOneTakesNothing(HttpProxy.Chunked chunked) throws IOException {
+    void shouldIsolateOtherGroupsFromFloodingAndStalledGroups(HttpProxy.Chunked chunked) throws IOException {
         CompletableFuture<Void> stall = new CompletableFuture<>();
         b.stalled.put(2L, stall);
         connect(b, chunked, UnaryOperator.identity());
@@ -221,7 +221,7 @@ class GroupsIT {
         }
 
         assertThat(b.of(2)).hasSize(1);
-        await().atMost(LIMIT).until(() -> a.drops.contains("2 backlog_full") || a.drops.contains("2 memory_limit"));
+        await().atMost(TIMEOUT).until(() -> a.drops.contains("2 backlog_full") || a.drops.contains("2 memory_limit"));
         assertThat(a.drops).isSubsetOf("1 memory_limit", "2 memory_limit", "2 backlog_full");
         if (chunked == HttpProxy.Chunked.PASSED) {
             // With a proxy that rejects streams, dials fail until the sender switches to batches.
@@ -229,15 +229,15 @@ class GroupsIT {
         }
 
         stall.complete(null);
-        await().atMost(LIMIT)
+        await().atMost(TIMEOUT)
                 .until(() -> b.of(1).size() + b.of(2).size() + dropped(sender) + dropped(receiver) == 2 * 32);
         assertThat(b.of(2).stream().map(Message::getIndex).toList()).isSorted().doesNotHaveDuplicates();
-        await().atMost(LIMIT)
+        await().atMost(TIMEOUT)
                 .until(() -> lane(Lane.MSGAPP).delivered() == lane(Lane.MSGAPP).sent());
     }
 
     @Test
-    void shouldReadOnAndAccountForEveryMessageWhenStalledGroupsFillTheBacklog() throws IOException {
+    void shouldAccountForAllMessagesWhenStalledGroupsFillBacklog() throws IOException {
         CompletableFuture<Void> stall = new CompletableFuture<>();
         LongStream.rangeClosed(1, 200).forEach(group -> b.stalled.put(group, stall));
         connect();
@@ -246,29 +246,29 @@ class GroupsIT {
             sendRound(1, 200, app(round, MIB.substring(0, 30_000)));
             sendRound(201, 201, app(round, MIB));
             awaitInEach(201, 201, round + 1);
-            await().atMost(LIMIT).until(() -> lane(Lane.MSGAPP).queuedMessages() == 0);
+            await().atMost(TIMEOUT).until(() -> lane(Lane.MSGAPP).queuedMessages() == 0);
         }
 
-        await().atMost(LIMIT).until(() -> lane(Lane.MSGAPP).delivered() == 2010 && a.drops.size() > 100);
+        await().atMost(TIMEOUT).until(() -> lane(Lane.MSGAPP).delivered() == 2010 && a.drops.size() > 100);
         assertThat(a.drops).allMatch(each -> each.endsWith(" backlog_full"));
         assertThat(a.unreachable).hasValue(0);
         stall.complete(null);
-        await().atMost(LIMIT)
+        await().atMost(TIMEOUT)
                 .until(() -> b.received.values().stream().mapToLong(Queue::size).sum() + dropped(receiver) == 2010);
     }
 
     @Test
-    void shouldCountNothingAsInDoubtWhenAStreamEndsWhileAGroupHasABacklog() throws IOException {
+    void shouldNotCountBacklogAsInDoubtWhenStreamCloses() throws IOException {
         CompletableFuture<Void> stall = new CompletableFuture<>();
         b.stalled.put(1L, stall);
         connect();
         LongStream.range(0, 5).forEach(index -> sendRound(1, 1, app(index, ByteString.EMPTY)));
         sendRound(2, 2, app(0, ByteString.EMPTY));
         awaitInEach(2, 2, 1);
-        await().atMost(LIMIT).until(() -> lane(Lane.MSGAPP).inFlight() == 0);
+        await().atMost(TIMEOUT).until(() -> lane(Lane.MSGAPP).inFlight() == 0);
 
         proxy.close();
-        await().atMost(LIMIT).until(() -> !lane(Lane.MSGAPP).attached());
+        await().atMost(TIMEOUT).until(() -> !lane(Lane.MSGAPP).attached());
         stall.complete(null);
 
         assertThat(lane(Lane.MSGAPP).inDoubt()).isZero();
@@ -279,14 +279,14 @@ class GroupsIT {
     @EnumSource(
             value = HttpProxy.Chunked.class,
             names = {"PASSED", "REFUSED"})
-    void shouldDropAtTheSenderWhatIsAboveTheLimitOfTheReceiver(HttpProxy.Chunked chunked) throws IOException {
+    void shouldDropAtSenderWhenMessageExceedsReceiverLimit(HttpProxy.Chunked chunked) throws IOException {
         sender = start(A, a, UnaryOperator.identity());
         receiver = start(B, b, options -> options.maxMessageBytes(1 << 19));
         proxy = new HttpProxy(receiver.urls().get(0), chunked);
         open.add(proxy);
         receiver.addPeer(A, sender.urls());
         sender.addPeer(B, List.of(proxy.url()));
-        await().atMost(LIMIT).until(() -> lane(Lane.MSGAPP).attached());
+        await().atMost(TIMEOUT).until(() -> lane(Lane.MSGAPP).attached());
 
         for (int round = 0; round < 3; round++) {
             sendRound(1, 1, app(round, MIB));
@@ -294,7 +294,7 @@ class GroupsIT {
         }
 
         awaitInEach(2, 20, 3);
-        await().atMost(LIMIT).untilAsserted(() -> {
+        await().atMost(TIMEOUT).untilAsserted(() -> {
             assertThat(a.drops).containsExactly("1 too_large");
             assertThat(lane(Lane.MSGAPP).dropped()).isEqualTo(Map.of(DropReason.TOO_LARGE, 3L));
             assertThat(lane(Lane.MSGAPP).delivered()).isEqualTo(3 * 19);
@@ -324,7 +324,7 @@ class GroupsIT {
     }
 
     @Test
-    void shouldDeliverTenThousandVotesThatAreSentAtOnce() throws IOException {
+    void shouldDeliverBurstOfTenThousandVotes() throws IOException {
         connect();
 
         sendRound(1, 10_000, message(MessageType.MsgVote).build());
@@ -333,7 +333,7 @@ class GroupsIT {
     }
 
     @Test
-    void shouldGiveEachGroupItsOwnDataWhenSnapshotsHaveTheSameTermAndIndex() throws IOException {
+    void shouldSeparateGroupSnapshotsWithSameTermAndIndex() throws IOException {
         connect();
 
         // Exceeds the per-group limits for queued and small snapshots.
@@ -345,8 +345,8 @@ class GroupsIT {
                 .toList();
 
         assertThat(CompletableFuture.allOf(sent.toArray(CompletableFuture<?>[]::new)))
-                .succeedsWithin(LIMIT);
-        FileSnapshotStore store = new FileSnapshotStore(folder.resolve(B.toString()));
+                .succeedsWithin(TIMEOUT);
+        FileSnapshotStore store = new FileSnapshotStore(directory.resolve(B.toString()));
         for (long group = 1; group <= 70; group++) {
             assertThat(store.path(new Key(group, 1, 5))).hasBinaryContent(new byte[] {(byte) group});
             assertThat(b.of(group)).containsExactly(snapshot(group).message());
@@ -357,17 +357,17 @@ class GroupsIT {
     }
 
     @Test
-    void shouldReportASnapshotWithoutDataOnceWhenThePeerHasReadIt() throws IOException {
+    void shouldReportSnapshotWithoutDataOnce() throws IOException {
         connect();
 
         sender.send(snapshot(7));
 
         awaitInEach(7, 7, 1);
-        await().atMost(LIMIT).untilAsserted(() -> assertThat(a.snapshots).containsExactly("7 FINISH"));
+        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(a.snapshots).containsExactly("7 FINISH"));
     }
 
     @Test
-    void shouldDropAndSayWhyWhenThePeerTakesNoGroups() throws IOException {
+    void shouldDropGroupMessagesWhenPeerDisablesGroups() throws IOException {
         Queue<Message> plain = new ConcurrentLinkedQueue<>();
         connect(
                 envelope -> {
@@ -387,10 +387,10 @@ class GroupsIT {
                 sender.sendSnapshot(snapshot(3), SnapshotSource.of(InputStream.nullInputStream(), 0));
 
         assertThat(upload)
-                .failsWithin(LIMIT)
+                .failsWithin(TIMEOUT)
                 .withThrowableThat()
                 .withMessageContaining("of group 3, and this member takes no groups");
-        await().atMost(LIMIT).untilAsserted(() -> {
+        await().atMost(TIMEOUT).untilAsserted(() -> {
             assertThat(plain).containsExactly(ofNoGroup);
             assertThat(a.drops).containsOnly("1 groups_unsupported", "2 unknown_peer");
             assertThat(a.snapshots).containsExactly("3 FAILURE");
@@ -398,15 +398,15 @@ class GroupsIT {
     }
 
     @Test
-    void shouldReportThePeerAndNoGroupWhenItIsUnreachable() throws IOException {
+    void shouldReportUnreachablePeerInsteadOfEachGroup() throws IOException {
         connect();
         receiver.close();
         proxy.close();
-        await().atMost(LIMIT).until(() -> !lane(Lane.MESSAGE).attached());
+        await().atMost(TIMEOUT).until(() -> !lane(Lane.MESSAGE).attached());
 
         sendRound(1, 1000, message(MessageType.MsgHeartbeat).build());
 
-        await().atMost(LIMIT)
+        await().atMost(TIMEOUT)
                 .until(() -> lane(Lane.MESSAGE).dropped().values().stream()
                                 .mapToLong(Long::longValue)
                                 .sum()

@@ -34,7 +34,7 @@ class LargeSnapshotIT {
     private static final long SNAPSHOT_DATA_BYTES = 1L << 30;
 
     @Test
-    void shouldSendAndReceiveOneGibibyteWhenTheHeapIsAnEighthOfThat(@TempDir Path directory) throws Exception {
+    void shouldTransferSnapshotLargerThanHeap(@TempDir Path directory) throws Exception {
         // Also limit direct memory, which Jetty's buffer pools use.
         List<String> limits = List.of("-Xmx128m", "-XX:MaxDirectMemorySize=32m");
         String output =

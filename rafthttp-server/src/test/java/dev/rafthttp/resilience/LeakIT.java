@@ -27,7 +27,7 @@ class LeakIT {
     private final AtomicLong received = new AtomicLong();
 
     @Test
-    void shouldLeaveNothingBehindWhenTransportsStartAndClose() {
+    void shouldNotLeakWhenTransportsStartAndClose() {
         repeat(WARM_UP, this::startAndClose);
         Resources before = Resources.now();
         repeat(CYCLES, this::startAndClose);
@@ -44,7 +44,7 @@ class LeakIT {
     }
 
     @Test
-    void shouldLeaveNothingBehindWhenPeersAreAddedAndRemoved() {
+    void shouldNotLeakWhenPeersAreAddedAndRemoved() {
         try (TestMember a = new TestMember(1, (lane, message) -> received.incrementAndGet());
                 TestMember b = new TestMember(2, (lane, message) -> received.incrementAndGet())) {
             Runnable addAndRemove = () -> {

@@ -38,22 +38,22 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests a member with a trusted certificate that impersonates another member as a client or server. */
 class MemberIdentityIT {
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final String REJECTED = "HTTP/1.1 412 Precondition Failed";
 
-    private final LogLines refusals = LogLines.named("dev.rafthttp.internal.server.ClusterGuard");
+    private final LogLines rejections = LogLines.named("dev.rafthttp.internal.server.ClusterGuard");
     private final LogLines dials = LogLines.named("dev.rafthttp.internal.stats.OutageLog");
     private final TestCa ca = new TestCa("ca");
     private final Queue<Message> received = new ConcurrentLinkedQueue<>();
     private final List<TestMember> members = new ArrayList<>();
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @AfterEach
     void close() {
         members.forEach(TestMember::close);
-        refusals.close();
+        rejections.close();
         dials.close();
     }
 
@@ -80,7 +80,7 @@ class MemberIdentityIT {
                 .newContext()
                 .getSocketFactory()
                 .createSocket("127.0.0.1", member.url().getPort())) {
-            socket.setSoTimeout((int) LIMIT.toMillis());
+            socket.setSoTimeout((int) TIMEOUT.toMillis());
             String common =
                     "Host: any\r\n" + Protocol.CLUSTER_ID + ": cafe\r\n" + Protocol.SERVER_VERSION + ": 3.6.0\r\n"
                             + Protocol.RAFT_TO + ": 1\r\nConnection: close\r\n"
@@ -108,13 +108,13 @@ class MemberIdentityIT {
 
     @ParameterizedTest
     @EnumSource
-    void shouldRefuseWhateverAMemberAsksInTheNameOfAnother(Dialect dialect) throws Exception {
-        TestMember one = member(1, ca.mutual(folder, "one", "127.0.0.1"));
-        TestMember two = member(2, ca.mutual(folder, "two", "localhost"));
-        PeerTls three = ca.mutual(folder, "three", "127.0.0.1");
+    void shouldRejectRequestsImpersonatingAnotherMember(Dialect dialect) throws Exception {
+        TestMember one = member(1, ca.mutual(directory, "one", "127.0.0.1"));
+        TestMember two = member(2, ca.mutual(directory, "two", "localhost"));
+        PeerTls three = ca.mutual(directory, "three", "127.0.0.1");
         one.transport().addPeer(two.id(), List.of(at("localhost", two)), dialect);
         two.transport().addPeer(one.id(), List.of(one.url()), dialect);
-        await().atMost(LIMIT).until(() -> areAttached(one, two) && areAttached(two, one));
+        await().atMost(TIMEOUT).until(() -> areAttached(one, two) && areAttached(two, one));
         Instant since = one.statusOf(two.id()).activeSince().orElseThrow();
         byte[] heartbeat = TestMember.message(MessageType.MsgHeartbeat, 2, 1, 7).toByteArray();
         byte[] snapshot = TestMember.message(MessageType.MsgSnap, 2, 1, 7).toByteArray();
@@ -140,7 +140,7 @@ class MemberIdentityIT {
                         exchange(one, three, "POST " + Protocol.SNAPSHOT_PATH + " HTTP/1.1\r\n", posted)))
                 .containsOnly("HTTP/1.1 404 Not Found");
         assertThat(received).isEmpty();
-        assertThat(refusals.warnings())
+        assertThat(rejections.warnings())
                 .anySatisfy(line -> assertThat(line)
                         .contains("the certificate of \"CN=three\" (serial number ")
                         .contains("SANs IP:127.0.0.1) does not match member 2, whose expected name is localhost"));
@@ -148,16 +148,16 @@ class MemberIdentityIT {
         assertThat(areAttached(one, two) && areAttached(two, one)).isTrue();
         assertThat(one.statusOf(two.id()).activeSince()).contains(since);
         PeerTls own =
-                PeerTls.mutual(folder.resolve("two.pem"), folder.resolve("two.key"), folder.resolve("two-ca.pem"));
+                PeerTls.mutual(directory.resolve("two.pem"), directory.resolve("two.key"), directory.resolve("two-ca.pem"));
         assertThat(exchange(one, own, from("POST " + Protocol.PIPELINE_PATH, 2), heartbeat))
                 .isEqualTo("HTTP/1.1 204 No Content");
         assertThat(received).hasSize(1);
     }
 
     @Test
-    void shouldTakeAMemberByItsNewHostWhenItsUrlChanges() throws Exception {
-        TestMember one = member(1, ca.mutual(folder, "one", "127.0.0.1"));
-        PeerTls two = ca.mutual(folder, "two", "localhost");
+    void shouldVerifyAgainstNewHostAfterUrlChange() throws Exception {
+        TestMember one = member(1, ca.mutual(directory, "one", "127.0.0.1"));
+        PeerTls two = ca.mutual(directory, "two", "localhost");
         byte[] heartbeat = TestMember.message(MessageType.MsgHeartbeat, 2, 1, 7).toByteArray();
         one.transport().addPeer(new MemberId(2), List.of(URI.create("https://127.0.0.1:1")));
 
@@ -173,7 +173,7 @@ class MemberIdentityIT {
     /** Writes files as spiffe-helper does, with neither a common name nor a host in the certificate. */
     private PeerTls svid(long id) throws IOException {
         TestCa.Issued issued = ca.issueForUri("spiffe://example.org/member/" + id);
-        Path own = Files.createDirectory(folder.resolve("m" + id));
+        Path own = Files.createDirectory(directory.resolve("m" + id));
         Files.writeString(own.resolve("svid.pem"), issued.certificatePem());
         Files.writeString(own.resolve("svid_key.pem"), issued.keyPem());
         Files.writeString(own.resolve("bundle.pem"), ca.pem());
@@ -183,18 +183,18 @@ class MemberIdentityIT {
 
     @ParameterizedTest
     @EnumSource
-    void shouldConnectOnlyToTheMemberThatWasDialledWhenCertificatesNameNoHost(Dialect dialect) throws Exception {
+    void shouldVerifyDialedMemberBySpiffeId(Dialect dialect) throws Exception {
         TestMember one = member(1, svid(1));
         TestMember two = member(2, svid(2));
         TestMember three = member(3, svid(3));
         one.transport().addPeer(two.id(), List.of(two.url()), dialect);
         two.transport().addPeer(one.id(), List.of(one.url()), dialect);
-        await().atMost(LIMIT).until(() -> areAttached(one, two) && areAttached(two, one));
+        await().atMost(TIMEOUT).until(() -> areAttached(one, two) && areAttached(two, one));
 
         // Member 3 listens on the URL that member 1 has configured for member 4.
         one.transport().addPeer(new MemberId(4), List.of(three.url()), dialect);
 
-        await().atMost(LIMIT)
+        await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(dials.texts())
                         .anySatisfy(line -> assertThat(line)
                                 .contains("peer 4 cannot be reached at " + three.url())

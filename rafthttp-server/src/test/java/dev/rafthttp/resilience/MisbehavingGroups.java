@@ -29,7 +29,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * a {@link Behavior} and the number of misbehaving groups. Exits with 0 if the healthy groups are unaffected.
  */
 final class MisbehavingGroups implements RaftCallback {
-    private static final Duration LIMIT = Duration.ofMinutes(1);
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final MemberId SENDER = new MemberId(1);
     private static final MemberId RECEIVER = new MemberId(2);
     private static final ByteString DATA = ByteString.copyFrom(new byte[1 << 20]);
@@ -84,8 +84,8 @@ final class MisbehavingGroups implements RaftCallback {
                 .listen("127.0.0.1", 0)
                 .groups(true)
                 .maxMemoryBytes(BUDGET_BYTES)
-                .streamTimeout(LIMIT)
-                .unreachableTimeout(LIMIT)
+                .streamTimeout(TIMEOUT)
+                .unreachableTimeout(TIMEOUT)
                 .build(this);
         transport.start();
         return transport;
@@ -96,21 +96,21 @@ final class MisbehavingGroups implements RaftCallback {
                 JettyRaftTransport receiver = start(RECEIVER)) {
             receiver.addPeer(SENDER, sender.urls());
             sender.addPeer(RECEIVER, receiver.urls());
-            await().atMost(LIMIT)
+            await().atMost(TIMEOUT)
                     .until(() -> lane(sender).attached() && lane(receiver).attached());
             unreachable.set(0);
 
             for (int round = 1; round <= ROUNDS; round++) {
                 sendRound(sender);
                 int expected = 2 * round * HEALTHY_BYTES.size();
-                await().atMost(LIMIT).pollInterval(Duration.ofMillis(5)).untilAsserted(() -> {
+                await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(5)).untilAsserted(() -> {
                     assertThat(reported.stream().filter(group -> group >= FIRST_HEALTHY))
                             .isEmpty();
                     assertThat(healthyProcessed).hasValue(expected);
                 });
             }
 
-            await().atMost(LIMIT).until(() -> !reported.isEmpty());
+            await().atMost(TIMEOUT).until(() -> !reported.isEmpty());
             assertThat(unreachable).hasValue(0);
             assertThat(lane(sender).lastFailure()).isEmpty();
             assertThat(usedHeap()).isLessThan(2 * BUDGET_BYTES + (24 << 20));

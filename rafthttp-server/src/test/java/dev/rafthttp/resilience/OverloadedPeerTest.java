@@ -16,24 +16,24 @@ class OverloadedPeerTest extends ProxyFixture {
     private final List<String> requests = new CopyOnWriteArrayList<>();
 
     OverloadedPeerTest() throws IOException {
-        super(builder -> builder.streamTimeout(LIMIT));
+        super(builder -> builder.streamTimeout(TIMEOUT));
         proxy.filter = (headers, body) -> requests.add(headers);
     }
 
     @Test
-    void shouldKeepToStreamsWhenDialsTimeOutDuringAStall() {
+    void shouldKeepStreamingWhenDialsTimeOutDuringStall() {
         proxy.beforeResponse =
-                () -> await().atMost(LIMIT).until(() -> !warnings().isEmpty());
+                () -> await().atMost(TIMEOUT).until(() -> !warnings().isEmpty());
 
         connect(HttpProxy.Chunked.PASSED);
 
-        await().atMost(LIMIT).until(() -> areAttached(false));
+        await().atMost(TIMEOUT).until(() -> areAttached(false));
         assertThat(warnings()).isNotEmpty().noneMatch(line -> line.contains("proxy"));
         assertThat(requests).noneMatch(request -> request.contains("/batch/"));
     }
 
     @Test
-    void shouldKeepToStreamsWhenEverythingSlowsDownDuringTheEcho() {
+    void shouldKeepStreamingWhenPeerSlowsDownDuringEcho() {
         AtomicInteger slowResponses = new AtomicInteger();
         proxy.beforeResponse = () -> {
             if (proxy.echoes.get() > 0) {
@@ -44,9 +44,9 @@ class OverloadedPeerTest extends ProxyFixture {
 
         connect(HttpProxy.Chunked.PASSED);
 
-        await().atMost(LIMIT).until(() -> proxy.endedEchoes.get() >= 2);
+        await().atMost(TIMEOUT).until(() -> proxy.endedEchoes.get() >= 2);
         int before = slowResponses.get();
-        await().atMost(LIMIT).until(() -> slowResponses.get() > before + 4);
+        await().atMost(TIMEOUT).until(() -> slowResponses.get() > before + 4);
         assertThat(warnings()).noneMatch(line -> line.contains("proxy"));
         assertThat(requests).noneMatch(request -> request.contains("/batch/"));
     }

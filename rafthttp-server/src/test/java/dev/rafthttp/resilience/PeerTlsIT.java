@@ -51,7 +51,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests members that connect with mutual TLS. */
 class PeerTlsIT {
-    private static final Duration LIMIT = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private final LogLines handshakes = LogLines.named("dev.rafthttp.internal.server.connector.HandshakeFailureLog");
     private final LogLines dials = LogLines.named("dev.rafthttp.internal.stats.OutageLog");
@@ -60,7 +60,7 @@ class PeerTlsIT {
     private final List<TestMember> members = new ArrayList<>();
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @AfterEach
     void close() {
@@ -78,7 +78,7 @@ class PeerTlsIT {
                         // This also bounds a probe, including its handshake.
                         .unreachableTimeout(Duration.ofSeconds(10))
                         // A long timeout keeps streams open on a busy machine.
-                        .streamTimeout(LIMIT));
+                        .streamTimeout(TIMEOUT));
         members.add(member);
         return member;
     }
@@ -93,23 +93,23 @@ class PeerTlsIT {
 
     @ParameterizedTest
     @EnumSource
-    void shouldCarryMessagesOnAllLanesWhenBothVerifyEachOther(Dialect dialect) {
-        TestMember one = member(1, ca.mutual(folder, "one", "127.0.0.1"));
-        TestMember two = member(2, ca.mutual(folder, "two", "127.0.0.1"));
+    void shouldDeliverOnAllLanesOverMutualTls(Dialect dialect) {
+        TestMember one = member(1, ca.mutual(directory, "one", "127.0.0.1"));
+        TestMember two = member(2, ca.mutual(directory, "two", "127.0.0.1"));
         one.transport().addPeer(two.id(), List.of(two.url()), dialect);
         two.transport().addPeer(one.id(), List.of(one.url()), dialect);
         one.transport().send(TestMember.message(MessageType.MsgSnap, 1, 2, 7));
-        await().atMost(LIMIT).until(() -> areAttached(one, two));
+        await().atMost(TIMEOUT).until(() -> areAttached(one, two));
 
         for (int i = 0; i < 1000; i++) {
             one.transport().send(large(i));
             one.transport().send(TestMember.message(MessageType.MsgHeartbeat, 1, 2, i));
         }
 
-        await().atMost(LIMIT).until(() -> countOf(Lane.MSGAPP) == 1000 && countOf(Lane.MESSAGE) == 1000);
+        await().atMost(TIMEOUT).until(() -> countOf(Lane.MSGAPP) == 1000 && countOf(Lane.MESSAGE) == 1000);
         assertThat(received.get(Lane.MSGAPP)).extracting(Message::getIndex).isSorted();
-        await().atMost(LIMIT).until(() -> countOf(Lane.PIPELINE) == 1);
-        await().atMost(LIMIT)
+        await().atMost(TIMEOUT).until(() -> countOf(Lane.PIPELINE) == 1);
+        await().atMost(TIMEOUT)
                 .until(() -> one.statusOf(two.id())
                         .probe()
                         .filter(ProbeStatus::healthy)
@@ -128,18 +128,18 @@ class PeerTlsIT {
     }
 
     @Test
-    void shouldCarrySnapshotDataWhenASnapshotIsSent() throws Exception {
+    void shouldTransferSnapshotOverTls() throws Exception {
         CRC32C checksum = new CRC32C();
         AtomicLong bytes = new AtomicLong();
         GeneratedData snapshotData = new GeneratedData(1, 10 << 20);
-        SnapshotReceiver receiver = new TestReceiver(folder, (snapshot, data) -> {
+        SnapshotReceiver receiver = new TestReceiver(directory, (snapshot, data) -> {
             checksum.update(Files.readAllBytes(data));
             bytes.set(Files.size(data));
             return RaftCallback.ACCEPTED;
         });
         try (JettyRaftTransport from = transport(
-                        1, ca.mutual(folder, "one", "127.0.0.1"), new FileSnapshotStore(folder.resolve("sender")));
-                JettyRaftTransport to = transport(2, ca.mutual(folder, "two", "127.0.0.1"), receiver)) {
+                        1, ca.mutual(directory, "one", "127.0.0.1"), new FileSnapshotStore(directory.resolve("sender")));
+                JettyRaftTransport to = transport(2, ca.mutual(directory, "two", "127.0.0.1"), receiver)) {
             to.addPeer(new MemberId(1), from.urls());
             from.addPeer(new MemberId(2), to.urls());
 
@@ -147,7 +147,7 @@ class PeerTlsIT {
                             Envelope.of(TestMember.message(MessageType.MsgSnap, 1, 2, 7)),
                             SnapshotSource.of(snapshotData, 10 << 20))
                     .toCompletableFuture()
-                    .get(LIMIT.toSeconds(), TimeUnit.SECONDS);
+                    .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
 
             assertThat(bytes).hasValue(10 << 20);
             assertThat(checksum.getValue()).isEqualTo(snapshotData.checksum());
@@ -157,7 +157,7 @@ class PeerTlsIT {
     private static JettyRaftTransport transport(long id, PeerTls tls, SnapshotReceiver receiver) {
         JettyRaftTransport transport = JettyRaftTransport.builder(new MemberId(id), new ClusterId(0xcafe))
                 .tls(tls)
-                .unreachableTimeout(LIMIT)
+                .unreachableTimeout(TIMEOUT)
                 .listen("127.0.0.1", 0)
                 .snapshotReceiver(receiver)
                 .build(new RecordingCallback());
@@ -166,14 +166,14 @@ class PeerTlsIT {
     }
 
     @Test
-    void shouldNameTheCaWhenAPeerHasACertificateOfAnother() {
-        TestMember one = member(1, ca.mutual(folder, "one", "127.0.0.1"));
-        TestMember two = member(2, ca.mutual(folder, "two", "127.0.0.1"));
+    void shouldLogIssuerOfUntrustedCertificate() {
+        TestMember one = member(1, ca.mutual(directory, "one", "127.0.0.1"));
+        TestMember two = member(2, ca.mutual(directory, "two", "127.0.0.1"));
         TestCa other = new TestCa("other");
-        PeerTls untrusted = other.mutual(folder, "unauthenticated client", "127.0.0.1");
+        PeerTls untrusted = other.mutual(directory, "unauthenticated client", "127.0.0.1");
         // Member 3 trusts the others, but they do not trust its CA.
         TestMember three =
-                member(3, PeerTls.mutual(untrusted.certFile(), untrusted.keyFile(), folder.resolve("one-ca.pem")));
+                member(3, PeerTls.mutual(untrusted.certFile(), untrusted.keyFile(), directory.resolve("one-ca.pem")));
         one.transport().addPeer(three.id(), List.of(three.url()));
         three.transport().addPeer(one.id(), List.of(one.url()));
 
@@ -187,9 +187,9 @@ class PeerTlsIT {
     }
 
     @Test
-    void shouldNotDialAPeerWhenItsCertificateIsForAnotherHost() {
-        TestMember one = member(1, ca.mutual(folder, "one", "127.0.0.1"));
-        TestMember two = member(2, ca.mutual(folder, "two", "192.0.2.1", "two.example.org"));
+    void shouldRejectServerCertificateForAnotherHost() {
+        TestMember one = member(1, ca.mutual(directory, "one", "127.0.0.1"));
+        TestMember two = member(2, ca.mutual(directory, "two", "192.0.2.1", "two.example.org"));
         one.transport().addPeer(two.id(), List.of(two.url()));
 
         awaitLine(dials, "No subject alternative names matching IP address 127.0.0.1 found");
@@ -197,21 +197,21 @@ class PeerTlsIT {
     }
 
     @Test
-    void shouldDialByNameWhenTheCertificateHasTheName() {
-        TestMember one = member(1, ca.mutual(folder, "one", "127.0.0.1"));
-        TestMember two = member(2, ca.mutual(folder, "two", "localhost"));
+    void shouldDialByNameWhenCertificateMatches() {
+        TestMember one = member(1, ca.mutual(directory, "one", "127.0.0.1"));
+        TestMember two = member(2, ca.mutual(directory, "two", "localhost"));
         two.transport().addPeer(one.id(), List.of(one.url()));
         one.transport()
                 .addPeer(
                         two.id(),
                         List.of(URI.create("https://localhost:" + two.url().getPort())));
 
-        await().atMost(LIMIT).until(() -> areAttached(one, two));
+        await().atMost(TIMEOUT).until(() -> areAttached(one, two));
     }
 
     @Test
-    void shouldSaySoWhenOneOfTwoSpeaksNoTls() {
-        TestMember one = member(1, ca.mutual(folder, "one", "127.0.0.1"));
+    void shouldLogMismatchBetweenTlsAndPlaintext() {
+        TestMember one = member(1, ca.mutual(directory, "one", "127.0.0.1"));
         TestMember plain = new TestMember(5, (lane, message) -> {});
         members.add(plain);
         one.transport()
@@ -229,8 +229,8 @@ class PeerTlsIT {
     }
 
     @Test
-    void shouldAskForNoCertificateWhenItIsNotConfiguredTo() {
-        PeerTls files = ca.mutual(folder, "one", "127.0.0.1");
+    void shouldNotRequireClientCertificateWhenDisabled() {
+        PeerTls files = ca.mutual(directory, "one", "127.0.0.1");
         TestMember one = member(
                 1,
                 new PeerTls(
@@ -243,24 +243,24 @@ class PeerTlsIT {
                         MemberBinding.BY_HOST,
                         TlsVersion.TLS_1_2,
                         PeerTls.DEFAULT_RENEWAL));
-        PeerTls untrusted = new TestCa("other").mutual(folder, "unauthenticated client", "127.0.0.1");
+        PeerTls untrusted = new TestCa("other").mutual(directory, "unauthenticated client", "127.0.0.1");
         TestMember two =
-                member(2, PeerTls.mutual(untrusted.certFile(), untrusted.keyFile(), folder.resolve("one-ca.pem")));
+                member(2, PeerTls.mutual(untrusted.certFile(), untrusted.keyFile(), directory.resolve("one-ca.pem")));
         one.transport().addPeer(two.id(), List.of(two.url()));
         two.transport().addPeer(one.id(), List.of(one.url()));
 
-        await().atMost(LIMIT).until(() -> areAttached(two, one));
+        await().atMost(TIMEOUT).until(() -> areAttached(two, one));
     }
 
     @Test
-    void shouldRefuseAPeerThatIsNotAllowedAndKeepTheStreamOfOneThatIs() {
+    void shouldRejectDisallowedPeerAndKeepAllowedPeer() {
         TestMember one = member(
-                1, ca.mutual(folder, "one", "127.0.0.1").withAllowedPeers(AllowedPeers.ofCommonNames("one", "two")));
-        TestMember two = member(2, ca.mutual(folder, "two", "127.0.0.1"));
-        TestMember three = member(3, ca.mutual(folder, "three", "127.0.0.1", "three.example.org"));
+                1, ca.mutual(directory, "one", "127.0.0.1").withAllowedPeers(AllowedPeers.ofCommonNames("one", "two")));
+        TestMember two = member(2, ca.mutual(directory, "two", "127.0.0.1"));
+        TestMember three = member(3, ca.mutual(directory, "three", "127.0.0.1", "three.example.org"));
         one.transport().addPeer(two.id(), List.of(two.url()));
         two.transport().addPeer(one.id(), List.of(one.url()));
-        await().atMost(LIMIT).until(() -> areAttached(one, two) && areAttached(two, one));
+        await().atMost(TIMEOUT).until(() -> areAttached(one, two) && areAttached(two, one));
         Instant since = one.statusOf(two.id()).activeSince().orElseThrow();
         one.transport().addPeer(three.id(), List.of(three.url()));
         three.transport().addPeer(one.id(), List.of(one.url()));
@@ -275,7 +275,7 @@ class PeerTlsIT {
             two.transport().send(TestMember.message(MessageType.MsgHeartbeat, 2, 1, i));
             three.transport().send(TestMember.message(MessageType.MsgHeartbeat, 3, 1, i));
         }
-        await().atMost(LIMIT).until(() -> countOf(Lane.MESSAGE) >= 100);
+        await().atMost(TIMEOUT).until(() -> countOf(Lane.MESSAGE) >= 100);
         assertThat(received.get(Lane.MESSAGE))
                 .hasSize(100)
                 .extracting(Message::getFrom)
@@ -286,12 +286,12 @@ class PeerTlsIT {
     }
 
     @Test
-    void shouldRefuseAPeerWhenItsCertificateIsRevoked() throws Exception {
-        Path list = folder.resolve("revoked.pem");
-        PeerTls revoked = ca.mutual(folder, "three", "127.0.0.1");
+    void shouldRejectPeerWithRevokedCertificate() throws Exception {
+        Path list = directory.resolve("revoked.pem");
+        PeerTls revoked = ca.mutual(directory, "three", "127.0.0.1");
         Files.writeString(list, TestCa.pem(ca.revoke(TlsMaterial.load(revoked).certificate())));
-        TestMember one = member(1, ca.mutual(folder, "one", "127.0.0.1").withCrl(list));
-        TestMember two = member(2, ca.mutual(folder, "two", "127.0.0.1"));
+        TestMember one = member(1, ca.mutual(directory, "one", "127.0.0.1").withCrl(list));
+        TestMember two = member(2, ca.mutual(directory, "two", "127.0.0.1"));
         TestMember three = member(3, revoked);
         one.transport().addPeer(two.id(), List.of(two.url()));
         two.transport().addPeer(one.id(), List.of(one.url()));
@@ -302,13 +302,13 @@ class PeerTlsIT {
         awaitLine(handshakes, "client certificate is revoked (" + reason);
         awaitLine(dials, "cannot be reached at " + three.url() + ": SSLHandshakeException: " + reason);
         awaitLine(dials, "cannot be reached at " + one.url() + ": SSL");
-        await().atMost(LIMIT).until(() -> areAttached(one, two) && areAttached(two, one));
+        await().atMost(TIMEOUT).until(() -> areAttached(one, two) && areAttached(two, one));
         assertThat(areAttached(three, one) || areAttached(one, three)).isFalse();
     }
 
     /** @param text the expected text without the alert name, which only some JDKs prepend */
     private static void awaitLine(LogLines log, String text) {
-        await().atMost(LIMIT)
+        await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(log.texts())
                         .extracting(line -> line.replaceAll("\\(certificate_[a-z]+\\) ", ""))
                         .anySatisfy(line -> assertThat(line).contains(text)));

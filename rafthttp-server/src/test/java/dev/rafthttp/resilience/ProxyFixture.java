@@ -28,7 +28,7 @@ import org.junit.jupiter.api.AfterEach;
 
 /** Two members, with the sender connected to the receiver through a proxy. */
 abstract class ProxyFixture {
-    static final Duration LIMIT = Duration.ofMinutes(1);
+    static final Duration TIMEOUT = Duration.ofMinutes(1);
     static final List<Lane> STREAMS = List.of(Lane.MSGAPP, Lane.MESSAGE);
 
     final LogLines log = LogLines.named("dev.rafthttp.internal.peer.ProxyDetector");
@@ -89,7 +89,7 @@ abstract class ProxyFixture {
     }
 
     void sendUntil(BooleanSupplier condition) {
-        await().atMost(LIMIT)
+        await().atMost(TIMEOUT)
                 .pollInSameThread()
                 .pollInterval(Duration.ofMillis(10))
                 .until(() -> {
@@ -99,7 +99,7 @@ abstract class ProxyFixture {
     }
 
     void assertNothingLost() {
-        await().atMost(LIMIT)
+        await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(STREAMS)
                         .allSatisfy(lane -> assertThat(status(lane).delivered())
                                 .as("%s", status(lane))

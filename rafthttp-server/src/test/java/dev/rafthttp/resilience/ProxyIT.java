@@ -17,7 +17,7 @@ class ProxyIT extends ProxyFixture {
     }
 
     @Test
-    void shouldChangeToBatchesAndBackWithoutALossWhenAProxyBuffersForAWhile() {
+    void shouldSwitchToBatchesAndBackWithoutLossWhenProxyBuffers() {
         connect(HttpProxy.Chunked.BUFFERED);
         send(4 << 20);
         sendUntil(() -> areAttached(true) && !warnings().isEmpty());
@@ -32,7 +32,7 @@ class ProxyIT extends ProxyFixture {
     }
 
     @Test
-    void shouldLoseNothingWhenAProxyEndsRequestsAtAFixedAge() {
+    void shouldLoseNothingWhenProxyLimitsRequestAge() {
         proxy.maxAge = Duration.ofSeconds(4);
         connect(HttpProxy.Chunked.PASSED);
 

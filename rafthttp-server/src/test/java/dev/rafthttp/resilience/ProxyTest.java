@@ -9,21 +9,21 @@ import org.junit.jupiter.api.Test;
 /** Tests a proxy that rejects chunked requests and bodies above 1 MB. */
 class ProxyTest extends ProxyFixture {
     ProxyTest() throws IOException {
-        super(builder -> builder.streamTimeout(LIMIT).unreachableTimeout(LIMIT));
+        super(builder -> builder.streamTimeout(TIMEOUT).unreachableTimeout(TIMEOUT));
     }
 
     @Test
-    void shouldTryTheEchoWhenTheResponsesToProbesNameNoCluster() {
+    void shouldTryEchoWhenProbeResponseLacksClusterId() {
         proxy.respondsToProbes = true;
 
         connect(HttpProxy.Chunked.REFUSED);
 
-        await().atMost(LIMIT)
+        await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(warnings()).anyMatch(line -> line.contains("sending batches")));
     }
 
     @Test
-    void shouldDeliverAllInOrderAndWarnOnceWhenOnlyFinitePostsPass() {
+    void shouldDeliverInOrderAndWarnOnceWhenProxyRejectsStreams() {
         connect(HttpProxy.Chunked.REFUSED);
 
         for (int i = 0; i < 100; i++) {

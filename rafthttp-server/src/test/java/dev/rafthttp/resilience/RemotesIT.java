@@ -138,7 +138,7 @@ class RemotesIT {
 
     @ParameterizedTest
     @CsvSource({"localhost, https://127.0.0.1:1", "127.0.0.1, http://127.0.0.1:1"})
-    void shouldRejectMemberWhenTlsCannotVerifyItsUrl(String certifiedHost, URI advertised) throws IOException {
+    void shouldRejectMemberWhenTlsCannotVerifyUrl(String certifiedHost, URI advertised) throws IOException {
         JettyRaftTransport follower = start(member(ONE).tls(ca.mutual(directory, "one", "127.0.0.1")));
         PeerTls tls = ca.mutual(directory, "two", certifiedHost);
 
@@ -156,7 +156,7 @@ class RemotesIT {
     }
 
     @Test
-    void shouldRejectMemberThatRaftHasRemoved() {
+    void shouldRejectMemberRemovedFromCluster() {
         removed.add(TWO);
         JettyRaftTransport follower = start(member(ONE));
 
@@ -164,7 +164,7 @@ class RemotesIT {
     }
 
     @Test
-    void shouldRejectMemberThatWasRemovedAsPeer() {
+    void shouldRejectRemovedPeer() {
         JettyRaftTransport follower = start(member(ONE).peer(TWO, "http://127.0.0.1:1"));
         follower.removePeer(TWO);
 
@@ -188,7 +188,7 @@ class RemotesIT {
     }
 
     @Test
-    void shouldKeepRemoteWhenAnotherSenderClaimsItsId() throws IOException {
+    void shouldKeepRemoteWhenAnotherSenderClaimsSameId() throws IOException {
         JettyRaftTransport follower = start(member(ONE).tls(ca.mutual(directory, "one", "127.0.0.1")));
         JettyRaftTransport leader = startLeader(member(TWO).tls(ca.mutual(directory, "two", "127.0.0.1")), follower);
         assertExchange(leader, follower, Envelope.NO_GROUP);
@@ -209,7 +209,7 @@ class RemotesIT {
     }
 
     @Test
-    void shouldExpireRemoteWithoutEverContactingItsUrl() {
+    void shouldExpireRemoteWithoutDialing() {
         try (SocketServer advertised = SocketServer.bind(0)) {
             advertised.start(socket -> {});
             JettyRaftTransport follower = start(member(ONE).streamTimeout(Duration.ofMillis(600)));

@@ -184,7 +184,7 @@ class RepeatedRequestsIT {
     }
 
     @Test
-    void shouldNeverDeliverPostThatWasReportedAsDropped() throws IOException {
+    void shouldNeverDeliverPostReportedAsDropped() throws IOException {
         connect(Route.POSTS);
         receiver.removePeer(SENDER);
         sender.send(TestMember.message(MessageType.MsgHeartbeat, 1, 2, 1));

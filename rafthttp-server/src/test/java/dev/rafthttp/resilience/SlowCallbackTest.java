@@ -28,7 +28,7 @@ class SlowCallbackTest {
     private final AtomicLong heartbeats = new AtomicLong();
 
     @Test
-    void shouldHoldTheSenderBackAndDropNothingOnTheWayInWhenRaftTakesNothing() {
+    void shouldApplyBackpressureWithoutInboundDropsWhenRaftBlocks() {
         try (TestMember receiver = new TestMember(2, this::receive, config -> config.streamTimeout(STREAM_TIMEOUT));
                 TestMember sender =
                         new TestMember(1, (lane, message) -> {}, config -> config.streamTimeout(STREAM_TIMEOUT))) {

@@ -33,7 +33,7 @@ class SlowPeerTest {
     }
 
     @Test
-    void shouldReportThatAPeerIsSlowAndThatItIsWellAgain() {
+    void shouldReportSlowPeerAndRecovery() {
         a.addPeer(b, link.url());
         b.addPeer(a, a.url());
         await().atMost(TIMEOUT)
@@ -57,7 +57,7 @@ class SlowPeerTest {
     }
 
     @Test
-    void shouldGoOnMeasuringRoundTripsWhenThePeerHasRefusedAMessage() {
+    void shouldKeepMeasuringRoundTripsAfterRejectedMessage() {
         a.addPeer(b, link.url());
         b.addPeer(a, a.url());
         await().until(() -> a.isAttached(b.id(), Lane.MESSAGE));

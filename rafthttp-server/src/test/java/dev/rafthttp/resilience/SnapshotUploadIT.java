@@ -81,10 +81,10 @@ class SnapshotUploadIT {
     private JettyRaftTransport follower;
     private JettyRaftTransport leader;
 
-    SnapshotUploadIT(@TempDir Path folder) throws IOException {
-        file = folder.resolve("data");
+    SnapshotUploadIT(@TempDir Path directory) throws IOException {
+        file = directory.resolve("data");
         Files.copy(new GeneratedData(1, BYTES), file);
-        store = new FileSnapshotStore(folder.resolve("snapshots"), 2L * BYTES);
+        store = new FileSnapshotStore(directory.resolve("snapshots"), 2L * BYTES);
         follower = startFollower();
         leader = startLeader();
     }
@@ -197,7 +197,7 @@ class SnapshotUploadIT {
     }
 
     @Test
-    void shouldResumeWhenTheConnectionsAreReset() throws IOException {
+    void shouldResumeAfterConnectionReset() throws IOException {
         CompletionStage<Void> outcome = sendPrefix();
         assertThat(leader.status().peers().get(0).snapshots()).singleElement().satisfies(progress -> {
             assertThat(progress.outbound()).isTrue();
@@ -212,7 +212,7 @@ class SnapshotUploadIT {
     }
 
     @Test
-    void shouldResumeOnAnotherUrlWhenThePeerHasMoved() throws IOException {
+    void shouldResumeOnNewUrlWhenPeerMoves() throws IOException {
         CompletionStage<Void> outcome = sendPrefix();
         try (HttpProxy other = new HttpProxy(proxy.target, HttpProxy.Chunked.PASSED)) {
             passAll(other);
@@ -225,7 +225,7 @@ class SnapshotUploadIT {
     }
 
     @Test
-    void shouldResumeWhenTheReceiverHasRestarted() throws IOException {
+    void shouldResumeAfterReceiverRestart() throws IOException {
         CompletionStage<Void> outcome = sendPrefix();
 
         proxy.target = NOWHERE;
@@ -239,7 +239,7 @@ class SnapshotUploadIT {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void shouldResumeACompressedUploadWhenTheReceiverHasRestarted(boolean withCompression) throws IOException {
+    void shouldResumeCompressedUploadAfterReceiverRestart(boolean withCompression) throws IOException {
         Files.writeString(file, HexFormat.of().formatHex(new GeneratedData(1, BYTES / 2).readAllBytes()));
         leader.close();
         follower.close();
@@ -267,7 +267,7 @@ class SnapshotUploadIT {
     }
 
     @Test
-    void shouldResumeAStreamWhenTheSenderHasRestarted() throws IOException {
+    void shouldResumeStreamSourceAfterSenderRestart() throws IOException {
         CompletionStage<Void> first = sendPrefix();
 
         leader.close();
@@ -283,7 +283,7 @@ class SnapshotUploadIT {
     }
 
     @Test
-    void shouldBeginAgainWhenTheDataHasChangedBetweenTwoTries() throws IOException {
+    void shouldRestartUploadWhenDataChanges() throws IOException {
         CompletionStage<Void> first = sendPrefix();
         leader.close();
         assertThat(first).failsWithin(TIMEOUT);
@@ -298,7 +298,7 @@ class SnapshotUploadIT {
     }
 
     @Test
-    void shouldNameCountAndSendAgainAPartWhenAProxyFlipsABit() throws IOException {
+    void shouldResendPartCorruptedByProxy() throws IOException {
         AtomicBoolean isFirst = new AtomicBoolean(true);
         proxy.filter = (headers, body) -> {
             if (offsetOf(headers) == 0 && isFirst.getAndSet(false)) {
@@ -316,7 +316,7 @@ class SnapshotUploadIT {
     }
 
     @Test
-    void shouldRefuseWithTheNumbersAndLeaveNothingWhenItWillNotFit() {
+    void shouldRejectUploadExceedingQuota() {
         long length = 3L * BYTES + message(0).getSerializedSize() + Long.BYTES;
         GeneratedData data = new GeneratedData(1, 3L * BYTES);
 
@@ -332,7 +332,7 @@ class SnapshotUploadIT {
     }
 
     @Test
-    void shouldShrinkThePartsWhenAProxyRespondsWith413() throws IOException {
+    void shouldShrinkPartsWhenProxyRespondsWith413() throws IOException {
         // Part growth depends on machine speed, so the proxy rejects the initial size.
         proxy.maxBodyBytes = 1_000;
         AtomicInteger largest = new AtomicInteger();
@@ -347,7 +347,7 @@ class SnapshotUploadIT {
     }
 
     @Test
-    void shouldPassAProxysLimitWhenTheMessageIsLarger() throws IOException {
+    void shouldUploadMessageLargerThanProxyBodyLimit() throws IOException {
         Message large = message(1_500_000);
 
         assertArrived(leader.sendSnapshot(Envelope.of(large), SnapshotSource.of(file)), FINISH);
@@ -357,7 +357,7 @@ class SnapshotUploadIT {
 
     @ParameterizedTest
     @CsvSource({"1, which checksums require", "2, 'checksums require a resumable upload'"})
-    void shouldFailRatherThanSendWithoutChecksumsWhenAProxyBlocksUploads(long requiring, String error) {
+    void shouldFailWhenProxyBlocksUploadsAndChecksumsAreRequired(long requiring, String error) {
         checksums.put(new MemberId(requiring), Checksums.ON);
         restartBothWithoutUploads();
 
@@ -368,7 +368,7 @@ class SnapshotUploadIT {
     }
 
     @Test
-    void shouldWarnAndShowThatThereAreNoChecksumsWhenAProxyBlocksUploads() throws IOException {
+    void shouldWarnAndFallBackWhenProxyBlocksUploads() throws IOException {
         restartBothWithoutUploads();
 
         try (LogLines log = LogLines.named("dev.rafthttp.internal.snapshot")) {
@@ -380,7 +380,7 @@ class SnapshotUploadIT {
     }
 
     @Test
-    void shouldSayThatNothingIsStoredWhenThePeerHasNoReceiver() {
+    void shouldFailWhenPeerHasNoSnapshotReceiver() {
         try (JettyRaftTransport bare = member(FOLLOWER).listen("127.0.0.1", 0).build(followerRaft)) {
             bare.addPeer(LEADER, List.of(NOWHERE));
             bare.start();
@@ -402,7 +402,7 @@ class SnapshotUploadIT {
     }
 
     @Test
-    void shouldReportAFailureWhenTheFileDoesNotExist() {
+    void shouldReportFailureWhenFileIsMissing() {
         assertThat(leader.sendSnapshot(Envelope.of(message(0)), SnapshotSource.of(file.resolveSibling("missing"))))
                 .failsWithin(TIMEOUT)
                 .withThrowableThat()

@@ -42,7 +42,7 @@ class SwappedAddressesTest {
 
     @ParameterizedTest
     @EnumSource
-    void shouldTakeNothingThatIsForAnotherMemberByStreamOrPostOrSnapshot(Dialect dialect) {
+    void shouldRejectAllTrafficForAnotherMember(Dialect dialect) {
         one.transport().addPeer(two.id(), List.of(three.url()), dialect);
         one.transport().addPeer(three.id(), List.of(two.url()), dialect);
         // Members 2 and 3 open no pull streams, so member 1 posts to the swapped addresses.

@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests changes to the TLS files while streams are open. */
 @Tag("network")
 class TlsRotationIT {
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     /** Long enough to keep streams open on a busy machine. */
     private static final Duration STREAM_TIMEOUT = Duration.ofSeconds(30);
@@ -45,19 +45,19 @@ class TlsRotationIT {
     private final LogLines closed = LogLines.named("dev.rafthttp.internal.jetty.TrustSweep");
     private final LogLines reloads = LogLines.named("dev.rafthttp.internal.tls.TlsReloader");
     private final LogLines streams = LogLines.named("dev.rafthttp.internal.peer.StreamRenewer");
-    private final LogLines refusals = LogLines.named("dev.rafthttp.internal.server");
+    private final LogLines rejections = LogLines.named("dev.rafthttp.internal.server");
     private final SteadyLoad load = new SteadyLoad();
     private final TestCa ca = new TestCa("ca");
     private final List<TestMember> members = new ArrayList<>();
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @AfterEach
     void close() {
         load.close();
         members.forEach(TestMember::close);
-        List.of(closed, reloads, streams, refusals).forEach(LogLines::close);
+        List.of(closed, reloads, streams, rejections).forEach(LogLines::close);
     }
 
     private TestMember member(long id, PeerTls tls) {
@@ -95,7 +95,7 @@ class TlsRotationIT {
     private static void connect(TestMember one, TestMember two) {
         one.addPeer(two, two.url());
         two.addPeer(one, one.url());
-        await().atMost(LIMIT).until(() -> areAttached(one, two) && areAttached(two, one));
+        await().atMost(TIMEOUT).until(() -> areAttached(one, two) && areAttached(two, one));
     }
 
     private static void replace(Path file, String content) throws IOException {
@@ -105,12 +105,12 @@ class TlsRotationIT {
     }
 
     @Test
-    void shouldEndOnlyTheConnectionsOfACertificateWhenItIsRevoked() throws Exception {
-        Path list = folder.resolve("revoked.pem");
+    void shouldCloseOnlyConnectionsWithRevokedCertificate() throws Exception {
+        Path list = directory.resolve("revoked.pem");
         Files.writeString(list, TestCa.pem(ca.revoke()));
-        PeerTls stolen = ca.mutual(folder, "three", "127.0.0.1");
-        TestMember one = member(1, ca.mutual(folder, "one", "127.0.0.1").withCrl(list));
-        TestMember two = member(2, ca.mutual(folder, "two", "127.0.0.1"));
+        PeerTls stolen = ca.mutual(directory, "three", "127.0.0.1");
+        TestMember one = member(1, ca.mutual(directory, "one", "127.0.0.1").withCrl(list));
+        TestMember two = member(2, ca.mutual(directory, "two", "127.0.0.1"));
         TestMember three = member(3, stolen);
         connect(one, two);
         connect(one, three);
@@ -118,7 +118,7 @@ class TlsRotationIT {
 
         replace(list, TestCa.pem(ca.revoke(TlsMaterial.load(stolen).certificate())));
 
-        await().atMost(LIMIT).until(() -> areDetached(one, three) && areDetached(three, one));
+        await().atMost(TIMEOUT).until(() -> areDetached(one, three) && areDetached(three, one));
         assertThat(closed.warnings())
                 .isNotEmpty()
                 .allSatisfy(line -> assertThat(line)
@@ -130,7 +130,7 @@ class TlsRotationIT {
 
     private static void awaitLine(LogLines log, String... parts) {
         await().pollInterval(Duration.ofMillis(5))
-                .atMost(LIMIT)
+                .atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(log.texts())
                         .anySatisfy(line -> assertThat(line).contains(parts)));
     }
@@ -143,7 +143,7 @@ class TlsRotationIT {
     private void change(RotatingFiles files, Change change) throws IOException {
         long before = reloadsOf(files);
         change.apply();
-        await().pollInterval(Duration.ofMillis(5)).atMost(LIMIT).until(() -> reloadsOf(files) > before);
+        await().pollInterval(Duration.ofMillis(5)).atMost(TIMEOUT).until(() -> reloadsOf(files) > before);
     }
 
     private long reloadsOf(RotatingFiles files) {
@@ -179,8 +179,8 @@ class TlsRotationIT {
     /** Rotates certificates 100 times and the CA 10 times, with both CAs trusted during each transition. */
     @Test
     void shouldLoseNothingWhenCertificatesAndCasAreRotatedUnderLoad() throws Exception {
-        RotatingFiles first = new RotatingFiles(folder, "one", ca);
-        RotatingFiles second = new RotatingFiles(folder, "two", ca);
+        RotatingFiles first = new RotatingFiles(directory, "one", ca);
+        RotatingFiles second = new RotatingFiles(directory, "two", ca);
         TestMember one = rotating(1, first, Dialect.PUSH);
         TestMember two = rotating(2, second, Dialect.PUSH);
         connect(one, two);
@@ -203,21 +203,21 @@ class TlsRotationIT {
             old = next;
         }
 
-        long messages = load.finish(sending, LIMIT);
+        long messages = load.finish(sending, TIMEOUT);
         System.out.printf("%d messages during 100 rotations of certificates and 10 of the CA%n", messages);
         assertThat(load.missing()).isZero();
         assertNothingLost(one, two);
         assertNothingLost(two, one);
         assertThat(one.statusOf(two.id()).activeSince()).contains(since);
-        assertThat(refusals.warnings()).isEmpty();
+        assertThat(rejections.warnings()).isEmpty();
         assertThat(streams.warnings()).isEmpty();
     }
 
     /** In etcd's dialect, the writer closes the old stream when the reader redials, possibly mid-message. */
     @Test
-    void shouldLoseOnlyWhatIsCountedWhenCertificatesAreRotatedInEtcdsDialect() throws Exception {
-        RotatingFiles first = new RotatingFiles(folder, "one", ca);
-        RotatingFiles second = new RotatingFiles(folder, "two", ca);
+    void shouldAccountForLossesDuringRotationInEtcdDialect() throws Exception {
+        RotatingFiles first = new RotatingFiles(directory, "one", ca);
+        RotatingFiles second = new RotatingFiles(directory, "two", ca);
         TestMember one = rotating(1, first, Dialect.ETCD);
         TestMember two = rotating(2, second, Dialect.ETCD);
         connect(one, two);
@@ -227,13 +227,13 @@ class TlsRotationIT {
             awaitStreamsWith(first.rotateLeaf(), second.rotateLeaf());
         }
 
-        load.finish(sending, LIMIT);
+        load.finish(sending, TIMEOUT);
         long inDoubt = Stream.of(one.statusOf(two.id()), two.statusOf(one.id()))
                 .flatMap(peer -> peer.lanes().values().stream())
                 .mapToLong(PeerStatus.LaneStatus::inDoubt)
                 .sum();
         assertThat(load.missing()).isLessThanOrEqualTo(inDoubt);
-        assertThat(refusals.warnings()).isEmpty();
+        assertThat(rejections.warnings()).isEmpty();
         assertThat(streams.warnings()).isEmpty();
     }
 
@@ -251,9 +251,9 @@ class TlsRotationIT {
         "foreign, comes from the CA \"CN=foreign\"",
         "of another member, 412 \"certificate of another member"
     })
-    void shouldKeepTheStreamsWhenNobodyAcceptsTheNewCertificate(String kind, String reason) throws Exception {
-        RotatingFiles first = new RotatingFiles(folder, "one", ca);
-        RotatingFiles second = new RotatingFiles(folder, "two", ca);
+    void shouldKeepStreamsWhenNewCertificateIsRejected(String kind, String reason) throws Exception {
+        RotatingFiles first = new RotatingFiles(directory, "one", ca);
+        RotatingFiles second = new RotatingFiles(directory, "two", ca);
         TestMember one = rotating(1, first, Dialect.PUSH);
         TestMember two = rotating(2, second, Dialect.PUSH);
         connect(one, two);
@@ -261,7 +261,7 @@ class TlsRotationIT {
 
         second.use(wrong(kind));
 
-        awaitLine(refusals, reason);
+        awaitLine(rejections, reason);
         awaitLine(streams, "stream with peer 1: peer 1 ", " at " + one.url());
         assertThat(areAttached(one, two) && areAttached(two, one)).isTrue();
         assertThat(one.statusOf(two.id()).activeSince()).contains(since);

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class TwoProcessesIT {
     private static final List<Lane> LANES = List.of(Lane.MSGAPP, Lane.MESSAGE);
 
-    private final LogLines refusals = LogLines.duplicateWarnings("dev.rafthttp.internal.server.ClusterGuard");
+    private final LogLines rejections = LogLines.duplicateWarnings("dev.rafthttp.internal.server.ClusterGuard");
     private final LogLines outages = LogLines.duplicateWarnings("dev.rafthttp.internal.stats.OutageLog");
     private final TestMember first = new TestMember(1, (lane, message) -> {});
     // Both have the same host and advertised URL.
@@ -41,7 +41,7 @@ class TwoProcessesIT {
         first.close();
         one.close();
         other.close();
-        refusals.close();
+        rejections.close();
         outages.close();
     }
 
@@ -54,7 +54,7 @@ class TwoProcessesIT {
     }
 
     @Test
-    void shouldLetOneOfThemLiveAndNameBothWhenTheyPush() {
+    void shouldKeepOneProcessAndLogBoth() {
         first.addPeer(one, one.url());
         one.addPeer(first, first.url());
         other.addPeer(first, first.url());
@@ -90,7 +90,7 @@ class TwoProcessesIT {
 
     @ParameterizedTest
     @EnumSource
-    void shouldSayItInAFewLines(Dialect dialect) {
+    void shouldLimitDuplicateWarnings(Dialect dialect) {
         first.transport().addPeer(one.id(), List.of(one.url()), dialect);
         one.transport().addPeer(first.id(), List.of(first.url()), dialect);
         other.transport().addPeer(first.id(), List.of(first.url()), dialect);
@@ -103,7 +103,7 @@ class TwoProcessesIT {
     }
 
     private List<String> duplicateWarnings() {
-        return refusals.texts().stream()
+        return rejections.texts().stream()
                 .filter(line -> line.contains("two processes claim to be member 2"))
                 .toList();
     }

@@ -36,7 +36,7 @@ class BuilderTest {
     private static final ClusterId CLUSTER = new ClusterId(2);
 
     @Test
-    void shouldHaveTheDocumentedDefaults() {
+    void shouldUseDocumentedDefaults() {
         TransportConfig config = build(builder -> builder);
 
         assertThat(config.serverVersion()).hasToString("3.6.0");
@@ -52,7 +52,7 @@ class BuilderTest {
     }
 
     @Test
-    void shouldHaveTheDefaultsThatUnitTestsAssume() {
+    void shouldMatchTestConfigDefaults() {
         assertThat(TestConfig.of(MEMBER, CLUSTER).build())
                 .usingRecursiveComparison()
                 .ignoringFields("memory")
@@ -61,7 +61,7 @@ class BuilderTest {
     }
 
     @Test
-    void shouldWaitLongerButSignalAsOftenWhenTheUnreachableTimeoutIsRaised() {
+    void shouldScaleTimeoutsButNotHeartbeatsWithUnreachableTimeout() {
         assertThat(build(builder -> builder.unreachableTimeout(ofSeconds(15))).timers())
                 .returns(ofSeconds(50), Timers::streamTimeout)
                 .returns(ofSeconds(10), Timers::dialTimeout)
@@ -70,7 +70,7 @@ class BuilderTest {
     }
 
     @Test
-    void shouldSignalMoreOftenWhenEitherTimeoutIsLowered() {
+    void shouldShortenHeartbeatIntervalWhenEitherTimeoutIsLowered() {
         for (Timers timers : List.of(
                 build(builder -> builder.unreachableTimeout(ofMillis(300))).timers(),
                 build(builder -> builder.streamTimeout(ofMillis(300))).timers())) {
@@ -136,7 +136,7 @@ class BuilderTest {
 
     @ParameterizedTest
     @MethodSource("errors")
-    void shouldNameTheValueAndTheLimitWhenASettingIsInvalid(
+    void shouldReportValueAndLimitOfInvalidSetting(
             UnaryOperator<JettyRaftTransport.Builder> settings, String error) {
         assertThatThrownBy(() -> build(settings))
                 .isInstanceOf(IllegalArgumentException.class)
@@ -144,7 +144,7 @@ class BuilderTest {
     }
 
     @Test
-    void shouldNameEveryTlsFileThatCannotBeUsed(@TempDir Path directory) throws IOException {
+    void shouldReportEveryInvalidTlsFile(@TempDir Path directory) throws IOException {
         Path absent = directory.resolve("absent.pem");
         Path empty = Files.createFile(directory.resolve("key.pem"));
 

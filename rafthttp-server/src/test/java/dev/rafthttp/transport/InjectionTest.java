@@ -52,7 +52,7 @@ class InjectionTest {
 
     @ParameterizedTest
     @EnumSource(Dialect.class)
-    void shouldRunOnTheUsersThreadsAndLeaveThemIdleWhenClosed(Dialect dialect) throws Exception {
+    void shouldUseInjectedExecutorsAndLeaveThemRunning(Dialect dialect) throws Exception {
         ThreadPoolExecutor executor = (ThreadPoolExecutor) Executors.newCachedThreadPool();
         ScheduledThreadPoolExecutor scheduler = new ScheduledThreadPoolExecutor(1);
         scheduler.setRemoveOnCancelPolicy(true);
@@ -96,38 +96,38 @@ class InjectionTest {
     }
 
     @Test
-    void shouldDeliverWhenTheClientNeedsNoCertificate() throws Exception {
+    void shouldDeliverWithoutClientCertificateWhenNotRequired() throws Exception {
         connect(tls(context(ca), false), tls(context(ca, "127.0.0.1"), false));
 
         assertDelivered();
     }
 
     @Test
-    void shouldRefuseAClientWhenItHasNoCertificate() throws Exception {
+    void shouldRejectClientWithoutCertificate() throws Exception {
         connect(tls(context(ca), false), tls(context(ca, "127.0.0.1"), true));
 
-        assertRefused();
+        assertRejected();
     }
 
     @Test
-    void shouldRefuseAClientWhenItsCertificateIsNotTrusted() throws Exception {
+    void shouldRejectClientWithUntrustedCertificate() throws Exception {
         // Use the same CA name, so that the client offers its certificate.
         connect(tls(context(new TestCa("injected"), "127.0.0.1"), false), tls(context(ca, "127.0.0.1"), true));
 
-        assertRefused();
+        assertRejected();
     }
 
     @Test
-    void shouldRefuseAServerWhenItsCertificateIsForAnotherHost() throws Exception {
+    void shouldRejectServerCertificateForAnotherHost() throws Exception {
         connect(tls(context(ca, "127.0.0.1"), false), tls(context(ca, "other.example"), false));
 
-        assertRefused();
+        assertRejected();
     }
 
     @Test
-    void shouldFailToBuildWhenFilesAndAContextAreSet(@TempDir Path folder) throws Exception {
+    void shouldRejectTlsFilesCombinedWithSslContext(@TempDir Path directory) throws Exception {
         JettyRaftTransport.Builder builder = JettyRaftTransport.builder(ONE, CLUSTER)
-                .tls(ca.mutual(folder, "one", "127.0.0.1"))
+                .tls(ca.mutual(directory, "one", "127.0.0.1"))
                 .sslContext(context(ca), false);
 
         assertThatThrownBy(() -> builder.build(sender))
@@ -155,7 +155,7 @@ class InjectionTest {
         });
     }
 
-    private void assertRefused() {
+    private void assertRejected() {
         await().until(() -> {
             transports.get(0).send(TestMessages.heartbeat(1));
             return sender.unreachable().contains(TWO);
@@ -197,7 +197,7 @@ class InjectionTest {
     }
 
     @Test
-    void shouldNotStartWhenTheSelectorsTakeAllThreadsOfTheExecutor() {
+    void shouldFailToStartWhenExecutorIsTooSmall() {
         ExecutorService two = Executors.newFixedThreadPool(2);
         try (JettyRaftTransport transport = JettyRaftTransport.builder(ONE, CLUSTER)
                 .executor(two)

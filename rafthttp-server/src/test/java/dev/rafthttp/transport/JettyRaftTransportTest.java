@@ -45,7 +45,7 @@ class JettyRaftTransportTest {
     }
 
     @Test
-    void shouldDialNobodyWhenItsAddressIsTaken() throws Exception {
+    void shouldNotDialWhenAddressIsInUse() throws Exception {
         try (ServerSocket taken = listening();
                 ServerSocket peer = listening();
                 JettyRaftTransport second =
@@ -63,7 +63,7 @@ class JettyRaftTransportTest {
     }
 
     @Test
-    void shouldGoOnWhenStartedTwice() throws Exception {
+    void shouldKeepRunningWhenStartedTwice() throws Exception {
         for (JettyRaftTransport.Builder builder : List.of(builder(), builder().listen("127.0.0.1", 0))) {
             try (JettyRaftTransport transport = builder.build(callback)) {
                 transport.start();
@@ -81,9 +81,9 @@ class JettyRaftTransportTest {
     }
 
     @Test
-    void shouldReleaseItsAddressWhenAnErrorEndsTheStart() throws Exception {
+    void shouldReleaseAddressWhenStartFailsWithError() throws Exception {
         int port = FreeUrls.next().getPort();
-        Error failure = new OutOfMemoryError("of this test");
+        Error failure = new OutOfMemoryError("injected");
         JettyRaftTransport transport = builder().listen("127.0.0.1", port).build(callback);
         Logger log = (Logger) LoggerFactory.getLogger(RaftHttpServer.class);
         AppenderBase<ILoggingEvent> failing = new AppenderBase<>() {
@@ -112,7 +112,7 @@ class JettyRaftTransportTest {
     }
 
     @Test
-    void shouldListenNowhereWhenStartedAfterItWasClosed() throws Exception {
+    void shouldNotListenWhenStartedAfterClose() throws Exception {
         int port = FreeUrls.next().getPort();
         JettyRaftTransport transport = builder().listen("127.0.0.1", port).build(callback);
         transport.close();
@@ -123,7 +123,7 @@ class JettyRaftTransportTest {
     }
 
     @Test
-    void shouldRunNoTaskOnTheServersSelectorWhileRaftBlocksIt() throws Exception {
+    void shouldExposeBlockedSelectorThroughThreads() throws Exception {
         CountDownLatch blocked = new CountDownLatch(1);
         CountDownLatch released = new CountDownLatch(1);
         RecordingCallback raft = new RecordingCallback().onProcess(message -> {

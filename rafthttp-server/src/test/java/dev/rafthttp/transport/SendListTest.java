@@ -51,7 +51,7 @@ class SendListTest {
     }
 
     @Test
-    void shouldDeliverEachLaneInOrderWhenAListIsMixed() {
+    void shouldPreserveLaneOrderInMixedList() {
         List<Message> batch = LongStream.rangeClosed(1, 20)
                 .boxed()
                 .flatMap(i -> Stream.of(
@@ -76,7 +76,7 @@ class SendListTest {
 
     /** Whether messages are dropped depends on the socket and on concurrent writers. */
     @Test
-    void shouldDeliverInOrderOrCountADropWhenAListIsLongerThanTheQueue() {
+    void shouldDeliverInOrderOrCountDropWhenListExceedsQueue() {
         List<Message> batch =
                 LongStream.rangeClosed(1, 3 * QUEUE).mapToObj(TestMessages::app).toList();
 

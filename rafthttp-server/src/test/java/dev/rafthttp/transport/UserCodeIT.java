@@ -53,7 +53,7 @@ class UserCodeIT {
     private static final MemberId A = new MemberId(0xa54);
     private static final MemberId B = new MemberId(0xb54);
     private static final MemberId UNKNOWN = new MemberId(0xc54);
-    private static final Duration LIMIT = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private final URI urlA = FreeUrls.next();
     private final URI urlB = FreeUrls.next();
@@ -171,7 +171,7 @@ class UserCodeIT {
         armed.set(true);
         event.cause.accept(this);
 
-        assertThat(called).succeedsWithin(LIMIT);
+        assertThat(called).succeedsWithin(TIMEOUT);
         if (isClosed()) {
             until(() -> Thread.getAllStackTraces().keySet().stream()
                     .noneMatch(thread -> thread.getName().startsWith("rafthttp-" + A)));
@@ -181,8 +181,8 @@ class UserCodeIT {
             }
             a.addPeer(B, List.of(urlB));
             exchange();
-            assertThat(sendSnapshot(a, A, B)).succeedsWithin(LIMIT);
-            assertThat(sendSnapshot(b, B, A)).succeedsWithin(LIMIT);
+            assertThat(sendSnapshot(a, A, B)).succeedsWithin(TIMEOUT);
+            assertThat(sendSnapshot(b, B, A)).succeedsWithin(TIMEOUT);
         }
         if (call == Call.THROW && event == Event.MESSAGES) {
             assertThat(streamClosed).isFalse();
@@ -194,7 +194,7 @@ class UserCodeIT {
         TransportListener listener = peer -> spy(PeerListener.class, PeerListener.NONE);
         JettyRaftTransport.Builder builder = builder(A, urlA)
                 // With a long timeout, a close that waits for its own thread fails the test.
-                .closeTimeout(LIMIT.multipliedBy(20))
+                .closeTimeout(TIMEOUT.multipliedBy(20))
                 .listener(spy(TransportListener.class, listener))
                 .remotePolicy(spy(RemotePolicy.class, (id, urls) -> false))
                 .snapshotReceiver(spy(SnapshotReceiver.class, new FileSnapshotStore(directory)));
@@ -359,6 +359,6 @@ class UserCodeIT {
     }
 
     private static void until(BooleanSupplier condition) {
-        await().atMost(LIMIT).pollInterval(Duration.ofMillis(20)).until(condition::getAsBoolean);
+        await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(20)).until(condition::getAsBoolean);
     }
 }

@@ -109,7 +109,7 @@ class EventLoopTest {
     }
 
     @Test
-    void shouldServeAUnixSocketWhileAHandlerOfAnotherServerBlocks(@TempDir Path directory) throws Exception {
+    void shouldServeUnixSocketWhileAnotherHandlerBlocks(@TempDir Path directory) throws Exception {
         try (SocketChannel blocked = connect(serve(ANY_PORT));
                 SocketChannel local = connect(serve(UnixDomainSocketAddress.of(directory.resolve("s"))))) {
             Thread before = loopThread();
@@ -122,7 +122,7 @@ class EventLoopTest {
     }
 
     @Test
-    void shouldFreeThePortAndCloseOnlyItsOwnConnectionsWhenAConnectorStops() throws Exception {
+    void shouldReleasePortAndCloseOnlyOwnConnectionsWhenConnectorStops() throws Exception {
         EventLoopConnector stopping = serve(ANY_PORT);
         int port = stopping.getLocalPort();
         try (SocketChannel ofStopping = connect(stopping);
@@ -138,7 +138,7 @@ class EventLoopTest {
     }
 
     @Test
-    void shouldCloseConnectionsThatArriveWhileAConnectorStops() throws Exception {
+    void shouldCloseConnectionsAcceptedDuringStop() throws Exception {
         serve(ANY_PORT);
         for (int race = 0; race < 50; race++) {
             EventLoopConnector stopping = serve(ANY_PORT);
@@ -159,7 +159,7 @@ class EventLoopTest {
     }
 
     @Test
-    void shouldRunAgainAfterItsLastConnectorHasStopped() throws Exception {
+    void shouldRestartAfterLastConnectorStops() throws Exception {
         serve(ANY_PORT).getServer().stop();
         await().until(() -> pool.getBusyThreads() == 0);
 
@@ -169,7 +169,7 @@ class EventLoopTest {
     }
 
     @Test
-    void shouldRejectADeferredTaskOnAnotherThread() {
+    void shouldRejectDeferFromOtherThread() {
         assertThat(EventLoop.isCurrent()).isFalse();
         assertThatIllegalStateException().isThrownBy(() -> EventLoop.defer(() -> {}));
     }
@@ -177,7 +177,7 @@ class EventLoopTest {
     private record Write(Thread thread, int messages) {}
 
     @Test
-    void shouldWriteWhatItsThreadHasSentOnceAndWithoutAHandoff() throws Exception {
+    void shouldCoalesceSendsFromLoopThreadIntoOneWrite() throws Exception {
         MemberId to = new MemberId(2);
         BlockingQueue<Write> writes = new LinkedBlockingQueue<>();
         PeerListener counting = new PeerListener() {

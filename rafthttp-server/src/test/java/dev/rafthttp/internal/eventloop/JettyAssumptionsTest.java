@@ -100,7 +100,7 @@ class JettyAssumptionsTest {
     }
 
     @Test
-    void shouldKeepSelectorOnItsThreadWhenExecutorIsPinning() throws Exception {
+    void shouldKeepSelectorThreadWhenExecutorPins() throws Exception {
         ManagedSelector selector = start(new BareManager());
         Thread selectorThread = threadOf(selector);
 
@@ -133,7 +133,7 @@ class JettyAssumptionsTest {
     }
 
     @Test
-    void shouldSelectBetweenUpdateAndUpdateThatItSubmits() throws Exception {
+    void shouldSelectBetweenNestedUpdates() throws Exception {
         ManagedSelector selector = start(new BareManager());
         List<String> order = new CopyOnWriteArrayList<>();
 
@@ -238,7 +238,7 @@ class JettyAssumptionsTest {
     }
 
     @Test
-    void shouldCustomizeOnlyRequestsThatParserAccepted() throws Exception {
+    void shouldCustomizeOnlyParsedRequests() throws Exception {
         List<String> customized = new CopyOnWriteArrayList<>();
         HttpConfiguration http = new HttpConfiguration();
         http.addCustomizer((request, responseHeaders) -> {

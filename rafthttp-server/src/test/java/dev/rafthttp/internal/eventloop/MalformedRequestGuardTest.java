@@ -87,7 +87,7 @@ class MalformedRequestGuardTest {
         "PUT / HTTP/1.1, no header, 400",
         "GET / HTTP/9.9, Accept: */*, 505"
     })
-    void shouldLeaveTheInputBufferToItsReaderWhenARequestIsMalformed(String line, String header, int status)
+    void shouldNotReleaseInputBufferEarlyWhenRequestIsMalformed(String line, String header, int status)
             throws IOException {
         responders.pausesNext.set(true);
 
@@ -103,7 +103,7 @@ class MalformedRequestGuardTest {
     }
 
     @Test
-    void shouldKeepTheConnectionWhenAWellFormedRequestFails() throws IOException {
+    void shouldKeepConnectionWhenWellFormedRequestFails() throws IOException {
         String responses = exchange("GET /missing HTTP/1.1\r\nHost: localhost\r\n\r\n"
                 + "GET /missing HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n");
 
@@ -111,7 +111,7 @@ class MalformedRequestGuardTest {
     }
 
     @Test
-    void shouldReleaseTheInputBufferWhenACustomizerRejectsARequest() throws IOException {
+    void shouldReleaseInputBufferWhenCustomizerRejectsRequest() throws IOException {
         String response = exchange(
                 "PUT / HTTP/1.1\r\nHost: localhost\r\nRejected: yes\r\nConnection: close\r\nContent-Length: 1\r\n\r\nx");
 

@@ -35,7 +35,7 @@ class AcknowledgementTest {
     }
 
     @Test
-    void shouldRespondToEveryLinkHeartbeatAtOnce() throws Exception {
+    void shouldAcknowledgeLinkHeartbeatImmediately() throws Exception {
         start(NEVER, NEVER);
         Frames frames = new Frames(StreamType.MSGAPP);
         try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MSGAPP)) {
@@ -49,7 +49,7 @@ class AcknowledgementTest {
     }
 
     @Test
-    void shouldRespondToEachOfManyLinkHeartbeatsThatComeAtOnce() throws Exception {
+    void shouldAcknowledgeEachLinkHeartbeatInBurst() throws Exception {
         start(NEVER, NEVER);
         int heartbeats = 10;
         try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
@@ -61,7 +61,7 @@ class AcknowledgementTest {
     }
 
     @Test
-    void shouldAcknowledgeMessagesWhileTheyFlow() throws Exception {
+    void shouldAcknowledgeMessagesPeriodically() throws Exception {
         start(Duration.ofMillis(20), NEVER);
         Frames frames = new Frames(StreamType.MSGAPP);
         try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MSGAPP)) {
@@ -73,7 +73,7 @@ class AcknowledgementTest {
     }
 
     @Test
-    void shouldRepeatTheLastCountWhileNothingFlows() throws Exception {
+    void shouldRepeatLastCountWhenIdle() throws Exception {
         start(Duration.ofMillis(20), Duration.ofMillis(40));
         Frames frames = new Frames(StreamType.MESSAGE);
         try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
@@ -87,7 +87,7 @@ class AcknowledgementTest {
     }
 
     @Test
-    void shouldGoOnAcknowledgingWhileRaftHoldsUpTheStream() throws Exception {
+    void shouldKeepAcknowledgingDuringBackpressure() throws Exception {
         start(Duration.ofMillis(20), Duration.ofMillis(40));
         member.backpressure.holdWhen(message -> message.getIndex() == 2);
         Frames frames = new Frames(StreamType.MSGAPP);
@@ -103,7 +103,7 @@ class AcknowledgementTest {
     }
 
     @Test
-    void shouldRespondToHeartbeatsOfTheOtherLaneWhileRaftHoldsUpOne() throws Exception {
+    void shouldAcknowledgeHeartbeatsWhenOtherLaneIsBlocked() throws Exception {
         start(NEVER, NEVER);
         member.backpressure.holdWhen(message -> true);
         Frames apps = new Frames(StreamType.MSGAPP);
@@ -120,7 +120,7 @@ class AcknowledgementTest {
 
     @ParameterizedTest
     @CsvSource({"full-acks, true", "'later, full-acks', true", "later, false", ", false"})
-    void shouldCountRefusedMessagesAndLinkHeartbeatsOnlyWhenFullAcksAreOffered(@Nullable String offer, boolean isFull)
+    void shouldCountRejectionsAndHeartbeatsOnlyWithFullAcks(@Nullable String offer, boolean isFull)
             throws Exception {
         start(NEVER, NEVER);
         Frames frames = new Frames(StreamType.MESSAGE);

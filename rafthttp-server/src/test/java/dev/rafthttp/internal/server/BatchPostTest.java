@@ -116,14 +116,14 @@ class BatchPostTest {
 
     @ParameterizedTest(name = "{1}")
     @MethodSource("badRequests")
-    void shouldRefuseAndKeepTheStreamWhenARequestIsBad(Request request, String refusal) throws IOException {
+    void shouldRejectInvalidRequestAndKeepStream(Request request, String refusal) throws IOException {
         assertThat(outcome(request)).startsWith(refusal);
 
         assertThat(post(0)).isEqualTo("204 0 0 0");
     }
 
     @Test
-    void shouldRefuseAChunkedBatchWhenItGrowsTooLarge() throws IOException {
+    void shouldRejectChunkedBatchExceedingLimit() throws IOException {
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(Request.batch(0, 0)
                     .without("Content-Length")
@@ -139,7 +139,7 @@ class BatchPostTest {
     }
 
     @Test
-    void shouldTakeNothingAndReleaseItsMemoryWhenABodyIsCutOff() throws IOException {
+    void shouldReleaseMemoryWhenBodyIsTruncated() throws IOException {
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(Request.batch(0, 200_000).bytes());
             peer.send(new byte[100_000]);
@@ -151,7 +151,7 @@ class BatchPostTest {
     }
 
     @Test
-    void shouldLogNoErrorWhenTheServerClosesWhileAPostWaits() throws IOException {
+    void shouldNotLogErrorWhenServerClosesWithPendingPost() throws IOException {
         try (LogLines errors = LogLines.of(Mailbox.class);
                 ReceivingMember patient =
                         new ReceivingMember(builder -> builder.unreachableTimeout(Duration.ofMinutes(1))

@@ -36,7 +36,7 @@ class ChecksumTest {
     }
 
     @Test
-    void shouldCloseCountAndLogWhenABlockOfAStreamIsDamaged() throws IOException {
+    void shouldCloseStreamWhenBlockIsCorrupt() throws IOException {
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(Request.stream(StreamType.MESSAGE)
                     .with(Protocol.EXTENSIONS, Protocol.CRC32C)
@@ -46,13 +46,13 @@ class ChecksumTest {
 
             peer.sendChunk(blocks());
 
-            assertThat(peer.isCut()).isTrue();
+            assertThat(peer.isAborted()).isTrue();
         }
         assertNoticed();
     }
 
     @Test
-    void shouldCloseCountAndLogWhenABlockOfABatchIsDamaged() throws IOException {
+    void shouldCloseStreamWhenBatchIsCorrupt() throws IOException {
         ScriptedPeer.exchange(member, Request.firstBatch().with(Protocol.EXTENSIONS, Protocol.CRC32C), new byte[0]);
         byte[] body = blocks();
 
@@ -65,7 +65,7 @@ class ChecksumTest {
     }
 
     @Test
-    void shouldRefuseCountAndLogWhenAPostIsDamaged() throws IOException {
+    void shouldRejectCorruptPost() throws IOException {
         byte[] body = frames.message(1).toByteArray();
         String digest = UploadHeaders.crc32c(List.of(ByteBuffer.wrap(body)));
 
@@ -86,7 +86,7 @@ class ChecksumTest {
     }
 
     @Test
-    void shouldRejectStreamsBatchesAndPostsWithoutChecksumsWhenTheyAreOn() throws IOException {
+    void shouldRejectRequestsWithoutRequiredChecksums() throws IOException {
         byte[] body = frames.message(1).toByteArray();
         try (ReceivingMember strict = new ReceivingMember(builder -> builder.checksums(Checksums.ON));
                 ScriptedPeer peer = new ScriptedPeer(strict.url())) {

@@ -129,7 +129,7 @@ class ClosingTest {
     }
 
     @Test
-    void shouldCloseWithinItsTimeAndReportEverySnapshotOnceWhenEveryThreadIsHeld() throws Exception {
+    void shouldCloseAndReportEachSnapshotOnceWhenAllThreadsBlock() throws Exception {
         JettyRaftTransport transport =
                 builder(Duration.ofSeconds(1)).listen("127.0.0.1", 0).build(new BlockingRaft());
         transport.addPeer(PEER, List.of(FreeUrls.next()));
@@ -225,7 +225,7 @@ class ClosingTest {
     }
 
     @Test
-    void shouldWriteTheResponsesOfPostsBeforeItClosesTheirConnections() throws Exception {
+    void shouldRespondToPendingPostsBeforeClosingConnections() throws Exception {
         FullRaft raft = new FullRaft();
         JettyRaftTransport transport =
                 builder(Duration.ofSeconds(30)).listen("127.0.0.1", 0).build(raft);
@@ -261,7 +261,7 @@ class ClosingTest {
 
     /** Uses an application server, which outlives the transport. */
     @Test
-    void shouldRespondWith503ToStreamsPostsAndSnapshotsWhileItClosesAndAfter() throws Exception {
+    void shouldRespondWith503DuringAndAfterClose() throws Exception {
         JettyRaftTransport transport = builder(Duration.ofSeconds(1)).build(new BlockingRaft());
         Server server = new Server();
         ServerConnector connector = new ServerConnector(server);

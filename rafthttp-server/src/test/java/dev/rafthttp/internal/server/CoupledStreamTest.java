@@ -104,7 +104,7 @@ class CoupledStreamTest {
     }
 
     @Test
-    void shouldNotRespondBeforeItIsAcceptedOnAnotherThread() throws Exception {
+    void shouldDeferResponseUntilCouplerAccepts() throws Exception {
         try (ScriptedPeer reader = requestStream(StreamType.MSGAPP)) {
             StreamCoupler.StreamRequest request = coupler.next();
             await().during(Duration.ofMillis(300)).until(() -> !reader.hasResponse());
@@ -117,7 +117,7 @@ class CoupledStreamTest {
         }
     }
 
-    static Stream<Arguments> refusals() {
+    static Stream<Arguments> rejections() {
         return Stream.of(
                 Arguments.of(new RemovedMemberException(ReceivingMember.PEER, "gone"), 410, "removed member"),
                 Arguments.of(new IncompatibleVersionException("old"), 412, "incompatible version"),
@@ -126,8 +126,8 @@ class CoupledStreamTest {
     }
 
     @ParameterizedTest
-    @MethodSource("refusals")
-    void shouldRefuseInEtcdsWordsWhenTheOtherHalfIsRefused(RaftTransportException cause, int status, String body)
+    @MethodSource("rejections")
+    void shouldRespondWithEtcdErrorWhenCouplerRejects(RaftTransportException cause, int status, String body)
             throws Exception {
         try (ScriptedPeer reader = requestStream(StreamType.MESSAGE)) {
             coupler.next().refuse(cause);
@@ -141,20 +141,20 @@ class CoupledStreamTest {
     }
 
     @Test
-    void shouldCutTheConnectionWhenThereIsNoMemoryToOpenTheStream() throws Exception {
-        Error failure = new OutOfMemoryError("of this test");
+    void shouldAbortConnectionWhenAcceptRunsOutOfMemory() throws Exception {
+        Error failure = new OutOfMemoryError("injected");
         try (ScriptedPeer reader = requestStream(StreamType.MSGAPP)) {
             StreamCoupler.StreamRequest request = coupler.next();
             coupler.failure = failure;
 
             assertThatThrownBy(request::accept).isSameAs(failure);
 
-            assertThat(reader.isCut()).isTrue();
+            assertThat(reader.isAborted()).isTrue();
         }
     }
 
     @Test
-    void shouldCountTheFirstResponseOnly() throws Exception {
+    void shouldIgnoreAllButFirstDecision() throws Exception {
         try (ScriptedPeer reader = requestStream(StreamType.MESSAGE)) {
             StreamCoupler.StreamRequest request = coupler.next();
             request.accept();
@@ -167,7 +167,7 @@ class CoupledStreamTest {
     }
 
     @Test
-    void shouldTellOfTheEndOnceWhenTheStreamIsClosed() throws Exception {
+    void shouldReportCloseOnce() throws Exception {
         try (ScriptedPeer reader = requestStream(StreamType.MESSAGE)) {
             coupler.next().accept();
             assertThat(reader.readHeaders().status()).isEqualTo(200);
@@ -180,13 +180,13 @@ class CoupledStreamTest {
                                 new PeerUnreachableException("the other half is gone"));
             }
 
-            assertThat(reader.isCut()).isTrue();
+            assertThat(reader.isAborted()).isTrue();
         }
         awaitEvents("requested message OUTBOUND", "opened message OUTBOUND", "closed message OUTBOUND");
     }
 
     @Test
-    void shouldTellOfTheOlderEndBeforeTheNewerBeginningWhenItIsReplaced() throws Exception {
+    void shouldReportCloseBeforeOpenWhenStreamIsReplaced() throws Exception {
         try (ScriptedPeer older = requestStream(StreamType.MESSAGE)) {
             coupler.next().accept();
             awaitEvents("requested message OUTBOUND", "opened message OUTBOUND");
@@ -195,7 +195,7 @@ class CoupledStreamTest {
 
                 assertThat(newer.readHeaders().status()).isEqualTo(200);
                 older.readHeaders();
-                assertThat(older.isCut()).isTrue();
+                assertThat(older.isAborted()).isTrue();
                 awaitEvents(
                         "requested message OUTBOUND",
                         "opened message OUTBOUND",
@@ -207,7 +207,7 @@ class CoupledStreamTest {
     }
 
     @Test
-    void shouldOpenAndEndTheStreamWhenItIsAcceptedAfterTheReaderHungUp() throws Exception {
+    void shouldCloseStreamAcceptedAfterClientDisconnects() throws Exception {
         requestStream(StreamType.MESSAGE).close();
         StreamCoupler.StreamRequest request = coupler.next();
 
@@ -223,7 +223,7 @@ class CoupledStreamTest {
     }
 
     @Test
-    void shouldTellOfAPushedStreamOnceItBegins() throws Exception {
+    void shouldReportPushStreamLifecycle() throws Exception {
         try (ReceivingMember pushedTo = new ReceivingMember(
                         ReceivingMember.ID, ReceivingMember.PEER, Dialect.PUSH, coupler, builder -> builder);
                 ScriptedPeer writer = new ScriptedPeer(pushedTo.url())) {
@@ -238,7 +238,7 @@ class CoupledStreamTest {
     }
 
     @Test
-    void shouldRefuseByItselfWithoutAskingWhenThePeerMayHaveNoStream() throws Exception {
+    void shouldRejectRemovedPeerWithoutCallingCoupler() throws Exception {
         member.removed.add(ReceivingMember.PEER);
 
         assertThat(ScriptedPeer.exchange(member, Request.pull(StreamType.MESSAGE), new byte[0])

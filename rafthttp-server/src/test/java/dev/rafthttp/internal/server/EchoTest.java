@@ -35,7 +35,7 @@ class EchoTest {
     }
 
     @Test
-    void shouldReturnEachByteAndLeaveTheStreamsOpenWhenAPeerTriesAStream() throws IOException {
+    void shouldEchoBytesWithoutClosingOpenStreams() throws IOException {
         try (ScriptedPeer stream = ScriptedPeer.onStream(member, StreamType.MSGAPP);
                 ScriptedPeer echo = open()) {
             for (byte sent = 0; sent < Protocol.MAX_ECHO_BYTES; sent++) {
@@ -43,7 +43,7 @@ class EchoTest {
                 assertThat(echo.readBytes(1)).containsExactly(sent);
             }
             echo.endBody();
-            assertThat(echo.isCut()).isFalse();
+            assertThat(echo.isAborted()).isFalse();
 
             Frames frames = new Frames(StreamType.MSGAPP);
             stream.sendChunk(frames.of(frames.message(1)));
@@ -52,16 +52,16 @@ class EchoTest {
     }
 
     @Test
-    void shouldCutTheConnectionWhenTooManyBytesCome() throws IOException {
+    void shouldAbortConnectionWhenBodyExceedsLimit() throws IOException {
         try (ScriptedPeer echo = open()) {
             echo.sendChunk(new byte[Protocol.MAX_ECHO_BYTES + 1]);
 
-            assertThat(echo.isCut()).isTrue();
+            assertThat(echo.isAborted()).isTrue();
         }
     }
 
     @Test
-    void shouldKeepNoConnectionWhenPeersHangUpAtAnyStep() throws IOException {
+    void shouldNotLeakConnectionsWhenClientsDisconnect() throws IOException {
         for (int i = 0; i < 10; i++) {
             try (ScriptedPeer early = new ScriptedPeer(member.url());
                     ScriptedPeer late = open()) {
@@ -75,7 +75,7 @@ class EchoTest {
 
     @ParameterizedTest
     @CsvSource({"X-Etcd-Cluster-ID, 412", "X-Raft-To, 412", "X-Server-From, 404"})
-    void shouldRefuseWhenTheSenderIsNoPeerOfThisMember(String header, int status) throws IOException {
+    void shouldRejectUnknownSender(String header, int status) throws IOException {
         Request request = Request.stream(Protocol.ECHO_PATH).with(header, "dead");
 
         assertThat(ScriptedPeer.exchange(member, request, new byte[0]).status()).isEqualTo(status);
@@ -89,7 +89,7 @@ class EchoTest {
         "x-rafthttp-instance, true",
         "X-Rafthttp-Instance,"
     })
-    void shouldSaySoWhenAStreamHasPassedAProxy(String header, @Nullable String proxied) throws IOException {
+    void shouldReportProxiedStream(String header, @Nullable String proxied) throws IOException {
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(Request.stream(StreamType.MESSAGE)
                     .without("Expect")
@@ -102,7 +102,7 @@ class EchoTest {
 
     @ParameterizedTest
     @ValueSource(strings = {Protocol.ECHO_PATH, Protocol.PUSH_MESSAGE_PATH})
-    void shouldSendNoContinueWhenTheRequestMayHavePassedHaproxy(String path) throws IOException {
+    void shouldOmit100ContinueForHaproxy(String path) throws IOException {
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(Request.stream(path).with("x-rafthttp-instance", "a").bytes());
 

@@ -39,13 +39,13 @@ class ErrorsTest {
         MEMORY {
             @Override
             public Error get() {
-                return new OutOfMemoryError("of this test");
+                return new OutOfMemoryError("injected");
             }
         },
         STACK {
             @Override
             public Error get() {
-                return new StackOverflowError("of this test");
+                return new StackOverflowError("injected");
             }
         }
     }
@@ -65,7 +65,7 @@ class ErrorsTest {
 
     @ParameterizedTest
     @MethodSource("requests")
-    void shouldRespondWhenAnErrorIsThrownBeforeTheBodyIsRead(Request request, Failure failure) throws Exception {
+    void shouldRespondWith503WhenErrorPrecedesBody(Request request, Failure failure) throws Exception {
         member.failure = failure;
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(request.bytes());
@@ -80,7 +80,7 @@ class ErrorsTest {
 
     @ParameterizedTest
     @EnumSource
-    void shouldRespondToAPostWhenRaftThrowsAnError(Failure failure) throws Exception {
+    void shouldRespondWith500WhenRaftThrowsError(Failure failure) throws Exception {
         member.raft = message -> {
             throw failure.get();
         };
@@ -95,7 +95,7 @@ class ErrorsTest {
 
     @ParameterizedTest
     @EnumSource
-    void shouldRespondToASnapshotWhenItsReceiverThrowsAnError(Failure failure, @TempDir Path directory)
+    void shouldRespondWith500WhenSnapshotReceiverThrowsError(Failure failure, @TempDir Path directory)
             throws Exception {
         member.snapshots = new TestReceiver(directory, (snapshot, data) -> {
             throw failure.get();
@@ -109,14 +109,14 @@ class ErrorsTest {
     }
 
     @Test
-    void shouldCloseAStreamWhenRaftThrowsAFatalError() throws Exception {
+    void shouldCloseStreamWhenRaftThrowsFatalError() throws Exception {
         member.raft = message -> {
             throw Failure.MEMORY.get();
         };
         try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
             peer.sendChunk(new Frames(StreamType.MESSAGE).of(Frames.message(MessageType.MsgVote, 7)));
 
-            assertThat(peer.isCut()).isTrue();
+            assertThat(peer.isAborted()).isTrue();
         }
 
         member.raft = message -> {};

@@ -19,7 +19,7 @@ class InboundLeakTest {
     private static final AccessLimits UNLIMITED = new AccessLimits(4096, 1024, Duration.ofMinutes(1), 0, 0);
 
     @Test
-    void shouldLeaveNoThreadOrConnectionBehindWhenStreamsOpenAndEnd() throws Exception {
+    void shouldNotLeakThreadsOrConnections() throws Exception {
         try (ReceivingMember member = new ReceivingMember(builder -> builder.access(UNLIMITED))) {
             for (int i = 0; i < WARM_UP; i++) {
                 openAndEnd(member, i);
@@ -52,18 +52,18 @@ class InboundLeakTest {
                 }
                 case 1 -> {
                     peer.sendChunk(new byte[] {-1, -1, -1, -1, -1, -1, -1, -1, -1});
-                    assertThat(peer.isCut()).isTrue();
+                    assertThat(peer.isAborted()).isTrue();
                 }
                 case 2 -> {
                     try (ScriptedPeer newer = ScriptedPeer.onStream(member, type)) {
-                        assertThat(peer.isCut()).isTrue();
+                        assertThat(peer.isAborted()).isTrue();
                         newer.sendChunk(frames.linkHeartbeats(1));
                     }
                 }
                 case 3 -> {
                     member.removePeer(ReceivingMember.PEER);
                     member.addPeer(ReceivingMember.PEER);
-                    assertThat(peer.isCut()).isTrue();
+                    assertThat(peer.isAborted()).isTrue();
                 }
                 default -> peer.sendChunk(frames.linkHeartbeats(1));
             }

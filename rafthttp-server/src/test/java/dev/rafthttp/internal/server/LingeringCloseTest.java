@@ -23,7 +23,7 @@ class LingeringCloseTest {
     private final Closeable connection = () -> closed.set(true);
 
     @Test
-    void shouldCloseTheConnectionAndLeaveTheEndToTheReaderWhenItGivesUp() {
+    void shouldCloseConnectionWithoutCompletingExchangeOnTimeout() {
         LingeringClose rest = new LingeringClose(connection, exchange);
 
         rest.timeOut();
@@ -40,7 +40,7 @@ class LingeringCloseTest {
     }
 
     @Test
-    void shouldEndTheExchangeOnceWhenTheBodyBreaksAfterItsEnd() throws Exception {
+    void shouldCompleteExchangeOnceWhenFailureFollowsEnd() throws Exception {
         LingeringClose rest = new LingeringClose(connection, exchange);
 
         rest.end();
@@ -53,7 +53,7 @@ class LingeringCloseTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 64 << 10})
-    void shouldPauseAfterAPortionWhenTheSenderGoesOn(int chunkBytes) {
+    void shouldThrottleReadsOfLongBody(int chunkBytes) {
         List<Runnable> afterPause = new ArrayList<>();
         int chunksPerPortion = LingeringClose.BYTES_PER_PAUSE / (ContentReader.CHUNK_BYTES + chunkBytes);
         try (AsyncContent body = new AsyncContent()) {

@@ -32,7 +32,7 @@ class MemberEndpointsTest {
     }
 
     @Test
-    void shouldSayThatItIsWellAndWhatTimeItHas() throws Exception {
+    void shouldReportHealthAndTime() throws Exception {
         Response response = ScriptedPeer.exchange(member, new Request("GET", Protocol.PROBING_PATH), new byte[0]);
 
         assertThat(response.status()).isEqualTo(200);
@@ -45,7 +45,7 @@ class MemberEndpointsTest {
     }
 
     @Test
-    void shouldRespondToAnyoneEvenBeforeTheTransportRuns() throws Exception {
+    void shouldRespondToAnonymousProbeBeforeStart() throws Exception {
         member.running = false;
 
         Request bare = new Request("GET", Protocol.PROBING_PATH)
@@ -60,7 +60,7 @@ class MemberEndpointsTest {
     }
 
     @Test
-    void shouldTellItsVersion() throws Exception {
+    void shouldReportVersion() throws Exception {
         Response response = get("/version");
 
         assertThat(response.status()).isEqualTo(200);
@@ -70,7 +70,7 @@ class MemberEndpointsTest {
     }
 
     @Test
-    void shouldTellWhoTheMembersAreByID() throws Exception {
+    void shouldListMembersSortedById() throws Exception {
         member.addPeer(MemberId.parse("bf6e0f83ce820b52"));
 
         Response response = get("/members");
@@ -85,7 +85,7 @@ class MemberEndpointsTest {
     }
 
     @Test
-    void shouldSayThatNoDowngradeIsUnderWay() throws Exception {
+    void shouldReportDowngradeDisabled() throws Exception {
         Response response = get("/downgrade/enabled");
 
         assertThat(response.status()).isEqualTo(200);
@@ -96,7 +96,7 @@ class MemberEndpointsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"/nothing", "/members/", "/members/promote/2", "/version/x", "/raft/", "/health"})
-    void shouldSayInPlainTextThatAnythingElseIsNotThere(String path) throws Exception {
+    void shouldRespondWithPlainText404ForUnknownPath(String path) throws Exception {
         Response response = get(path);
 
         assertThat(response.status()).isEqualTo(404);
@@ -107,7 +107,7 @@ class MemberEndpointsTest {
     @ParameterizedTest
     @CsvSource({"GET, /", "GET, /v1/status", "POST, /v1/messages", "PUT, /v1/peers/2", "GET, /healthz", "GET, /metrics"
     })
-    void shouldPointToTheApiWhenAClientMistakesThePeerPortForIt(String method, String path) throws Exception {
+    void shouldSuggestApiPortForApiPaths(String method, String path) throws Exception {
         try (ScriptedPeer client = new ScriptedPeer(member.url())) {
             client.send(new Request(method, path).bytes());
             Response response = client.readResponse();
@@ -118,7 +118,7 @@ class MemberEndpointsTest {
     }
 
     @Test
-    void shouldSayInPlainTextWhatIsNoHttp() throws Exception {
+    void shouldRespondWithPlainText400ForMalformedRequest() throws Exception {
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send("GET /version HTTP/1.1\r\n\r\n");
 
@@ -146,7 +146,7 @@ class MemberEndpointsTest {
 
     @ParameterizedTest
     @MethodSource("wrongMethods")
-    void shouldAllowOneMethodOnly(String method, String path, String allowed) throws Exception {
+    void shouldRejectOtherMethods(String method, String path, String allowed) throws Exception {
         Response response =
                 ScriptedPeer.exchange(member, new Request(method, path).with("X-Secret", "echoed"), new byte[0]);
 

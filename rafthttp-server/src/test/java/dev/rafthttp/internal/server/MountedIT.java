@@ -61,7 +61,7 @@ class MountedIT {
     private URI url;
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private void mount(Dialect dialect, String peerUrl, ConnectionFactory... protocols) throws Exception {
         transport = config.build(raft);
@@ -87,7 +87,7 @@ class MountedIT {
     }
 
     @Test
-    void shouldWarnThatTheLimitsDoNotApplyWhenMounted() throws Exception {
+    void shouldWarnAboutLimitsWhenMounted() throws Exception {
         mount(Dialect.PUSH, "http://127.0.0.1:1", new HttpConnectionFactory());
 
         assertThat(log.warnings()).singleElement().asString().contains("must limit connections");
@@ -139,7 +139,7 @@ class MountedIT {
     }
 
     @Test
-    void shouldKeepTheHttp2ConnectionWhenAPushStreamTimesOut() throws Exception {
+    void shouldKeepHttp2ConnectionWhenPushStreamTimesOut() throws Exception {
         Session session = connectByHttp2(Dialect.PUSH);
 
         Exchange silent = new Exchange(session, "POST", Protocol.PUSH_MESSAGE_PATH, "cafe");
@@ -149,7 +149,7 @@ class MountedIT {
     }
 
     @Test
-    void shouldKeepTheHttp2ConnectionWhenAPullStreamIsClosed() throws Exception {
+    void shouldKeepHttp2ConnectionWhenPullStreamCloses() throws Exception {
         Session session = connectByHttp2(Dialect.ETCD);
         Exchange pull = new Exchange(session, "GET", Protocol.pullPath(StreamType.MESSAGE, PEER), "cafe");
         assertThat(pull.status()).isEqualTo(200);
@@ -160,7 +160,7 @@ class MountedIT {
     }
 
     @Test
-    void shouldKeepTheHttp2ConnectionWhenTheBodyOfARefusedPostDoesNotEnd() throws Exception {
+    void shouldKeepHttp2ConnectionWhenRejectedBodyNeverEnds() throws Exception {
         Session session = connectByHttp2(Dialect.PUSH);
 
         Exchange post = new Exchange(session, "POST", Protocol.PIPELINE_PATH, "beef");
@@ -170,14 +170,14 @@ class MountedIT {
     }
 
     @Test
-    void shouldRefuseACertificateWhenOnlyTheApplicationTrustsIt() throws Exception {
+    void shouldRejectCertificateTrustedOnlyByApplication() throws Exception {
         TestCa ca = new TestCa("ca");
         TestCa other = new TestCa("other");
-        Path both = Files.writeString(folder.resolve("both.pem"), ca.pem() + other.pem());
-        PeerTls own = ca.mutual(folder, "one", "127.0.0.1");
-        PeerTls revoked = ca.mutual(folder, "revoked", "127.0.0.1");
+        Path both = Files.writeString(directory.resolve("both.pem"), ca.pem() + other.pem());
+        PeerTls own = ca.mutual(directory, "one", "127.0.0.1");
+        PeerTls revoked = ca.mutual(directory, "revoked", "127.0.0.1");
         Path list = Files.writeString(
-                folder.resolve("list.pem"),
+                directory.resolve("list.pem"),
                 TestCa.pem(ca.revoke(TlsMaterial.load(revoked).certificate())));
         config.tls(own.withCrl(list)).streamTimeout(Duration.ofMinutes(1));
         SslContextFactory.Server tls = new SslContextFactory.Server();
@@ -190,7 +190,7 @@ class MountedIT {
                 new HttpConnectionFactory());
         byte[] vote = Frames.message(MessageType.MsgVote, 7).toByteArray();
 
-        for (PeerTls rejected : List.of(revoked, other.mutual(folder, "foreign", "127.0.0.1"))) {
+        for (PeerTls rejected : List.of(revoked, other.mutual(directory, "foreign", "127.0.0.1"))) {
             assertThat(List.of(
                             exchange(context(rejected, both), Request.post(vote.length), vote),
                             exchange(context(rejected, both), Request.stream(StreamType.MESSAGE), new byte[0]),
@@ -200,7 +200,7 @@ class MountedIT {
         }
 
         assertThat(raft.processed()).isEmpty();
-        PeerTls two = ca.mutual(folder, "two", "127.0.0.1");
+        PeerTls two = ca.mutual(directory, "two", "127.0.0.1");
         assertThat(exchange(context(two, both), Request.post(vote.length), vote)).isEqualTo("204");
 
         try (ScriptedPeer stream = send(
@@ -212,7 +212,7 @@ class MountedIT {
 
             Files.writeString(list, TestCa.pem(ca.revoke(TlsMaterial.load(two).certificate())));
 
-            assertThat(stream.isCut()).isTrue();
+            assertThat(stream.isAborted()).isTrue();
             post.send(vote);
             assertThat(post.readResponse().status()).isEqualTo(412);
         }

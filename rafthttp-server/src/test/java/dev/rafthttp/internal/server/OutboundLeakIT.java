@@ -22,7 +22,7 @@ class OutboundLeakIT {
     private static final int CYCLES = 250;
 
     @Test
-    void shouldLeaveNoThreadOrConnectionBehindWhenStreamsOpenAndEnd() throws Exception {
+    void shouldNotLeakThreadsOrConnections() throws Exception {
         try (ReceivingMember member = new ReceivingMember(
                 ReceivingMember.ID,
                 ReceivingMember.PEER,
@@ -65,14 +65,14 @@ class OutboundLeakIT {
                 case 0 -> peer.readBytes(1);
                 case 1 -> {
                     try (ScriptedPeer newer = ScriptedPeer.onPull(member, type)) {
-                        assertThat(peer.isCut()).isTrue();
+                        assertThat(peer.isAborted()).isTrue();
                         newer.readBytes(1);
                     }
                 }
                 default -> {
                     member.removePeer(ReceivingMember.PEER);
                     member.addPeer(ReceivingMember.PEER);
-                    assertThat(peer.isCut()).isTrue();
+                    assertThat(peer.isAborted()).isTrue();
                 }
             }
         }

@@ -46,7 +46,7 @@ class OutboundPullStreamTest {
     };
 
     @Test
-    void shouldCutTheConnectionFirstWhenTheWriteEndsMeanwhile() {
+    void shouldAbortBeforeCompletingWhenWriteFinishesDuringClose() {
         onAbort = stream::succeeded;
         stream.write(ByteBuffer.allocate(1), completion);
 
@@ -57,7 +57,7 @@ class OutboundPullStreamTest {
     }
 
     @Test
-    void shouldCompleteTheRequestWhenTheWriteEndsLater() {
+    void shouldCompleteRequestAfterPendingWriteFinishes() {
         stream.write(ByteBuffer.allocate(1), completion);
         stream.close(new IOException("replaced"));
         assertThat(events).containsExactly("cut");
@@ -68,9 +68,9 @@ class OutboundPullStreamTest {
     }
 
     @Test
-    void shouldCompleteTheRequestWhenThereIsNoMemoryToWrite() {
+    void shouldCompleteRequestWhenWriteRunsOutOfMemory() {
         onWrite = () -> {
-            throw new OutOfMemoryError("of this test");
+            throw new OutOfMemoryError("injected");
         };
         stream.write(ByteBuffer.allocate(1), completion);
 

@@ -55,68 +55,68 @@ class PipelineServletTest {
         member.close();
     }
 
-    static Stream<Arguments> refusals() {
+    static Stream<Arguments> rejections() {
         byte[] noMessage = {0x0f};
         return Stream.of(
-                refusal("other method", new Request("GET", Protocol.PIPELINE_PATH), BODY, 405, "Method Not Allowed"),
-                refusal("not running", post(), m -> m.running = false, BODY, 503, "transport not running"),
-                refusal("no version", post().without(Protocol.SERVER_VERSION), BODY, 412, "incompatible version"),
-                refusal(
+                rejection("other method", new Request("GET", Protocol.PIPELINE_PATH), BODY, 405, "Method Not Allowed"),
+                rejection("not running", post(), m -> m.running = false, BODY, 503, "transport not running"),
+                rejection("no version", post().without(Protocol.SERVER_VERSION), BODY, 412, "incompatible version"),
+                rejection(
                         "minimum above ours",
                         post().with(Protocol.MIN_CLUSTER_VERSION, "4.0.0"),
                         BODY,
                         412,
                         "incompatible version"),
-                refusal("other cluster", post().with(Protocol.CLUSTER_ID, "beef"), BODY, 412, "cluster ID mismatch"),
-                refusal(
+                rejection("other cluster", post().with(Protocol.CLUSTER_ID, "beef"), BODY, 412, "cluster ID mismatch"),
+                rejection(
                         "removed",
                         post(),
                         m -> m.removed.add(ReceivingMember.PEER),
                         BODY,
                         403,
                         "cannot process message from removed member"),
-                refusal(
+                rejection(
                         "message of a removed member",
                         post().without(Protocol.SERVER_FROM),
                         m -> m.removed.add(ReceivingMember.PEER),
                         BODY,
                         403,
                         "cannot process message from removed member"),
-                refusal(
+                rejection(
                         "encoded",
                         post().with("Content-Encoding", "gzip"),
                         BODY,
                         415,
                         "Unsupported Media Type (Content-Encoding \"gzip\" is not supported)"),
-                refusal("for another member", to(9), 412, "to field mismatch"),
-                refusal("from another member", from(9), 404, "invalid from"),
-                refusal("from ID 0", from(0), 404, "invalid from"),
-                refusal("sender without an ID", post().with(Protocol.SERVER_FROM, "b!"), BODY, 404, "invalid from"),
-                refusal("local type", type(MessageType.MsgHup), 400, "wrong raft message type"),
-                refusal("zero bytes", new byte[0], 400, "error unmarshalling raft message"),
-                refusal(
+                rejection("for another member", to(9), 412, "to field mismatch"),
+                rejection("from another member", from(9), 404, "invalid from"),
+                rejection("from ID 0", from(0), 404, "invalid from"),
+                rejection("sender without an ID", post().with(Protocol.SERVER_FROM, "b!"), BODY, 404, "invalid from"),
+                rejection("local type", type(MessageType.MsgHup), 400, "wrong raft message type"),
+                rejection("zero bytes", new byte[0], 400, "error unmarshalling raft message"),
+                rejection(
                         "zero bytes without a sender",
                         Request.post(0).without(Protocol.SERVER_FROM),
                         new byte[0],
                         400,
                         "error unmarshalling raft message"),
                 // A 403 would make the forwarding member conclude that it has been removed itself.
-                refusal(
+                rejection(
                         "forwarded for a removed member",
                         Request.post(forwarded(9).length),
                         m -> m.removed.add(new MemberId(9)),
                         forwarded(9),
                         404,
                         "invalid from"),
-                refusal("no message", Request.post(1), noMessage, 400, "error unmarshalling raft message"),
-                refusal(
+                rejection("no message", Request.post(1), noMessage, 400, "error unmarshalling raft message"),
+                rejection(
                         "truncated message",
                         Request.post(BODY.length - 1),
                         Arrays.copyOf(BODY, BODY.length - 1),
                         400,
                         "error unmarshalling raft message"),
-                refusal("too long", Request.post(LIMIT + 1), new byte[0], 413, TOO_LARGE),
-                refusal(
+                rejection("too long", Request.post(LIMIT + 1), new byte[0], 413, TOO_LARGE),
+                rejection(
                         "Raft failed",
                         post(),
                         m -> m.raft = message -> {
@@ -125,7 +125,7 @@ class PipelineServletTest {
                         BODY,
                         500,
                         "error processing raft message"),
-                refusal(
+                rejection(
                         "Raft is closing",
                         post(),
                         m -> m.raft = message -> {
@@ -134,7 +134,7 @@ class PipelineServletTest {
                         BODY,
                         503,
                         "closing, takes no raft message"),
-                refusal(
+                rejection(
                         "paused",
                         post(),
                         m -> m.peers.get(ReceivingMember.PEER).setPaused(true),
@@ -167,30 +167,30 @@ class PipelineServletTest {
         return Request.post(BODY.length);
     }
 
-    private static Arguments refusal(String what, byte[] body, int status, String words) {
-        return refusal(what, Request.post(body.length), body, status, words);
+    private static Arguments rejection(String what, byte[] body, int status, String expectedBody) {
+        return rejection(what, Request.post(body.length), body, status, expectedBody);
     }
 
-    private static Arguments refusal(String what, Request request, byte[] body, int status, String words) {
-        return refusal(what, request, member -> {}, body, status, words);
+    private static Arguments rejection(String what, Request request, byte[] body, int status, String expectedBody) {
+        return rejection(what, request, member -> {}, body, status, expectedBody);
     }
 
-    private static Arguments refusal(
-            String what, Request request, Consumer<ReceivingMember> given, byte[] body, int status, String words) {
-        return Arguments.of(what, request, given, body, status, words);
+    private static Arguments rejection(
+            String what, Request request, Consumer<ReceivingMember> given, byte[] body, int status, String expectedBody) {
+        return Arguments.of(what, request, given, body, status, expectedBody);
     }
 
     @ParameterizedTest(name = "{0}: {4} {5}")
-    @MethodSource("refusals")
-    void shouldRefuseInEtcdsWords(
-            String what, Request request, Consumer<ReceivingMember> given, byte[] body, int status, String words)
+    @MethodSource("rejections")
+    void shouldRejectWithEtcdResponse(
+            String what, Request request, Consumer<ReceivingMember> given, byte[] body, int status, String expectedBody)
             throws Exception {
         given.accept(member);
 
         Response response = ScriptedPeer.exchange(member, request, body);
 
         assertThat(response.status()).isEqualTo(status);
-        assertThat(response.body()).isEqualTo(words + "\n");
+        assertThat(response.body()).isEqualTo(expectedBody + "\n");
         assertThat(response.header("Content-Type")).isEqualTo("text/plain;charset=utf-8");
         assertThat(response.header("X-Content-Type-Options")).isEqualTo("nosniff");
         assertThat(response.header("Allow")).isEqualTo(status == 405 ? "POST" : null);
@@ -200,7 +200,7 @@ class PipelineServletTest {
 
     /** Blocking the selector thread would stall all streams. */
     @Test
-    void shouldNotDecodeOnTheSelectorsThreadWhenAPostIsLarge() throws Exception {
+    void shouldDecodeLargePostOffSelectorThread() throws Exception {
         byte[] body = VOTE.toBuilder()
                 .setContext(ByteString.copyFrom(new byte[LIMIT / 2]))
                 .build()
@@ -224,7 +224,7 @@ class PipelineServletTest {
     /** This client reads only after writing its entire body. Closing with unread data would reset the connection. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void shouldTellTheLimitToASenderThatWritesFirst(boolean isChunked) throws Exception {
+    void shouldDeliver413WhenClientWritesEntireBodyFirst(boolean isChunked) throws Exception {
         byte[] body = new byte[16 * LIMIT];
         Request request = isChunked
                 ? Request.post(0).without("Content-Length").with("Transfer-Encoding", "chunked")
@@ -251,7 +251,7 @@ class PipelineServletTest {
     }
 
     @Test
-    void shouldRefuseAMessageWhenItWouldBecomeMoreThanTheLimitOnceItIsDecoded() throws Exception {
+    void shouldRejectMessageWhenDecodedSizeExceedsLimit() throws Exception {
         // Empty entries.
         byte[] body = new byte[LIMIT];
         for (int i = 0; i < LIMIT; i += 2) {
@@ -266,7 +266,7 @@ class PipelineServletTest {
     }
 
     @Test
-    void shouldRefuseABodyWhenAllThatIsBeingReceivedLeavesNoSpace() throws Exception {
+    void shouldRejectLargeBodyWhenMemoryIsExhausted() throws Exception {
         byte[] body = Message.newBuilder(VOTE)
                 .setContext(ByteString.copyFrom(new byte[LIMIT - 100]))
                 .build()
@@ -289,7 +289,7 @@ class PipelineServletTest {
     }
 
     @Test
-    void shouldRespondWithoutBodyWhenRaftHasTakenTheMessage() throws Exception {
+    void shouldRespondWith204WhenRaftAccepts() throws Exception {
         Response response = ScriptedPeer.exchange(member, post(), BODY);
 
         assertThat(response.status()).isEqualTo(204);
@@ -299,7 +299,7 @@ class PipelineServletTest {
     }
 
     @Test
-    void shouldTakeWhatThePeerForwardsForAnotherMemberAndTellWhoForwardsIt() throws Exception {
+    void shouldAttributeForwardedMessageToForwardingPeer() throws Exception {
         byte[] body = forwarded(9);
 
         assertThat(ScriptedPeer.exchange(member, Request.post(body.length), body)
@@ -310,7 +310,7 @@ class PipelineServletTest {
     }
 
     @Test
-    void shouldCountWhatItRefusesAndKeepTheConnection() throws Exception {
+    void shouldCountRejectedMessageAndKeepConnection() throws Exception {
         byte[] misaddressed = to(9);
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(Request.post(misaddressed.length).bytes());
@@ -326,7 +326,7 @@ class PipelineServletTest {
     }
 
     @Test
-    void shouldRespondOnlyAfterRaftHasTakenTheMessage() throws Exception {
+    void shouldRespondOnlyAfterRaftAccepts() throws Exception {
         member.backpressure.holdWhen(message -> true);
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(post().bytes());
@@ -341,7 +341,7 @@ class PipelineServletTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void shouldTakeTheMessageOfAMemberThatIsNoPeerOnlyWhenItBecomesARemote(boolean isAllowed) throws Exception {
+    void shouldAcceptUnknownSenderOnlyAsRemote(boolean isAllowed) throws Exception {
         MemberId unknown = new MemberId(0x77);
         byte[] body = VOTE.toBuilder().setFrom(unknown.value()).build().toByteArray();
         member.joining = isAllowed;
@@ -360,7 +360,7 @@ class PipelineServletTest {
     }
 
     @Test
-    void shouldTakeAChunkedBodyThatComesInPieces() throws Exception {
+    void shouldAcceptChunkedBody() throws Exception {
         Message large = VOTE.toBuilder()
                 .addEntries(Entry.newBuilder().setData(ByteString.copyFrom(new byte[LIMIT / 2])))
                 .build();
@@ -377,7 +377,7 @@ class PipelineServletTest {
     }
 
     @Test
-    void shouldRefuseAChunkedBodyWhenItGrowsAboveTheLimit() throws Exception {
+    void shouldRejectChunkedBodyExceedingLimit() throws Exception {
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(chunkedPost().bytes());
             peer.sendChunk(new byte[LIMIT]);
@@ -389,7 +389,7 @@ class PipelineServletTest {
     }
 
     @Test
-    void shouldRefuseAnExpectedBodyBeforeItIsSentWhenItsLengthIsAboveTheLimit() throws Exception {
+    void shouldRejectOversizedPostBefore100Continue() throws Exception {
         Response response =
                 ScriptedPeer.exchange(member, Request.post(LIMIT + 1).with("Expect", "100-continue"), new byte[0]);
 
@@ -397,7 +397,7 @@ class PipelineServletTest {
     }
 
     @Test
-    void shouldRefuseABodyWhenItsChunkedCodingIsBroken() throws Exception {
+    void shouldRejectMalformedChunkedEncoding() throws Exception {
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(chunkedPost().bytes());
             peer.sendChunk(BODY);
@@ -411,7 +411,7 @@ class PipelineServletTest {
     }
 
     @Test
-    void shouldDropAMessageWhoseSenderGoesAwayWithinIt() throws Exception {
+    void shouldDropMessageWhenSenderDisconnectsMidBody() throws Exception {
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(Request.post(BODY.length + 1).bytes());
             peer.send(BODY);
@@ -422,7 +422,7 @@ class PipelineServletTest {
     }
 
     @Test
-    void shouldRefuseAPostAtItsFirstBytesWhenItsLengthCannotFit() throws Exception {
+    void shouldRejectPostEarlyWhenDeclaredLengthExceedsFreeMemory() throws Exception {
         member.close();
         member = new ReceivingMember();
         member.received.requests().of(Optional.empty()).open().reserve(member.received.maxBytes() / 2 - (1 << 20));
@@ -432,7 +432,7 @@ class PipelineServletTest {
     }
 
     @Test
-    void shouldLeaveTheShareOfAPeerToItsStreamsWhenSomebodyPostsInItsName() throws Exception {
+    void shouldNotChargePeerQuotaForUnauthenticatedPost() throws Exception {
         member.close();
         member = new ReceivingMember();
         try (ScriptedPeer client = new ScriptedPeer(member.url())) {
@@ -450,7 +450,7 @@ class PipelineServletTest {
 
     /** The declared lengths total about four times the test JVM's heap. */
     @Test
-    void shouldTakeMemoryForWhatArrivedOnlyWhenManyAnnounceMuch() throws Exception {
+    void shouldReserveMemoryOnlyForReceivedBytes() throws Exception {
         int announced = 100 << 20;
         long posts = 4 * Math.max(1, Runtime.getRuntime().maxMemory() / announced);
         member.close();
@@ -472,7 +472,7 @@ class PipelineServletTest {
     }
 
     @Test
-    void shouldHoldNoThreadWhileABodyIsSlow() throws Exception {
+    void shouldNotBlockThreadsOnSlowBodies() throws Exception {
         member.close();
         member = new ReceivingMember(
                 builder -> builder.access(new AccessLimits(4096, 1024, Duration.ofMinutes(1), 0, 0)));
@@ -500,7 +500,7 @@ class PipelineServletTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void shouldDeliverAnUnknownTypeOnlyWhenRaftAsksForIt(boolean enabled) throws Exception {
+    void shouldDeliverUnknownTypeOnlyWhenEnabled(boolean enabled) throws Exception {
         member.close();
         member = ReceivingMember.acceptingUnknownTypes(enabled);
         byte[] body = Frames.ofUnknownType().toByteArray();
@@ -512,7 +512,7 @@ class PipelineServletTest {
     }
 
     @Test
-    void shouldTakeAPostWhenTheVersionBeginsWithV() throws Exception {
+    void shouldAcceptVersionWithVPrefix() throws Exception {
         assertThat(ScriptedPeer.exchange(member, post().with(Protocol.SERVER_VERSION, "v3.8.0"), BODY)
                         .status())
                 .isEqualTo(204);

@@ -86,7 +86,7 @@ public class PostFuzzTest {
 
     @ParameterizedTest
     @ArgumentsSource(FuzzCorpus.class)
-    void shouldDeliverAndRespondOnceOrRefuseWhateverIsPosted(byte[] input) {
+    void shouldDeliverOrRejectAnyPostExactlyOnce(byte[] input) {
         fuzzerTestOneInput(input);
     }
 
@@ -120,8 +120,8 @@ public class PostFuzzTest {
                 Optional<Peer> sender = GUARD.postSender(request);
                 ClusterGuard.checkNotEncoded(request);
                 post(sender);
-            } catch (RejectedException refused) {
-                assertThat(refused.body()).doesNotContain("\n");
+            } catch (RejectedException rejection) {
+                assertThat(rejection.body()).doesNotContain("\n");
                 assertThat(PROCESSED).isEmpty();
                 return;
             }
@@ -141,8 +141,8 @@ public class PostFuzzTest {
             try {
                 assertThat(GUARD.streamSender(headers.get("X-Server-From"), Dialect.PUSH, request))
                         .isSameAs(KNOWN);
-            } catch (RejectedException refused) {
-                assertThat(refused.body()).doesNotContain("\n");
+            } catch (RejectedException rejection) {
+                assertThat(rejection.body()).doesNotContain("\n");
             }
         }
 

@@ -117,7 +117,7 @@ class PullStreamTest {
     /** etcd 3.4.23 responds with these headers and {@code Date}. */
     @ParameterizedTest
     @EnumSource
-    void shouldRespondAtOnceAndAsEtcdDoesWhenNothingIsToBeSent(StreamType type) throws Exception {
+    void shouldSendEtcdHeadersImmediately(StreamType type) throws Exception {
         try (ScriptedPeer reader = new ScriptedPeer(member.url())) {
             reader.send(Request.pull(type).bytes());
 
@@ -143,7 +143,7 @@ class PullStreamTest {
 
     @ParameterizedTest
     @MethodSource("ofMsgApps")
-    void shouldWriteTheBytesThatEtcdWroteWhenItHasTheSameMsgApps(GoldenStream golden) throws Exception {
+    void shouldMatchEtcdBytesOnMsgAppStream(GoldenStream golden) throws Exception {
         MemberId reader = new MemberId(GoldenStream.READER);
         MemberId writer = new MemberId(GoldenStream.WRITER);
         try (ReceivingMember asEtcd =
@@ -164,7 +164,7 @@ class PullStreamTest {
     }
 
     @Test
-    void shouldWriteTheMessagesThatEtcdWroteAsTheyWere() throws Exception {
+    void shouldMatchEtcdBytesOnMessageStream() throws Exception {
         List<Message> golden = GoldenStream.all()
                 .filter(each -> each.name().endsWith("/message-all-types"))
                 .flatMap(each -> each.messages().stream())
@@ -186,7 +186,7 @@ class PullStreamTest {
 
     @ParameterizedTest
     @EnumSource
-    void shouldWriteEtcdsLinkHeartbeatsWhenIdle(StreamType type) throws Exception {
+    void shouldWriteLinkHeartbeatsWhenIdle(StreamType type) throws Exception {
         restart(builder -> builder.linkHeartbeatInterval(Duration.ofMillis(50))
                 .pullStreams(Duration.ofMillis(300), Duration.ofMillis(100)));
         byte[] heartbeat = type == StreamType.MSGAPP
@@ -209,7 +209,7 @@ class PullStreamTest {
     }
 
     @Test
-    void shouldCutTheOlderStreamWhenANewerOfItsKindComes() throws Exception {
+    void shouldAbortOldStreamWhenReplaced() throws Exception {
         try (ScriptedPeer older = ScriptedPeer.onPull(member, StreamType.MESSAGE);
                 ScriptedPeer otherLane = ScriptedPeer.onPull(member, StreamType.MSGAPP)) {
             awaitAttached(StreamType.MESSAGE);
@@ -217,7 +217,7 @@ class PullStreamTest {
             send(heartbeat(1));
             assertThat(older.readBytes(frames(heartbeat(1)).length)).isEqualTo(frames(heartbeat(1)));
             try (ScriptedPeer newer = ScriptedPeer.onPull(member, StreamType.MESSAGE)) {
-                assertThat(older.isCut()).isTrue();
+                assertThat(older.isAborted()).isTrue();
                 awaitAttached(StreamType.MESSAGE);
 
                 send(heartbeat(2));
@@ -230,7 +230,7 @@ class PullStreamTest {
     }
 
     @Test
-    void shouldBeginWithAWholeMessageWhenTheStreamIsANewOne() throws Exception {
+    void shouldStartNewStreamWithFullMessage() throws Exception {
         for (int stream = 0; stream < 2; stream++) {
             try (ScriptedPeer reader = ScriptedPeer.onPull(member, StreamType.MSGAPP)) {
                 awaitAttached(StreamType.MSGAPP);
@@ -251,7 +251,7 @@ class PullStreamTest {
     }
 
     @Test
-    void shouldCutAReaderThatStopsReadingAndKeepNoMoreThanTheQueueHolds() throws Exception {
+    void shouldAbortStalledReaderAndBoundQueue() throws Exception {
         restart(builder -> builder.linkHeartbeatInterval(Duration.ofMillis(50))
                 .queue(100, 8L << 20)
                 .pullStreams(Duration.ofMillis(600), Duration.ofMillis(100)));
@@ -267,7 +267,7 @@ class PullStreamTest {
             assertThat(status(Lane.MSGAPP).dropped()).containsKey(DropReason.MEMORY_LIMIT);
 
             await().until(() -> !status(Lane.MSGAPP).attached());
-            assertThat(reader.isCut()).isTrue();
+            assertThat(reader.isAborted()).isTrue();
 
             await().until(() -> member.connections() == 0);
             // Messages sent after the abort fall back to the pipeline.
@@ -293,7 +293,7 @@ class PullStreamTest {
     }
 
     @Test
-    void shouldCutTheStreamsOfAPeerAndRefuseMoreWhenItIsRemoved() throws Exception {
+    void shouldAbortAndRejectStreamsWhenPeerIsRemoved() throws Exception {
         try (ScriptedPeer messages = ScriptedPeer.onPull(member, StreamType.MESSAGE);
                 ScriptedPeer msgApps = ScriptedPeer.onPull(member, StreamType.MSGAPP)) {
             awaitAttached(StreamType.MESSAGE);
@@ -301,8 +301,8 @@ class PullStreamTest {
 
             member.removePeer(ReceivingMember.PEER);
 
-            assertThat(messages.isCut()).isTrue();
-            assertThat(msgApps.isCut()).isTrue();
+            assertThat(messages.isAborted()).isTrue();
+            assertThat(msgApps.isAborted()).isTrue();
         }
         Response response = ScriptedPeer.exchange(member, Request.pull(StreamType.MESSAGE), new byte[0]);
         assertThat(response.body()).isEqualTo("error sender not found\n");
@@ -310,17 +310,17 @@ class PullStreamTest {
     }
 
     @Test
-    void shouldCutTheStreamWhenItsPeerIsClosedMeanwhile() throws Exception {
+    void shouldAbortStreamWhenPeerIsAlreadyClosed() throws Exception {
         peer().close();
         try (ScriptedPeer reader = new ScriptedPeer(member.url())) {
             reader.send(Request.pull(StreamType.MESSAGE).bytes());
             assertThat(reader.readHeaders().status()).isEqualTo(200);
-            assertThat(reader.isCut()).isTrue();
+            assertThat(reader.isAborted()).isTrue();
         }
     }
 
     @Test
-    void shouldCutEveryStreamWhenTheServerCloses() throws Exception {
+    void shouldAbortAllStreamsWhenServerCloses() throws Exception {
         try (ScriptedPeer messages = ScriptedPeer.onPull(member, StreamType.MESSAGE);
                 ScriptedPeer msgApps = ScriptedPeer.onPull(member, StreamType.MSGAPP)) {
             awaitAttached(StreamType.MESSAGE);
@@ -328,8 +328,8 @@ class PullStreamTest {
 
             member.closeServer();
 
-            assertThat(messages.isCut()).isTrue();
-            assertThat(msgApps.isCut()).isTrue();
+            assertThat(messages.isAborted()).isTrue();
+            assertThat(msgApps.isAborted()).isTrue();
         }
         await().until(() -> {
             send(heartbeat(1));
@@ -339,7 +339,7 @@ class PullStreamTest {
     }
 
     @Test
-    void shouldDetachWhenTheReaderHangsUp() throws Exception {
+    void shouldDetachWhenReaderDisconnects() throws Exception {
         ScriptedPeer reader = ScriptedPeer.onPull(member, StreamType.MESSAGE);
         awaitAttached(StreamType.MESSAGE);
         reader.close();
@@ -351,7 +351,7 @@ class PullStreamTest {
     }
 
     @Test
-    void shouldCarryAMessageWholeWhenItIsLargerThanEveryBuffer() throws Exception {
+    void shouldSendMessageLargerThanAllBuffers() throws Exception {
         Message large = app(7, 20 << 20);
         try (ScriptedPeer reader = ScriptedPeer.onPull(member, StreamType.MSGAPP)) {
             awaitAttached(StreamType.MSGAPP);
@@ -366,7 +366,7 @@ class PullStreamTest {
     }
 
     @Test
-    void shouldWriteWhenItIsMountedIntoAForeignServer() throws Exception {
+    void shouldWriteWhenMountedInApplicationServer() throws Exception {
         Server server = new Server();
         ServerConnector connector = new ServerConnector(server);
         connector.setHost("127.0.0.1");

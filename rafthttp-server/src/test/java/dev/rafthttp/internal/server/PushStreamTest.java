@@ -37,7 +37,7 @@ class PushStreamTest {
 
     @ParameterizedTest
     @EnumSource
-    void shouldContinueAndAcceptBeforeAnyByteOfTheBodyWhenExpected(StreamType type) throws Exception {
+    void shouldSend100ContinueAndAcceptBeforeBody(StreamType type) throws Exception {
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(Request.stream(type).bytes());
 
@@ -54,7 +54,7 @@ class PushStreamTest {
     }
 
     @Test
-    void shouldAcceptBeforeAnyByteOfTheBodyWhenNothingIsExpected() throws Exception {
+    void shouldAcceptBeforeBodyWithoutExpectHeader() throws Exception {
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(Request.stream(StreamType.MESSAGE).without("Expect").bytes());
 
@@ -64,7 +64,7 @@ class PushStreamTest {
 
     @ParameterizedTest
     @EnumSource
-    void shouldGiveMessagesToRaftInOrderAndUnaltered(StreamType type) throws Exception {
+    void shouldDeliverMessagesInOrder(StreamType type) throws Exception {
         Frames frames = new Frames(type);
         Message[] sent = IntStream.range(0, 1_000).mapToObj(frames::message).toArray(Message[]::new);
         try (ScriptedPeer peer = ScriptedPeer.onStream(member, type)) {
@@ -75,7 +75,7 @@ class PushStreamTest {
     }
 
     @Test
-    void shouldTakeFramesThatCameWithTheHeaders() throws Exception {
+    void shouldReadFramesSentWithHeaders() throws Exception {
         Frames frames = new Frames(StreamType.MESSAGE);
         byte[] frame = frames.of(frames.message(7));
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
@@ -88,7 +88,7 @@ class PushStreamTest {
     }
 
     @Test
-    void shouldCollectAFrameThatComesByteByByte() throws Exception {
+    void shouldReassembleFramesFromSingleBytes() throws Exception {
         Frames frames = new Frames(StreamType.MSGAPP);
         byte[] bytes = frames.of(frames.message(1), frames.message(2));
         try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MSGAPP)) {
@@ -101,7 +101,7 @@ class PushStreamTest {
     }
 
     @Test
-    void shouldEndTheResponseWithTheLastCountWhenTheSenderEndsItsBody() throws Exception {
+    void shouldSendFinalAcknowledgementWhenBodyEnds() throws Exception {
         Frames frames = new Frames(StreamType.MESSAGE);
         try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
             peer.sendChunk(frames.of(frames.message(1), frames.message(2), frames.message(3)));
@@ -112,7 +112,7 @@ class PushStreamTest {
     }
 
     @Test
-    void shouldLeaveTheConnectionToHttpWhenTheSenderEndedItsBody() throws Exception {
+    void shouldKeepConnectionReusableAfterBodyEnds() throws Exception {
         try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
             peer.sendChunk(new Frames(StreamType.MESSAGE).linkHeartbeats(1));
             peer.endBody();
@@ -126,7 +126,7 @@ class PushStreamTest {
     }
 
     @Test
-    void shouldNotAcknowledgeWhatItRefusesAndGoOnWithTheStream() throws Exception {
+    void shouldSkipRejectedMessagesAndKeepStream() throws Exception {
         Frames frames = new Frames(StreamType.MESSAGE);
         Message own = frames.message(3);
         try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
@@ -144,7 +144,7 @@ class PushStreamTest {
     }
 
     @Test
-    void shouldReadTheStreamsOfDifferentPeersAndLanesIndependently() throws Exception {
+    void shouldReadPeersAndLanesIndependently() throws Exception {
         MemberId other = new MemberId(3);
         member.addPeer(other);
         Frames frames = new Frames(StreamType.MESSAGE);
@@ -169,7 +169,7 @@ class PushStreamTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void shouldDeliverAnUnknownTypeOnlyWhenRaftAsksForIt(boolean enabled) throws Exception {
+    void shouldDeliverUnknownTypeOnlyWhenEnabled(boolean enabled) throws Exception {
         member.close();
         member = ReceivingMember.acceptingUnknownTypes(enabled);
         Frames frames = new Frames(StreamType.MESSAGE);
@@ -183,7 +183,7 @@ class PushStreamTest {
     }
 
     @Test
-    void shouldAcceptAStreamWhenTheVersionBeginsWithV() throws Exception {
+    void shouldAcceptVersionWithVPrefix() throws Exception {
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(Request.stream(StreamType.MESSAGE)
                     .without("Expect")

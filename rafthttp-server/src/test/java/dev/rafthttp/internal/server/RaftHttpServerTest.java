@@ -62,7 +62,7 @@ class RaftHttpServerTest {
     }
 
     @Test
-    void shouldListenAtEveryAddressAndNameThePortsTaken() throws Exception {
+    void shouldListenOnAllAddressesAndReportPorts() throws Exception {
         try (RaftHttpServer server = server(free(), free())) {
             server.bind();
             server.start();
@@ -76,7 +76,7 @@ class RaftHttpServerTest {
     }
 
     @Test
-    void shouldDoNothingWhenThereIsNoAddress() {
+    void shouldStartNoThreadsWithoutAddresses() {
         try (RaftHttpServer server = server()) {
             int before = threads.getBusyThreads();
             server.bind();
@@ -88,7 +88,7 @@ class RaftHttpServerTest {
     }
 
     @Test
-    void shouldNameTheAddressAndListenNowhereWhenOneIsTaken() throws Exception {
+    void shouldReleaseAllAddressesWhenOneIsInUse() throws Exception {
         int port = FreeUrls.next().getPort();
         try (ServerSocket taken = new ServerSocket()) {
             taken.bind(free());
@@ -106,7 +106,7 @@ class RaftHttpServerTest {
     }
 
     @Test
-    void shouldNameTheAddressWhenItsHostIsUnknown() {
+    void shouldReportAddressWhenHostIsUnknown() {
         RaftHttpServer server = server(InetSocketAddress.createUnresolved("no-such-host.invalid", 1));
 
         assertThatThrownBy(server::bind)
@@ -115,15 +115,15 @@ class RaftHttpServerTest {
     }
 
     @Test
-    void shouldCutStreamsWhenClosed() throws Exception {
+    void shouldAbortStreamsOnClose() throws Exception {
         ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MESSAGE);
         member.close();
-        assertThat(peer.isCut()).isTrue();
+        assertThat(peer.isAborted()).isTrue();
         peer.close();
     }
 
     @Test
-    void shouldCloseInTimeWhenRaftHoldsUpStreamsAndPosts() throws Exception {
+    void shouldCloseWhileRaftBlocksStreamsAndPosts() throws Exception {
         member.backpressure.holdWhen(message -> true);
         Frames frames = new Frames(StreamType.MESSAGE);
         Frames apps = new Frames(StreamType.MSGAPP);
@@ -139,14 +139,14 @@ class RaftHttpServerTest {
 
             CompletableFuture<Void> closed = CompletableFuture.runAsync(member::closeServer);
 
-            assertThat(messages.isCut()).isTrue();
-            assertThat(msgApps.isCut()).isTrue();
+            assertThat(messages.isAborted()).isTrue();
+            assertThat(msgApps.isAborted()).isTrue();
             closed.get(1, TimeUnit.MINUTES);
         }
     }
 
     @Test
-    void shouldServeFromAUsersOwnServer() throws Exception {
+    void shouldServeFromApplicationServer() throws Exception {
         Server jetty = new Server();
         ServerConnector connector = new ServerConnector(jetty);
         jetty.addConnector(connector);
@@ -170,7 +170,7 @@ class RaftHttpServerTest {
     }
 
     @Test
-    void shouldCloseMoreThanOnce() {
+    void shouldAllowRepeatedClose() {
         RaftHttpServer server = server(free());
         server.bind();
         server.start();

@@ -32,7 +32,7 @@ class RestartedMemberTest {
     }
 
     @Test
-    void shouldGiveTheLaneToTheProcessAtTheMembersUrlWhenAnotherClientHoldsIt() throws Exception {
+    void shouldReassignLaneToProcessAtMemberUrl() throws Exception {
         URI url = FreeUrls.next();
         RecordingCallback raft = new RecordingCallback();
         Request stream = Request.stream(StreamType.MESSAGE).without("Expect").with(Protocol.INSTANCE, "another client");

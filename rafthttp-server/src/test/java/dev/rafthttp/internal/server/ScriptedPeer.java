@@ -271,7 +271,7 @@ final class ScriptedPeer implements AutoCloseable {
     }
 
     /** Reads until the response ends, and returns whether the connection was aborted before the last chunk. */
-    boolean isCut() throws IOException {
+    boolean isAborted() throws IOException {
         long start = System.nanoTime();
         try {
             while (readChunk()) {

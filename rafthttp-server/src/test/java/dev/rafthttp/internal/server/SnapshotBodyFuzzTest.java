@@ -35,7 +35,7 @@ public class SnapshotBodyFuzzTest {
 
     @ParameterizedTest
     @ArgumentsSource(FuzzCorpus.class)
-    void shouldGiveTheMessageAndLeaveTheSnapshotDataOrRefuseWhateverArrives(byte[] input) {
+    void shouldParseOrRejectAnyBody(byte[] input) {
         fuzzerTestOneInput(input);
     }
 
@@ -51,8 +51,8 @@ public class SnapshotBodyFuzzTest {
             int end = Long.BYTES + Math.toIntExact(ByteBuffer.wrap(input).getLong());
             assertThat(message).isEqualTo(Message.parseFrom(Arrays.copyOfRange(input, Long.BYTES, end)));
             assertThat(body.readAllBytes()).isEqualTo(Arrays.copyOfRange(input, end, input.length));
-        } catch (RejectedException refused) {
-            assertThat(refused.refusal()).isIn(Refusal.SNAPSHOT_NO_MESSAGE, Refusal.SNAPSHOT_OUT_OF_MEMORY);
+        } catch (RejectedException rejection) {
+            assertThat(rejection.refusal()).isIn(Refusal.SNAPSHOT_NO_MESSAGE, Refusal.SNAPSHOT_OUT_OF_MEMORY);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

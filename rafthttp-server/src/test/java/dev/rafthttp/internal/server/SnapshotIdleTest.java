@@ -33,7 +33,7 @@ class SnapshotIdleTest {
     private final Server server = new Server();
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private URI url = URI.create("http://127.0.0.1");
 
@@ -57,8 +57,8 @@ class SnapshotIdleTest {
     }
 
     @Test
-    void shouldRespondWhenStoringTakesLongerThanAConnectionMayBeIdle() throws Exception {
-        member.snapshots = new TestReceiver(folder, (snapshot, data) -> {
+    void shouldRespondWhenStoringOutlastsIdleTimeout() throws Exception {
+        member.snapshots = new TestReceiver(directory, (snapshot, data) -> {
             new CompletableFuture<Void>()
                     .completeOnTimeout(null, 2 * IDLE_MILLIS, TimeUnit.MILLISECONDS)
                     .join();
@@ -73,8 +73,8 @@ class SnapshotIdleTest {
     }
 
     @Test
-    void shouldStoreNothingWhenTheSenderFallsSilent() throws Exception {
-        member.snapshots = new FileSnapshotStore(folder);
+    void shouldDiscardSnapshotWhenSenderStalls() throws Exception {
+        member.snapshots = new FileSnapshotStore(directory);
         try (ScriptedPeer peer = new ScriptedPeer(url)) {
             peer.send(withLength(BODY.length).bytes());
             peer.send(Arrays.copyOf(BODY, BODY.length - 1));
@@ -83,7 +83,7 @@ class SnapshotIdleTest {
         }
         assertThat(member.snapshotOutcomes.element()).startsWith("failed ");
         assertThat(member.processed).isEmpty();
-        try (Stream<Path> files = Files.list(folder)) {
+        try (Stream<Path> files = Files.list(directory)) {
             assertThat(files).isEmpty();
         }
     }

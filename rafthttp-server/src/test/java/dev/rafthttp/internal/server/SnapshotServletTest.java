@@ -60,7 +60,7 @@ class SnapshotServletTest {
     private static final int HEADER_BYTES = BODY.length - SNAPSHOT_DATA.length;
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private ReceivingMember member;
     private FileSnapshotStore store;
@@ -74,7 +74,7 @@ class SnapshotServletTest {
     @BeforeEach
     void start() {
         member = new ReceivingMember(builder -> builder.maxMessageBytes(LIMIT));
-        store = new FileSnapshotStore(folder);
+        store = new FileSnapshotStore(directory);
         member.snapshots = store;
     }
 
@@ -84,7 +84,7 @@ class SnapshotServletTest {
     }
 
     private Set<String> stored() throws IOException {
-        try (Stream<Path> files = Files.list(folder)) {
+        try (Stream<Path> files = Files.list(directory)) {
             return new TreeSet<>(
                     files.map(file -> file.getFileName().toString()).toList());
         }
@@ -100,7 +100,7 @@ class SnapshotServletTest {
     }
 
     @Test
-    void shouldStoreAndProcessWhatEtcdSent() throws Exception {
+    void shouldAcceptSnapshotCapturedFromEtcd() throws Exception {
         byte[] golden = SnapshotPosts.golden();
         int length = (int) ByteBuffer.wrap(golden).getLong();
         Message sent = Message.parseFrom(ByteBuffer.wrap(golden, Long.BYTES, length));
@@ -134,7 +134,7 @@ class SnapshotServletTest {
     }
 
     @Test
-    void shouldStoreAndProcessAndCountWhenABodyHasALength() throws Exception {
+    void shouldAcceptSnapshotWithContentLength() throws Exception {
         Response response = ScriptedPeer.exchange(member, post(), BODY);
 
         assertThat(response.status()).isEqualTo(204);
@@ -146,7 +146,7 @@ class SnapshotServletTest {
     }
 
     @Test
-    void shouldTakeEmptySnapshotData() throws Exception {
+    void shouldAcceptEmptySnapshotData() throws Exception {
         Response response = ScriptedPeer.exchange(member, withLength(HEADER_BYTES), Arrays.copyOf(BODY, HEADER_BYTES));
 
         assertThat(response.status()).isEqualTo(204);
@@ -154,7 +154,7 @@ class SnapshotServletTest {
     }
 
     @Test
-    void shouldTakeSeveralOnOneConnection() throws Exception {
+    void shouldAcceptMultipleSnapshotsOnOneConnection() throws Exception {
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             for (int i = 0; i < 3; i++) {
                 peer.send(post().bytes());
@@ -166,7 +166,7 @@ class SnapshotServletTest {
     }
 
     @Test
-    void shouldAskForTheBodyWhenTheSenderExpectsThat() throws Exception {
+    void shouldSend100ContinueWhenExpected() throws Exception {
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(post().with("Expect", "100-continue").bytes());
             assertThat(peer.readHeaders().status()).isEqualTo(100);
@@ -176,7 +176,7 @@ class SnapshotServletTest {
     }
 
     @Test
-    void shouldRespondOnlyAfterRaftHasTakenTheMessage() throws Exception {
+    void shouldRespondOnlyAfterRaftAccepts() throws Exception {
         member.backpressure.holdWhen(message -> true);
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(post().bytes());
@@ -190,89 +190,89 @@ class SnapshotServletTest {
         }
     }
 
-    static Stream<Arguments> refusals() {
+    static Stream<Arguments> rejections() {
         byte[] append = body(Frames.message(MessageType.MsgApp, 7), SNAPSHOT_DATA);
         byte[] heartbeat =
                 body(Message.newBuilder().setType(MessageType.MsgHeartbeat).build(), SNAPSHOT_DATA);
         byte[] noMessage = HexFormat.of().parseHex("0000000000000001" + "0f");
         return Stream.of(
-                refusal("other method", new Request("GET", Protocol.SNAPSHOT_PATH), 405, "Method Not Allowed"),
-                refusal("not running", post(), m -> m.running = false, 503, "transport not running"),
-                refusal("no version", post().without(Protocol.SERVER_VERSION), 412, "incompatible version"),
-                refusal(
+                rejection("other method", new Request("GET", Protocol.SNAPSHOT_PATH), 405, "Method Not Allowed"),
+                rejection("not running", post(), m -> m.running = false, 503, "transport not running"),
+                rejection("no version", post().without(Protocol.SERVER_VERSION), 412, "incompatible version"),
+                rejection(
                         "minimum above ours",
                         post().with(Protocol.MIN_CLUSTER_VERSION, "4.0.0"),
                         412,
                         "incompatible version"),
-                refusal("other cluster", post().with(Protocol.CLUSTER_ID, "beef"), 412, "cluster ID mismatch"),
-                refusal("no cluster", post().without(Protocol.CLUSTER_ID), 412, "cluster ID mismatch"),
-                refusal(
+                rejection("other cluster", post().with(Protocol.CLUSTER_ID, "beef"), 412, "cluster ID mismatch"),
+                rejection("no cluster", post().without(Protocol.CLUSTER_ID), 412, "cluster ID mismatch"),
+                rejection(
                         "removed",
                         post(),
                         m -> m.removed.add(ReceivingMember.PEER),
                         403,
                         "cannot process message from removed member"),
-                refusal(
+                rejection(
                         "message of a removed member",
                         post().without(Protocol.SERVER_FROM),
                         m -> m.removed.add(ReceivingMember.PEER),
                         403,
                         "cannot process message from removed member"),
-                refusal(
+                rejection(
                         "encoded",
                         post().with("Content-Encoding", "gzip"),
                         415,
                         "Unsupported Media Type (Content-Encoding \"gzip\" is not supported)"),
-                refusal("no snapshot", append, 400, "wrong raft message type"),
-                refusal("link heartbeat", heartbeat, 400, "wrong raft message type"),
-                refusal(
+                rejection("no snapshot", append, 400, "wrong raft message type"),
+                rejection("link heartbeat", heartbeat, 400, "wrong raft message type"),
+                rejection(
                         "for another member",
                         body(snapshot(42).setTo(9).build(), SNAPSHOT_DATA),
                         412,
                         "to field mismatch"),
-                refusal(
+                rejection(
                         "from another member",
                         body(snapshot(42).setFrom(9).build(), SNAPSHOT_DATA),
                         404,
                         "invalid from"),
-                refusal("from ID 0", body(snapshot(42).clearFrom().build(), SNAPSHOT_DATA), 404, "invalid from"),
-                refusal("sender without an ID", post().with(Protocol.SERVER_FROM, "b!"), 404, "invalid from"),
-                refusal("unknown sender", post().with(Protocol.SERVER_FROM, "77"), 404, "error sender not found"),
-                refusal("nothing", new byte[0], 400, "failed to decode raft message (EOF)"),
-                refusal("part of the length", new byte[7], 400, "failed to decode raft message (unexpected EOF)"),
-                refusal(
+                rejection("from ID 0", body(snapshot(42).clearFrom().build(), SNAPSHOT_DATA), 404, "invalid from"),
+                rejection("sender without an ID", post().with(Protocol.SERVER_FROM, "b!"), 404, "invalid from"),
+                rejection("unknown sender", post().with(Protocol.SERVER_FROM, "77"), 404, "error sender not found"),
+                rejection("nothing", new byte[0], 400, "failed to decode raft message (EOF)"),
+                rejection("part of the length", new byte[7], 400, "failed to decode raft message (unexpected EOF)"),
+                rejection(
                         "part of the message",
                         Arrays.copyOf(BODY, HEADER_BYTES - 1),
                         400,
                         "failed to decode raft message (unexpected EOF)"),
-                refusal("length only", Arrays.copyOf(BODY, 8), 400, "failed to decode raft message (unexpected EOF)"),
-                refusal(
+                rejection("length only", Arrays.copyOf(BODY, 8), 400, "failed to decode raft message (unexpected EOF)"),
+                rejection(
                         "length above the limit",
                         HexFormat.of().parseHex("0000000000100001" + "1007"),
                         400,
                         "failed to decode raft message (rafthttp: error limit exceeded)"),
-                refusal(
+                rejection(
                         "length below zero",
                         HexFormat.of().parseHex("ffffffffffffffff" + "1007"),
                         400,
                         "failed to decode raft message (rafthttp: error limit exceeded)"),
-                refusal(
+                rejection(
                         "no message",
                         noMessage,
                         400,
                         "failed to decode raft message (Protocol message tag had invalid wire type.)"),
-                refusal(
+                rejection(
                         "message with the end of a group",
                         HexFormat.of().parseHex("0000000000000003" + "0807" + "0c"),
                         400,
                         "failed to decode raft message (Protocol message end-group tag did not match expected tag.)"),
-                refusal(
+                rejection(
                         "paused",
                         post(),
                         m -> m.peers.get(ReceivingMember.PEER).setPaused(true),
                         500,
                         "failed to process raft message (peer 2 is paused)"),
-                refusal(
+                rejection(
                         "Raft failed",
                         post(),
                         m -> m.raft = message -> {
@@ -280,7 +280,7 @@ class SnapshotServletTest {
                         },
                         500,
                         "failed to process raft message (no leader)"),
-                refusal(
+                rejection(
                         "disk full",
                         post(),
                         receiving((message, snapshotData) -> {
@@ -288,7 +288,7 @@ class SnapshotServletTest {
                         }),
                         500,
                         "failed to save KV snapshot (disk full)"),
-                refusal(
+                rejection(
                         "next hop reports removal",
                         post(),
                         receiving((message, snapshotData) -> {
@@ -296,7 +296,7 @@ class SnapshotServletTest {
                         }),
                         403,
                         "cannot process message from removed member"),
-                refusal(
+                rejection(
                         "next hop reports cluster mismatch",
                         post(),
                         receiving((message, snapshotData) -> {
@@ -304,7 +304,7 @@ class SnapshotServletTest {
                         }),
                         412,
                         "cluster ID mismatch"),
-                refusal(
+                rejection(
                         "next hop reports incompatible version",
                         post(),
                         receiving((message, snapshotData) -> {
@@ -319,31 +319,31 @@ class SnapshotServletTest {
                 new TestReceiver(Objects.requireNonNull(member.snapshots).directory(), action);
     }
 
-    private static Arguments refusal(String what, Request request, int status, String words) {
-        return refusal(what, request, member -> {}, status, words);
+    private static Arguments rejection(String what, Request request, int status, String expectedBody) {
+        return rejection(what, request, member -> {}, status, expectedBody);
     }
 
-    private static Arguments refusal(String what, byte[] body, int status, String words) {
+    private static Arguments rejection(String what, byte[] body, int status, String expectedBody) {
         return Arguments.of(
-                what, withLength(body.length), (Consumer<ReceivingMember>) member -> {}, body, status, words);
+                what, withLength(body.length), (Consumer<ReceivingMember>) member -> {}, body, status, expectedBody);
     }
 
-    private static Arguments refusal(
-            String what, Request request, Consumer<ReceivingMember> given, int status, String words) {
-        return Arguments.of(what, request, given, BODY, status, words);
+    private static Arguments rejection(
+            String what, Request request, Consumer<ReceivingMember> given, int status, String expectedBody) {
+        return Arguments.of(what, request, given, BODY, status, expectedBody);
     }
 
     @ParameterizedTest(name = "{0}: {4} {5}")
-    @MethodSource("refusals")
-    void shouldRefuseInEtcdsWords(
-            String what, Request request, Consumer<ReceivingMember> given, byte[] body, int status, String words)
+    @MethodSource("rejections")
+    void shouldRejectWithEtcdResponse(
+            String what, Request request, Consumer<ReceivingMember> given, byte[] body, int status, String expectedBody)
             throws Exception {
         given.accept(member);
 
         Response response = ScriptedPeer.exchange(member, request, body);
 
         assertThat(response.status()).isEqualTo(status);
-        assertThat(response.body()).isEqualTo(words + "\n");
+        assertThat(response.body()).isEqualTo(expectedBody + "\n");
         assertThat(response.header("Content-Type")).isEqualTo("text/plain;charset=utf-8");
         assertThat(response.header("Allow")).isEqualTo(status == 405 ? "POST" : null);
         assertThat(response.header("X-Etcd-Cluster-ID")).isEqualTo(status == 405 ? null : "cafe");
@@ -351,7 +351,7 @@ class SnapshotServletTest {
     }
 
     @Test
-    void shouldCountASnapshotForAnotherMemberAndStoreNothing() throws Exception {
+    void shouldCountAndDiscardMisaddressedSnapshot() throws Exception {
         byte[] body = body(snapshot(42).setTo(9).build(), SNAPSHOT_DATA);
 
         ScriptedPeer.exchange(member, withLength(body.length), body);
@@ -362,16 +362,16 @@ class SnapshotServletTest {
     }
 
     @Test
-    void shouldRefuseWhenTheStoreFails() throws Exception {
-        Files.delete(folder);
+    void shouldRejectWhenStoreFails() throws Exception {
+        Files.delete(directory);
 
         Response response = ScriptedPeer.exchange(member, post(), BODY);
 
         assertThat(response.status()).isEqualTo(500);
-        assertThat(response.body()).startsWith("failed to save KV snapshot (").contains(folder.toString());
+        assertThat(response.body()).startsWith("failed to save KV snapshot (").contains(directory.toString());
         assertThat(member.processed).isEmpty();
         assertThat(member.snapshotOutcomes).containsExactly("failed " + HEADER_BYTES);
-        Files.createDirectory(folder);
+        Files.createDirectory(directory);
     }
 
     /** A failed snapshot is counted only if its message was received completely. */
@@ -402,7 +402,7 @@ class SnapshotServletTest {
 
     @ParameterizedTest
     @MethodSource("truncations")
-    void shouldTakeNothingWhenTheConnectionIsLostWithinABodyOfKnownLength(int sent) throws Exception {
+    void shouldDiscardTruncatedFixedLengthBody(int sent) throws Exception {
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(post().bytes());
             peer.send(Arrays.copyOf(BODY, sent));
@@ -413,7 +413,7 @@ class SnapshotServletTest {
 
     @ParameterizedTest
     @MethodSource("truncations")
-    void shouldTakeNothingWhenTheConnectionIsLostBetweenTwoChunks(int sent) throws Exception {
+    void shouldDiscardBodyTruncatedBetweenChunks(int sent) throws Exception {
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(chunked().bytes());
             if (sent > 0) {
@@ -427,7 +427,7 @@ class SnapshotServletTest {
     /** Truncates the body within chunk data, within a chunk length, and at the last chunk. */
     @ParameterizedTest
     @ValueSource(strings = {"ff\r\nabc", "f", "5\r\nabcde", "5\r\nabcde\r\n0"})
-    void shouldTakeNothingWhenTheConnectionIsLostWithinAChunk(String end) throws Exception {
+    void shouldDiscardBodyTruncatedWithinChunk(String end) throws Exception {
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(chunked().bytes());
             peer.sendChunk(BODY);
@@ -438,7 +438,7 @@ class SnapshotServletTest {
     }
 
     @Test
-    void shouldTakeNothingAndSaySoWhenTheChunkedCodingIsBroken() throws Exception {
+    void shouldRejectMalformedChunkedEncoding() throws Exception {
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(chunked().bytes());
             peer.sendChunk(BODY);
@@ -450,8 +450,8 @@ class SnapshotServletTest {
     }
 
     @Test
-    void shouldRefuseAndLeaveNothingWhenTheDataExceedsTheQuota() throws Exception {
-        member.snapshots = new FileSnapshotStore(folder, SNAPSHOT_DATA.length - 1);
+    void shouldRejectAndCleanUpWhenDataExceedsQuota() throws Exception {
+        member.snapshots = new FileSnapshotStore(directory, SNAPSHOT_DATA.length - 1);
 
         Response response = ScriptedPeer.exchange(member, post(), BODY);
 
@@ -461,7 +461,7 @@ class SnapshotServletTest {
     }
 
     @Test
-    void shouldKeepTheEarlierDataWhenALaterOfTheSameIndexBreaksOff() throws Exception {
+    void shouldKeepStoredSnapshotWhenDuplicateIsTruncated() throws Exception {
         ScriptedPeer.exchange(member, post(), BODY);
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(post().bytes());
@@ -476,7 +476,7 @@ class SnapshotServletTest {
     }
 
     @Test
-    void shouldEndTheConnectionWhenTheSenderIsSilentAfterARefusal() throws Exception {
+    void shouldCloseIdleConnectionAfterRejection() throws Exception {
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(chunked().with(Protocol.CLUSTER_ID, "beef").bytes());
             assertThat(peer.readResponse().status()).isEqualTo(412);
@@ -486,7 +486,7 @@ class SnapshotServletTest {
     }
 
     @Test
-    void shouldRefuseTheNinthOfOneSenderWhileEightAreComing() throws Exception {
+    void shouldRejectSnapshotAbovePerSenderLimit() throws Exception {
         List<ScriptedPeer> slow = new ArrayList<>();
         try {
             for (int i = 0; i < SnapshotSlots.PER_SENDER; i++) {
@@ -514,7 +514,7 @@ class SnapshotServletTest {
 
     /** The declared lengths far exceed the test JVM's heap. */
     @Test
-    void shouldTakeMemoryForWhatArrivedOnlyWhenAMessageAnnouncesMuch() throws Exception {
+    void shouldReserveMemoryOnlyForReceivedBytes() throws Exception {
         member.close();
         member = new ReceivingMember(builder -> builder.maxMessageBytes(1 << 30));
         List<ScriptedPeer> slow = new ArrayList<>();
@@ -535,7 +535,7 @@ class SnapshotServletTest {
     }
 
     @Test
-    void shouldTakeALargeMessageBeforeTheSnapshotData() throws Exception {
+    void shouldAcceptLargeMessageWithSnapshotData() throws Exception {
         Message large = snapshot(43)
                 .setContext(ByteString.copyFrom(new byte[LIMIT - 1000]))
                 .build();

@@ -36,7 +36,7 @@ class StreamConnectionTest {
     }
 
     @Test
-    void shouldCompleteAfterTheConnectionIsClosedWhenTheReaderComesWhileItIs() {
+    void shouldDeferCompletionWhileClosing() {
         whileClosing = this::complete;
 
         connection.close(CAUSE);
@@ -45,7 +45,7 @@ class StreamConnectionTest {
     }
 
     @Test
-    void shouldCompleteWhenTheReaderComesAfterTheConnectionWasClosed() {
+    void shouldCompleteImmediatelyAfterClose() {
         connection.close(CAUSE);
         assertThat(events).containsExactly("closed");
 
@@ -55,7 +55,7 @@ class StreamConnectionTest {
     }
 
     @Test
-    void shouldNeverCloseAConnectionThatWasReleased() {
+    void shouldIgnoreCloseAfterRelease() {
         connection.release();
         complete();
 
@@ -65,7 +65,7 @@ class StreamConnectionTest {
     }
 
     @Test
-    void shouldNotReleaseAConnectionThatWasClosed() {
+    void shouldIgnoreReleaseAfterClose() {
         connection.close(CAUSE);
         connection.release();
         connection.close(CAUSE);

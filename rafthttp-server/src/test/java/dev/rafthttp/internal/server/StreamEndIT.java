@@ -51,12 +51,12 @@ class StreamEndIT {
     }
 
     @Test
-    void shouldCutTheOlderStreamWhenANewerOfItsKindComes() throws Exception {
+    void shouldAbortOldStreamWhenReplaced() throws Exception {
         Frames frames = new Frames(StreamType.MESSAGE);
         try (ScriptedPeer older = ScriptedPeer.onStream(member, StreamType.MESSAGE);
                 ScriptedPeer otherLane = ScriptedPeer.onStream(member, StreamType.MSGAPP);
                 ScriptedPeer newer = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
-            assertThat(older.isCut()).isTrue();
+            assertThat(older.isAborted()).isTrue();
 
             newer.sendChunk(frames.of(frames.message(1)));
             newer.readAcksUpTo(1);
@@ -66,14 +66,14 @@ class StreamEndIT {
     }
 
     @Test
-    void shouldCutTheOlderStreamAtOnceWhenRaftHoldsItUp() throws Exception {
+    void shouldAbortReplacedStreamDuringBackpressure() throws Exception {
         blockMessage(1);
         Frames frames = new Frames(StreamType.MESSAGE);
         try (ScriptedPeer older = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
             older.sendChunk(frames.of(frames.message(1), frames.message(2)));
             awaitHeld();
             try (ScriptedPeer newer = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
-                assertThat(older.isCut()).isTrue();
+                assertThat(older.isAborted()).isTrue();
                 newer.sendChunk(frames.of(frames.message(3)));
                 assertThat(member.processed).isEmpty();
                 member.backpressure.release();
@@ -85,7 +85,7 @@ class StreamEndIT {
     }
 
     @Test
-    void shouldEndTheRequestsOfClosedStreamsThatWaitedForRaft() throws Exception {
+    void shouldCompleteRequestsClosedDuringBackpressure() throws Exception {
         restart(builder -> QUICK.apply(builder).streamTimeout(Duration.ofMinutes(1)));
         blockMessage(1);
         Frames frames = new Frames(StreamType.MESSAGE);
@@ -103,37 +103,37 @@ class StreamEndIT {
     }
 
     @Test
-    void shouldCutAStreamWhenItsSenderFellSilent() throws Exception {
+    void shouldAbortSilentStream() throws Exception {
         restart(QUICK);
         try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
             peer.sendChunk(new Frames(StreamType.MESSAGE).linkHeartbeats(1));
-            assertThat(peer.isCut()).isTrue();
+            assertThat(peer.isAborted()).isTrue();
         }
     }
 
     @Test
-    void shouldCutAStreamWhenItsSenderFellSilentWithinAFrame() throws Exception {
+    void shouldAbortStreamStalledMidFrame() throws Exception {
         restart(QUICK);
         Frames frames = new Frames(StreamType.MESSAGE);
         byte[] frame = frames.of(frames.message(1));
         try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
             peer.sendChunk(Arrays.copyOf(frame, frame.length - 1));
-            assertThat(peer.isCut()).isTrue();
+            assertThat(peer.isAborted()).isTrue();
         }
         assertThat(member.processed).isEmpty();
     }
 
     @Test
-    void shouldCutAStreamWhenItsLinkHeartbeatsComeWithoutEnd() throws Exception {
+    void shouldAbortStreamOnLinkHeartbeatFlood() throws Exception {
         try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MSGAPP)) {
             // Enough to exceed the limit of 10,000 per second even if reading is slow.
             peer.sendChunk(new Frames(StreamType.MSGAPP).linkHeartbeats(100_000));
-            assertThat(peer.isCut()).isTrue();
+            assertThat(peer.isAborted()).isTrue();
         }
     }
 
     @Test
-    void shouldKeepAStreamWhenOnlyLinkHeartbeatsCome() throws Exception {
+    void shouldKeepStreamWithOnlyLinkHeartbeats() throws Exception {
         restart(QUICK);
         Frames frames = new Frames(StreamType.MSGAPP);
         long end = System.nanoTime() + LONGER_NANOS;
@@ -150,7 +150,7 @@ class StreamEndIT {
     }
 
     @Test
-    void shouldKeepAStreamForLongerThanTheTimeoutWhenRaftHoldsItUp() throws Exception {
+    void shouldNotTimeOutDuringBackpressure() throws Exception {
         restart(QUICK);
         blockMessage(1);
         Frames frames = new Frames(StreamType.MSGAPP);
@@ -170,7 +170,7 @@ class StreamEndIT {
 
     @ParameterizedTest
     @EnumSource
-    void shouldCutAStreamAndSayWhereWhenItIsCorrupt(StreamType type) throws Exception {
+    void shouldAbortCorruptStreamAndLogOffset(StreamType type) throws Exception {
         Frames frames = new Frames(type);
         byte[] frame = frames.of(frames.message(1));
         byte[] corrupt = type == StreamType.MSGAPP
@@ -185,7 +185,7 @@ class StreamEndIT {
             peer.sendChunk(frame);
             peer.sendChunk(corrupt);
 
-            assertThat(peer.isCut()).isTrue();
+            assertThat(peer.isAborted()).isTrue();
             assertThat(member.processed).containsExactly(frames.message(1));
             assertThat(member.corrupted).containsExactly(type.lane());
             assertThat(log.warnings())
@@ -195,11 +195,11 @@ class StreamEndIT {
     }
 
     @Test
-    void shouldAcceptAnotherStreamWhenOneWasCorrupt() throws Exception {
+    void shouldAcceptNewStreamAfterCorruptStream() throws Exception {
         Frames frames = new Frames(StreamType.MSGAPP);
         try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MSGAPP)) {
             peer.sendChunk(new byte[] {9});
-            assertThat(peer.isCut()).isTrue();
+            assertThat(peer.isAborted()).isTrue();
         }
         try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MSGAPP)) {
             peer.sendChunk(frames.of(frames.message(1)));
@@ -208,48 +208,48 @@ class StreamEndIT {
     }
 
     @Test
-    void shouldCutAStreamWhenAFrameIsAboveTheLimit() throws Exception {
+    void shouldAbortStreamWhenFrameExceedsLimit() throws Exception {
         restart(builder -> builder.maxMessageBytes(1 << 10));
         try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
             peer.sendChunk(ByteBuffer.allocate(Long.BYTES).putLong(1 << 20).array());
-            assertThat(peer.isCut()).isTrue();
+            assertThat(peer.isAborted()).isTrue();
         }
         assertThat(member.corrupted).containsExactly(Lane.MESSAGE);
     }
 
     @Test
-    void shouldCutAStreamWhenItEndsWithinAFrame() throws Exception {
+    void shouldAbortStreamEndingMidFrame() throws Exception {
         try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
             peer.sendChunk(new byte[] {0, 0, 0});
             peer.endBody();
-            assertThat(peer.isCut()).isTrue();
+            assertThat(peer.isAborted()).isTrue();
         }
         assertThat(member.corrupted).containsExactly(Lane.MESSAGE);
     }
 
     @Test
-    void shouldCutAStreamWhenItsChunkedCodingIsBroken() throws Exception {
+    void shouldAbortStreamWithMalformedChunkedEncoding() throws Exception {
         try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
             peer.send("no chunk\r\n");
-            assertThat(peer.isCut()).isTrue();
+            assertThat(peer.isAborted()).isTrue();
         }
     }
 
     @Test
-    void shouldCutTheStreamsOfAPeerAndRefuseMoreWhenItIsRemoved() throws Exception {
+    void shouldAbortAndRejectStreamsWhenPeerIsRemoved() throws Exception {
         try (ScriptedPeer messages = ScriptedPeer.onStream(member, StreamType.MESSAGE);
                 ScriptedPeer msgApps = ScriptedPeer.onStream(member, StreamType.MSGAPP)) {
             member.removePeer(ReceivingMember.PEER);
 
-            assertThat(messages.isCut()).isTrue();
-            assertThat(msgApps.isCut()).isTrue();
+            assertThat(messages.isAborted()).isTrue();
+            assertThat(msgApps.isAborted()).isTrue();
         }
         Response response = ScriptedPeer.exchange(member, Request.stream(StreamType.MESSAGE), new byte[0]);
         assertThat(response.body()).isEqualTo(Refusal.SENDER_NOT_FOUND.words() + "\n");
     }
 
     @Test
-    void shouldCutTheStreamOfARemovedPeerAtOnceWhenRaftHoldsItUp() throws Exception {
+    void shouldAbortStreamOfRemovedPeerDuringBackpressure() throws Exception {
         blockMessage(1);
         Frames frames = new Frames(StreamType.MESSAGE);
         try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
@@ -258,7 +258,7 @@ class StreamEndIT {
 
             member.removePeer(ReceivingMember.PEER);
 
-            assertThat(peer.isCut()).isTrue();
+            assertThat(peer.isAborted()).isTrue();
             member.backpressure.release();
             await().until(() -> !member.processed.isEmpty());
         }
@@ -266,7 +266,7 @@ class StreamEndIT {
     }
 
     @Test
-    void shouldRefuseAStreamAsUnknownWhenItsPeerIsClosedMeanwhile() throws Exception {
+    void shouldRejectStreamWhenPeerIsAlreadyClosed() throws Exception {
         member.peers.get(ReceivingMember.PEER).close();
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(Request.stream(StreamType.MESSAGE).bytes());

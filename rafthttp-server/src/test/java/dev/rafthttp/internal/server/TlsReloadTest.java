@@ -45,7 +45,7 @@ class TlsReloadTest {
     private final LogLines handshakes = LogLines.named("dev.rafthttp.internal.server.connector.HandshakeFailureLog");
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private PeerTls files;
     private PeerTls peer;
@@ -55,9 +55,9 @@ class TlsReloadTest {
 
     @BeforeEach
     void start() throws Exception {
-        files = ca.mutual(folder, "member", "127.0.0.1");
-        peer = ca.mutual(folder, "peer", "127.0.0.1");
-        untrusted = other.mutual(folder, "unauthenticated client", "127.0.0.1");
+        files = ca.mutual(directory, "member", "127.0.0.1");
+        peer = ca.mutual(directory, "peer", "127.0.0.1");
+        untrusted = other.mutual(directory, "unauthenticated client", "127.0.0.1");
         TransportConfig config = repeats.build(
                 TestConfig.of(new MemberId(1), new ClusterId(0xcafe)).tls(files));
         runtime = new TransportRuntime(config, new RecordingCallback(), List.of(), StreamCoupler.NONE);
@@ -134,13 +134,13 @@ class TlsReloadTest {
     }
 
     @Test
-    void shouldShowTheNewCertificateToNewConnectionsAndKeepOldOnesWhenItIsRenewed() throws Exception {
+    void shouldUseRenewedCertificateOnlyForNewConnections() throws Exception {
         X509Certificate first = in(files);
         try (Connection old = new Connection(peer)) {
             assertThat(old.probe()).isEqualTo("HTTP/1.1 200 OK");
             assertThat(old.serverCertificate()).isEqualTo(first);
 
-            ca.mutual(folder, "member", "127.0.0.1");
+            ca.mutual(directory, "member", "127.0.0.1");
             reload();
 
             try (Connection fresh = new Connection(peer)) {
@@ -152,9 +152,9 @@ class TlsReloadTest {
     }
 
     @Test
-    void shouldRefuseWhomItTrustedWhenTheTrustedCaIsAnother() throws Exception {
-        PeerTls trustsBoth = PeerTls.mutual(peer.certFile(), peer.keyFile(), folder.resolve("both.pem"));
-        Files.writeString(folder.resolve("both.pem"), ca.pem() + other.pem());
+    void shouldRejectPreviouslyTrustedClientAfterCaChange() throws Exception {
+        PeerTls trustsBoth = PeerTls.mutual(peer.certFile(), peer.keyFile(), directory.resolve("both.pem"));
+        Files.writeString(directory.resolve("both.pem"), ca.pem() + other.pem());
         try (Connection old = new Connection(trustsBoth)) {
             assertThat(old.probe()).isEqualTo("HTTP/1.1 200 OK");
         }
@@ -175,7 +175,7 @@ class TlsReloadTest {
     }
 
     @Test
-    void shouldShowTheOldCertificateWhenTheNewOneHasNoKeyYet() throws Exception {
+    void shouldKeepOldCertificateUntilNewKeyIsPresent() throws Exception {
         X509Certificate first = in(files);
         Files.writeString(files.certFile(), ca.issue("member", "127.0.0.1").certificatePem());
         reload();
@@ -188,7 +188,7 @@ class TlsReloadTest {
     }
 
     @Test
-    void shouldSpeakNoTlsOlderThan12WhenAskedTo() throws Exception {
+    void shouldRejectTlsVersionsBelow12() throws Exception {
         try (Connection connection = new Connection(peer)) {
             connection.socket.setEnabledProtocols(new String[] {"TLSv1.2"});
 

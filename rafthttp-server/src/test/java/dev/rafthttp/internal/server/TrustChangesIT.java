@@ -51,7 +51,7 @@ class TrustChangesIT {
     private PeerTls old;
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     enum Change {
         MOVED,
@@ -61,12 +61,12 @@ class TrustChangesIT {
     }
 
     private void start(Dialect dialect) throws IOException {
-        old = ca.mutual(folder, "old", "localhost");
+        old = ca.mutual(directory, "old", "localhost");
         transport = JettyRaftTransport.builder(ReceivingMember.ID, new ClusterId(0xcafe))
-                .tls(ca.mutual(folder, "one", "127.0.0.1"))
+                .tls(ca.mutual(directory, "one", "127.0.0.1"))
                 .streamTimeout(Duration.ofMinutes(1))
                 .listen("127.0.0.1", 0)
-                .snapshotReceiver(new FileSnapshotStore(folder.resolve("snapshots")))
+                .snapshotReceiver(new FileSnapshotStore(directory.resolve("snapshots")))
                 .build(raft);
         transport.start();
         transport.addPeer(PEER, List.of(URI.create("https://localhost:1")), dialect);
@@ -103,7 +103,7 @@ class TrustChangesIT {
 
     @ParameterizedTest
     @EnumSource
-    void shouldCloseTheStreamOfTheOldHostAndAcceptTheNewOneWhenAMemberMoves(Dialect dialect) throws Exception {
+    void shouldReplaceStreamWhenMemberMoves(Dialect dialect) throws Exception {
         start(dialect);
         Request stream = dialect == Dialect.PUSH
                 ? Request.stream(StreamType.MESSAGE).without("Expect")
@@ -113,10 +113,10 @@ class TrustChangesIT {
 
             apply(Change.MOVED);
 
-            assertThat(before.isCut()).isTrue();
+            assertThat(before.isAborted()).isTrue();
             try (ScriptedPeer again = send(old, stream);
                     ScriptedPeer moved =
-                            send(ca.mutual(folder, "new", "127.0.0.1"), stream.with(Protocol.INSTANCE, "new"))) {
+                            send(ca.mutual(directory, "new", "127.0.0.1"), stream.with(Protocol.INSTANCE, "new"))) {
                 assertThat(again.readHeaders().status()).isEqualTo(412);
                 assertThat(moved.readHeaders().status()).isEqualTo(200);
             }
@@ -130,7 +130,7 @@ class TrustChangesIT {
         "REMOVED_FROM_TRANSPORT, 404",
         "REMOVED_FROM_CLUSTER, 403"
     })
-    void shouldRefuseAPostAtItsEndWhenItsSenderHasChanged(Change change, int status) throws Exception {
+    void shouldRejectPostWhenSenderChangesMidBody(Change change, int status) throws Exception {
         start(Dialect.PUSH);
         try (ScriptedPeer peer = send(old, Request.post(VOTE.length).with("Expect", "100-continue"))) {
             assertThat(peer.readHeaders().status()).isEqualTo(100);
@@ -145,7 +145,7 @@ class TrustChangesIT {
 
     @ParameterizedTest
     @EnumSource
-    void shouldRefuseASnapshotAtItsEndWhenItsSenderHasChanged(Change change) throws Exception {
+    void shouldRejectSnapshotWhenSenderChangesMidBody(Change change) throws Exception {
         start(Dialect.PUSH);
         try (ScriptedPeer peer = send(old, SnapshotPosts.chunked())) {
             peer.sendChunk(SnapshotPosts.body(SnapshotPosts.MESSAGE, new byte[100]));
@@ -160,7 +160,7 @@ class TrustChangesIT {
     }
 
     @Test
-    void shouldRefuseBatchesAndAnEchoWhenTheCertificateIsNoLongerThatOfTheMember() throws Exception {
+    void shouldRejectBatchesAndEchoWhenCertificateNoLongerMatches() throws Exception {
         start(Dialect.PUSH);
         try (ScriptedPeer peer = send(old, Request.firstBatch())) {
             assertThat(peer.readResponse().status()).isEqualTo(204);
@@ -177,8 +177,8 @@ class TrustChangesIT {
 
     private SSLContext validBetween(Instant from, Instant until) throws IOException {
         TestCa.Issued issued = ca.issueValid("client", "127.0.0.1", from, until);
-        Path both = Files.writeString(folder.resolve("client.pem"), issued.certificatePem() + issued.keyPem());
-        return TlsMaterial.load(PeerTls.mutual(both, both, folder.resolve("one-ca.pem")))
+        Path both = Files.writeString(directory.resolve("client.pem"), issued.certificatePem() + issued.keyPem());
+        return TlsMaterial.load(PeerTls.mutual(both, both, directory.resolve("one-ca.pem")))
                 .newContext();
     }
 
@@ -204,7 +204,7 @@ class TrustChangesIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
-    void shouldNotRespondWhenASessionIsResumedAfterItsCertificateHasExpired(String protocol) throws Exception {
+    void shouldRejectResumedSessionWithExpiredCertificate(String protocol) throws Exception {
         start(Dialect.PUSH);
         Instant until;
         SSLContext client;
@@ -229,7 +229,7 @@ class TrustChangesIT {
         "2001-01-01T00:00:00Z, 2002-01-01T00:00:00Z, client certificate has expired, expired at 2002-01-01T00:00:00Z",
         "2101-01-01T00:00:00Z, 2102-01-01T00:00:00Z, client certificate is not yet valid, is not valid before 2101-01-01T00:00:00Z"
     })
-    void shouldLogTheDatesWhenACertificateIsNotValidNow(Instant from, Instant until, String reason, String date)
+    void shouldLogDatesWhenCertificateIsOutsideValidityPeriod(Instant from, Instant until, String reason, String date)
             throws Exception {
         start(Dialect.PUSH);
 

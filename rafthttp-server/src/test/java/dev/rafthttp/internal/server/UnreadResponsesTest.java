@@ -93,10 +93,10 @@ class UnreadResponsesTest {
                 Arguments.of("version", new Request("GET", Protocol.VERSION_PATH), Dialect.PUSH),
                 Arguments.of("wrong method", new Request("PUT", Protocol.VERSION_PATH), Dialect.PUSH),
                 Arguments.of(
-                        "refused push stream",
+                        "rejected push stream",
                         Request.stream(StreamType.MSGAPP).with(Protocol.RAFT_TO, "9"),
                         Dialect.PUSH),
-                Arguments.of("refused pull stream", Request.pull(StreamType.MSGAPP), Dialect.PUSH),
+                Arguments.of("rejected pull stream", Request.pull(StreamType.MSGAPP), Dialect.PUSH),
                 Arguments.of(
                         "accepted push stream",
                         Request.stream(StreamType.MSGAPP).without("Expect"),
@@ -106,7 +106,7 @@ class UnreadResponsesTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("requests")
-    void shouldBlockNoThreadWhenItRespondsToHeaders(String what, Request request, Dialect dialect) throws Exception {
+    void shouldNotBlockWhenRespondingToHeaders(String what, Request request, Dialect dialect) throws Exception {
         start(dialect);
 
         client.send(request.with(UNREAD, "1").bytes());
@@ -116,7 +116,7 @@ class UnreadResponsesTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, LIMIT + 1})
-    void shouldBlockNoThreadWhenAPostIsRefusedForABodyThatComesLater(int bytes) throws Exception {
+    void shouldNotBlockWhenRejectingDelayedBody(int bytes) throws Exception {
         start(Dialect.PUSH);
         client.send(Request.post(0)
                 .without("Content-Length")
@@ -132,7 +132,7 @@ class UnreadResponsesTest {
     }
 
     @Test
-    void shouldNotBlockRaftsThreadWhenRaftFailsLater() throws Exception {
+    void shouldNotBlockRaftThreadWhenDeliveryFails() throws Exception {
         start(Dialect.PUSH);
         member.backpressure.holdWhen(message -> true);
         client.send(Request.post(VOTE.length).with(UNREAD, "1").bytes());

@@ -46,14 +46,14 @@ class UploadServletTest {
 
     private final String location;
 
-    UploadServletTest(@TempDir Path folder) throws IOException {
+    UploadServletTest(@TempDir Path directory) throws IOException {
         member = JettyRaftTransport.builder(ReceivingMember.ID, new ClusterId(0xcafe))
                 .compression(deflate)
                 .streamTimeout(Duration.ofMinutes(1))
                 .snapshotTimeout(Duration.ofMinutes(5))
                 .listen("127.0.0.1", 0)
                 .maxMemoryBytes(256 << 20)
-                .snapshotReceiver(new FileSnapshotStore(folder))
+                .snapshotReceiver(new FileSnapshotStore(directory))
                 .build(new RecordingCallback());
         budget = TransportInternals.of(member).runtime().environment().memory().requests();
         member.addPeer(ReceivingMember.PEER, List.of(URI.create("http://127.0.0.1:9")));
@@ -88,7 +88,7 @@ class UploadServletTest {
     }
 
     @Test
-    void shouldTakeMemoryOnlyForWhatArrivesAndNotFromTheStreamsWhenTheSenderIsNotProved() throws IOException {
+    void shouldChargeOnlyReceivedBytesToUnauthenticatedQuota() throws IOException {
         byte[] body = new byte[UploadRequest.MAX_PART_BYTES];
         peer.send(part(body)
                 .with("Content-Length", Integer.toString(body.length))
@@ -106,7 +106,7 @@ class UploadServletTest {
     }
 
     @Test
-    void shouldTakeAPartWhenTheUploadsOfAnotherPeerHoldAllTheMemoryThatTheyCan() throws IOException {
+    void shouldAcceptPartWhenAnotherPeerExhaustsQuota() throws IOException {
         MemberId greedy = new MemberId(3);
         member.addPeer(greedy, List.of(URI.create("http://127.0.0.1:9")));
         Quota share = budget.of(Optional.empty()).of(Optional.of(greedy));
@@ -141,7 +141,7 @@ class UploadServletTest {
 
     @ParameterizedTest
     @CsvSource({"deflate, 0, 204", "deflate, 1, 400", "deflate, 10000000, 400", "gzip, 0, 415"})
-    void shouldKeepToTheLimitAndFreeAllWhenAPartIsCompressed(String encoding, int excess, int status)
+    void shouldEnforceLimitAndReleaseMemoryForCompressedPart(String encoding, int excess, int status)
             throws IOException {
         ByteBuffer output = ByteBuffer.allocate(1 << 20);
         try (Compression.Compressor compressor = deflate.newCompressor()) {
@@ -162,7 +162,7 @@ class UploadServletTest {
 
     @ParameterizedTest
     @CsvSource({"0, 204", "1, 413"})
-    void shouldKeepToTheLimitWhenAProxySendsAPartInChunks(int excess, int status) throws IOException {
+    void shouldEnforceLimitForChunkedPart(int excess, int status) throws IOException {
         byte[] body = new GeneratedData(1, UploadRequest.MAX_PART_BYTES + excess).readAllBytes();
         peer.send(part(body).with("Transfer-Encoding", "chunked").bytes());
 

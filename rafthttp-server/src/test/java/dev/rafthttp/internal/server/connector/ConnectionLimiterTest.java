@@ -70,7 +70,7 @@ class ConnectionLimiterTest {
     }
 
     @Test
-    void shouldCloseTheOldestUnauthenticatedConnectionOfAnAddressWhenThereAreTooManyFromIt() {
+    void shouldEvictOldestConnectionAtPerAddressLimit() {
         FakeConnection other = new FakeConnection("10.0.0.2");
         List<FakeConnection> crowd = connect(5, "10.0.0.1");
 
@@ -80,7 +80,7 @@ class ConnectionLimiterTest {
     }
 
     @Test
-    void shouldCloseTheOldestUnauthenticatedConnectionWhenThereAreTooManyFromAllAddresses() {
+    void shouldEvictOldestConnectionAtUnauthenticatedLimit() {
         List<FakeConnection> crowd = new ArrayList<>();
         for (int i = 1; i <= 9; i++) {
             crowd.add(new FakeConnection("10.0.0." + i));
@@ -91,7 +91,7 @@ class ConnectionLimiterTest {
     }
 
     @Test
-    void shouldKeepTheConnectionsOfMembersWhateverUnauthenticatedClientsOpen() {
+    void shouldKeepMemberConnectionsDuringFlood() {
         List<FakeConnection> members = connect(4, "10.0.0.1");
         for (FakeConnection each : members) {
             assertThat(limiter.admit(A, each.getEndPoint())).isTrue();
@@ -103,7 +103,7 @@ class ConnectionLimiterTest {
     }
 
     @Test
-    void shouldLetAMemberInWhileUnauthenticatedClientsHoldAllTheirConnections() {
+    void shouldAdmitMemberDuringFlood() {
         connect(1000, "10.0.0.1");
 
         FakeConnection member = new FakeConnection("10.0.0.1");
@@ -114,7 +114,7 @@ class ConnectionLimiterTest {
     }
 
     @Test
-    void shouldCloseAnUnusedConnectionOfAMemberThatHasTooMany() {
+    void shouldEvictIdleConnectionAtPerMemberLimit() {
         List<FakeConnection> first = connect(4, "10.0.0.1");
         first.forEach(each -> limiter.admit(A, each.getEndPoint()));
         List<FakeConnection> second = connect(4, "10.0.0.1");
@@ -130,7 +130,7 @@ class ConnectionLimiterTest {
     }
 
     @Test
-    void shouldCloseAConnectionWhoseFirstHeadersDoNotArriveInTime() {
+    void shouldCloseConnectionWhenHeadersTimeOut() {
         FakeConnection silent = new FakeConnection("10.0.0.1");
         FakeConnection slow = new FakeConnection("10.0.0.1");
         advance(9);
@@ -147,7 +147,7 @@ class ConnectionLimiterTest {
     }
 
     @Test
-    void shouldKeepTheNewConnectionOfAMemberWhenOtherAddressesOpenMany() {
+    void shouldKeepNewConnectionDuringFloodFromOtherAddresses() {
         FakeConnection member = new FakeConnection("10.0.0.1");
 
         for (int i = 0; i < 1030; i++) {
@@ -159,7 +159,7 @@ class ConnectionLimiterTest {
     }
 
     @Test
-    void shouldCloseTheOldestOfTheAddressWithTheMostWhenThereAreTooMany() {
+    void shouldEvictFromBusiestAddress() {
         List<FakeConnection> few = connect(2, "10.0.0.1");
         List<FakeConnection> most = connect(4, "10.0.0.2");
 

@@ -40,7 +40,7 @@ class HandshakeFailureLogTest {
                 "Broken pipe | client closed the connection",
                 "anything else | TLS failed",
             })
-    void shouldSayInWordsWhyWhenTlsFails(String message, String reason) {
+    void shouldLogReasonForHandshakeFailure(String message, String reason) {
         failHandshake(message);
 
         assertThat(log.warnings())
@@ -51,7 +51,7 @@ class HandshakeFailureLogTest {
     }
 
     @Test
-    void shouldSayOncePerReasonAndIntervalWhenManyAreRefused() {
+    void shouldRateLimitEachReasonSeparately() {
         for (int i = 0; i < 3; i++) {
             failHandshake("Empty client certificate chain");
             failHandshake("the certificate of CN=a is refused");
@@ -67,7 +67,7 @@ class HandshakeFailureLogTest {
     }
 
     @Test
-    void shouldLogOneShortLineWhenACertificateQuotesManyAndControlCharacters() {
+    void shouldSanitizeAndTruncateErrorText() {
         failHandshake("the certificate of CN=evil\n2026 ERROR \u001b[31mforged" + "x".repeat(10_000));
 
         assertThat(log.warnings())
@@ -78,7 +78,7 @@ class HandshakeFailureLogTest {
     }
 
     @Test
-    void shouldSayWhatItIsWhenAFailureHasNoMessage() {
+    void shouldLogExceptionTypeWhenMessageIsMissing() {
         handshakes.log(new InetSocketAddress("192.0.2.7", 1), new IOException());
 
         assertThat(log.warnings()).singleElement().asString().contains("TLS failed (unexpected IOException at ");

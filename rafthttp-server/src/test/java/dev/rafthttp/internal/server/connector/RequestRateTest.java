@@ -32,7 +32,7 @@ class RequestRateTest {
     }
 
     @Test
-    void shouldLetRequestsWaitUntilTheyComeAtTheRate() {
+    void shouldDelayRequestsAfterBurst() {
         exhaustBurst("a", 0);
 
         assertThat(rate.waitNanos("a", 1, 0)).isEqualTo(INTERVAL_NANOS);
@@ -42,7 +42,7 @@ class RequestRateTest {
     }
 
     @Test
-    void shouldLetNoRequestWaitLongHoweverManyCameBefore() {
+    void shouldCapDelay() {
         for (int i = 0; i < 2 * RequestRate.BURST; i++) {
             assertThat(rate.waitNanos("a", 1, 0)).isLessThanOrEqualTo(RequestRate.MAX_DELAY_NANOS);
         }
@@ -51,7 +51,7 @@ class RequestRateTest {
     }
 
     @Test
-    void shouldCountAnUnusableBodyAsManyRequests() {
+    void shouldCountInvalidBodyAsManyRequests() {
         for (int i = 0; i < RequestRate.BURST / RequestRate.INVALID_BODY_COST; i++) {
             assertThat(rate.waitNanos("a", 1, 0)).isZero();
             assertThat(rate.penalize("a", 0)).as("rate limit exceeded").isEqualTo(i == 9);
@@ -62,7 +62,7 @@ class RequestRateTest {
     }
 
     @Test
-    void shouldForgetASenderWhenItHasBeenSilent() {
+    void shouldEvictIdleSender() {
         exhaustBurst("a", 0);
 
         rate.evictIdle(INTERVAL_NANOS);
@@ -85,7 +85,7 @@ class RequestRateTest {
     }
 
     @Test
-    void shouldRespondToRequestsThatHaveWaited() throws Exception {
+    void shouldHandleDelayedRequests() throws Exception {
         // The clock is frozen, so all requests arrive at the same instant.
         AccessLimits limits = new AccessLimits(CONNECTIONS, 8, Duration.ofMinutes(1), 0, PER_SECOND);
         ConnectionLimiter limiter = new ConnectionLimiter(limits, () -> 0);

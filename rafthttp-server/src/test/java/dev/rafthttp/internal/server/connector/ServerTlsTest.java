@@ -55,7 +55,7 @@ class ServerTlsTest {
     private final LogLines failures = LogLines.of(HandshakeFailureLog.class);
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @AfterEach
     void close() {
@@ -64,7 +64,7 @@ class ServerTlsTest {
     }
 
     private int listen(TlsVersion minVersion) throws Exception {
-        PeerTls files = ca.mutual(folder, "member", "127.0.0.1").withMinVersion(minVersion);
+        PeerTls files = ca.mutual(directory, "member", "127.0.0.1").withMinVersion(minVersion);
         TlsReloader reloader = new TlsReloader(files, new VirtualScheduler(), Runnable::run);
         Handler handler = new Handler.Abstract() {
             @Override
@@ -88,7 +88,7 @@ class ServerTlsTest {
     }
 
     private SSLSocket client(int port) throws IOException {
-        SSLSocket socket = (SSLSocket) TlsMaterial.load(ca.mutual(folder, "client", "127.0.0.1"))
+        SSLSocket socket = (SSLSocket) TlsMaterial.load(ca.mutual(directory, "client", "127.0.0.1"))
                 .newContext()
                 .getSocketFactory()
                 .createSocket("127.0.0.1", port);
@@ -117,7 +117,7 @@ class ServerTlsTest {
     }
 
     @Test
-    void shouldCloseAClientWhenItSaysNothingOrHalfAHello() throws Exception {
+    void shouldCloseConnectionWhenHandshakeStalls() throws Exception {
         int port = listen(TlsVersion.TLS_1_2);
         try (SSLSocket whole = client(port);
                 Socket silent = new Socket("127.0.0.1", port);
@@ -135,7 +135,7 @@ class ServerTlsTest {
     }
 
     @Test
-    void shouldSpeakHttp1AndAgreeOnNothingByAlpnWhenAClientOffersHttp2() throws Exception {
+    void shouldFallBackToHttp1WhenClientOffersHttp2() throws Exception {
         try (SSLSocket client = client(listen(TlsVersion.TLS_1_2))) {
             SSLParameters parameters = client.getSSLParameters();
             parameters.setApplicationProtocols(new String[] {"h2", "http/1.1"});
@@ -147,7 +147,7 @@ class ServerTlsTest {
     }
 
     @Test
-    void shouldRefuseAnOlderVersionWhenTheOldestIsSet() throws Exception {
+    void shouldRejectVersionBelowMinimum() throws Exception {
         int port = listen(TlsVersion.TLS_1_3);
         try (SSLSocket old = client(port);
                 SSLSocket current = client(port)) {
@@ -160,7 +160,7 @@ class ServerTlsTest {
     }
 
     @Test
-    void shouldRefuseAClientWhenItShowsNoCertificate() throws Exception {
+    void shouldRejectClientWithoutCertificate() throws Exception {
         int port = listen(TlsVersion.TLS_1_2);
         KeyStore trusted = KeyStore.getInstance("JKS");
         trusted.load(null, null);

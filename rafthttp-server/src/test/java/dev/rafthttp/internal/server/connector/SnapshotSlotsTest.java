@@ -17,43 +17,43 @@ class SnapshotSlotsTest {
         return Optional.of(new MemberId(id));
     }
 
-    private void assertRefused(Optional<MemberId> peer, String why) {
+    private void assertRejected(Optional<MemberId> peer, String why) {
         assertThat(slots.acquire(peer).orElseThrow()).contains(why);
     }
 
     @Test
-    void shouldLeaveSlotsToOthersWhenOneSenderHasAllOfItsOwn() {
+    void shouldAdmitOtherSendersWhenOneReachesLimit() {
         for (int i = 0; i < SnapshotSlots.PER_SENDER; i++) {
             assertThat(slots.acquire(ANONYMOUS)).isEmpty();
         }
 
-        assertRefused(ANONYMOUS, "limit of 8 concurrent snapshots reached for anonymous senders");
+        assertRejected(ANONYMOUS, "limit of 8 concurrent snapshots reached for anonymous senders");
         assertThat(slots.acquire(peer(1))).isEmpty();
         slots.release(ANONYMOUS);
         assertThat(slots.acquire(ANONYMOUS)).isEmpty();
     }
 
     @Test
-    void shouldAdmitOnlyTheFirstOfASenderWhenAllSlotsAreTaken() {
+    void shouldAdmitOnlyFirstSnapshotPerSenderAtTotalLimit() {
         for (int i = 0; i < SnapshotSlots.MAX_TOTAL; i++) {
             assertThat(slots.acquire(peer(1 + i / SnapshotSlots.PER_SENDER))).isEmpty();
         }
 
         assertThat(slots.acquire(peer(100))).isEmpty();
-        assertRefused(peer(100), "limit of 32 concurrent snapshots reached");
+        assertRejected(peer(100), "limit of 32 concurrent snapshots reached");
     }
 
     @Test
-    void shouldRefuseASenderThatBeginsTooOften() {
+    void shouldRejectSenderExceedingRateLimit() {
         for (int i = 0; i < SnapshotSlots.BURST; i++) {
             assertThat(slots.acquire(peer(1))).isEmpty();
             slots.release(peer(1));
         }
-        assertRefused(peer(1), "limit of one snapshot per second exceeded by peer 1");
+        assertRejected(peer(1), "limit of one snapshot per second exceeded by peer 1");
 
         nanos.addAndGet(SnapshotSlots.INTERVAL_NANOS);
         assertThat(slots.acquire(peer(1))).isEmpty();
         slots.release(peer(1));
-        assertRefused(peer(1), "one snapshot per second");
+        assertRejected(peer(1), "one snapshot per second");
     }
 }

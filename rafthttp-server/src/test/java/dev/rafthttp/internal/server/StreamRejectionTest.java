@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the status, body and precedence of every stream rejection. */
-class StreamRefusalTest {
+class StreamRejectionTest {
     private static final String PATH = Protocol.PUSH_MESSAGE_PATH;
     private static final byte[] NO_BODY = {};
 
@@ -38,46 +38,46 @@ class StreamRefusalTest {
         member.close();
     }
 
-    static Stream<Arguments> refusals() {
+    static Stream<Arguments> rejections() {
         return Stream.of(
-                refusal("other method", new Request("PUT", PATH), 405, "Method Not Allowed"),
-                refusal("not running", push(), m -> m.running = false, 503, "transport not running"),
-                refusal("no version", push().without(Protocol.SERVER_VERSION), 412, "incompatible version"),
-                refusal("empty version", push().with(Protocol.SERVER_VERSION, ""), 412, "incompatible version"),
-                refusal("old version", push().with(Protocol.SERVER_VERSION, "2.3.8"), 412, "incompatible version"),
-                refusal("malformed version", push().with(Protocol.SERVER_VERSION, "3.x"), 412, "incompatible version"),
-                refusal(
+                rejection("other method", new Request("PUT", PATH), 405, "Method Not Allowed"),
+                rejection("not running", push(), m -> m.running = false, 503, "transport not running"),
+                rejection("no version", push().without(Protocol.SERVER_VERSION), 412, "incompatible version"),
+                rejection("empty version", push().with(Protocol.SERVER_VERSION, ""), 412, "incompatible version"),
+                rejection("old version", push().with(Protocol.SERVER_VERSION, "2.3.8"), 412, "incompatible version"),
+                rejection("malformed version", push().with(Protocol.SERVER_VERSION, "3.x"), 412, "incompatible version"),
+                rejection(
                         "minimum above ours",
                         push().with(Protocol.MIN_CLUSTER_VERSION, "3.7.0"),
                         412,
                         "incompatible version"),
-                refusal(
+                rejection(
                         "malformed minimum",
                         push().with(Protocol.MIN_CLUSTER_VERSION, "three"),
                         412,
                         "incompatible version"),
-                refusal("no cluster", push().without(Protocol.CLUSTER_ID), 412, "cluster ID mismatch"),
-                refusal("other cluster", push().with(Protocol.CLUSTER_ID, "beef"), 412, "cluster ID mismatch"),
-                refusal("padded cluster", push().with(Protocol.CLUSTER_ID, "0cafe"), 412, "cluster ID mismatch"),
-                refusal("no stream", Request.stream("/raft/stream"), 404, "invalid path"),
-                refusal("unknown stream", Request.stream("/raft/stream/msgapp"), 404, "invalid path"),
-                refusal("deeper path", Request.stream("/raft/stream/message/2/3"), 404, "invalid path"),
-                refusal("no sender", push().without(Protocol.SERVER_FROM), 404, "invalid from"),
-                refusal("malformed sender", push().with(Protocol.SERVER_FROM, "peer2"), 404, "invalid from"),
-                refusal("sender 0", push().with(Protocol.SERVER_FROM, "0"), 404, "invalid from"),
-                refusal("removed", push(), m -> m.removed.add(ReceivingMember.PEER), 410, "removed member"),
-                refusal("unknown sender", push().with(Protocol.SERVER_FROM, "77"), 404, "error sender not found"),
-                refusal(
+                rejection("no cluster", push().without(Protocol.CLUSTER_ID), 412, "cluster ID mismatch"),
+                rejection("other cluster", push().with(Protocol.CLUSTER_ID, "beef"), 412, "cluster ID mismatch"),
+                rejection("padded cluster", push().with(Protocol.CLUSTER_ID, "0cafe"), 412, "cluster ID mismatch"),
+                rejection("no stream", Request.stream("/raft/stream"), 404, "invalid path"),
+                rejection("unknown stream", Request.stream("/raft/stream/msgapp"), 404, "invalid path"),
+                rejection("deeper path", Request.stream("/raft/stream/message/2/3"), 404, "invalid path"),
+                rejection("no sender", push().without(Protocol.SERVER_FROM), 404, "invalid from"),
+                rejection("malformed sender", push().with(Protocol.SERVER_FROM, "peer2"), 404, "invalid from"),
+                rejection("sender 0", push().with(Protocol.SERVER_FROM, "0"), 404, "invalid from"),
+                rejection("removed", push(), m -> m.removed.add(ReceivingMember.PEER), 410, "removed member"),
+                rejection("unknown sender", push().with(Protocol.SERVER_FROM, "77"), 404, "error sender not found"),
+                rejection(
                         "encoded",
                         push().with("Content-Encoding", "gzip"),
                         415,
                         "Unsupported Media Type (Content-Encoding \"gzip\" is not supported)"),
-                refusal("other dialect", Request.pull(StreamType.MSGAPP), 412, "dialect mismatch"),
-                refusal("no addressee", push().without(Protocol.RAFT_TO), 412, "to field mismatch"),
-                refusal("other addressee", push().with(Protocol.RAFT_TO, "2"), 412, "to field mismatch"));
+                rejection("other dialect", Request.pull(StreamType.MSGAPP), 412, "dialect mismatch"),
+                rejection("no addressee", push().without(Protocol.RAFT_TO), 412, "to field mismatch"),
+                rejection("other addressee", push().with(Protocol.RAFT_TO, "2"), 412, "to field mismatch"));
     }
 
-    static Stream<Arguments> orderOfChecks() {
+    static Stream<Arguments> pushCheckOrder() {
         Request allWrong = Request.stream("/raft/stream/nowhere")
                 .with(Protocol.SERVER_VERSION, "2.0.0")
                 .with(Protocol.CLUSTER_ID, "beef")
@@ -99,38 +99,38 @@ class StreamRefusalTest {
                         "error sender not found"));
     }
 
-    static Stream<Arguments> refusalsOfPulls() {
+    static Stream<Arguments> pullRejections() {
         String message = "/raft/stream/message/";
         return Stream.of(
-                refusal("other method", new Request("PUT", message + "2"), 405, "Method Not Allowed"),
-                refusal("delete", new Request("DELETE", "/raft/stream/msgapp/2"), 405, "Method Not Allowed"),
-                refusal("not running", pull(), m -> m.running = false, 503, "transport not running"),
-                refusal("no version", pull().without(Protocol.SERVER_VERSION), 412, "incompatible version"),
-                refusal("old version", pull().with(Protocol.SERVER_VERSION, "2.3.8"), 412, "incompatible version"),
-                refusal("malformed version", pull().with(Protocol.SERVER_VERSION, "x"), 412, "incompatible version"),
-                refusal(
+                rejection("other method", new Request("PUT", message + "2"), 405, "Method Not Allowed"),
+                rejection("delete", new Request("DELETE", "/raft/stream/msgapp/2"), 405, "Method Not Allowed"),
+                rejection("not running", pull(), m -> m.running = false, 503, "transport not running"),
+                rejection("no version", pull().without(Protocol.SERVER_VERSION), 412, "incompatible version"),
+                rejection("old version", pull().with(Protocol.SERVER_VERSION, "2.3.8"), 412, "incompatible version"),
+                rejection("malformed version", pull().with(Protocol.SERVER_VERSION, "x"), 412, "incompatible version"),
+                rejection(
                         "minimum above ours",
                         pull().with(Protocol.MIN_CLUSTER_VERSION, "3.7.0"),
                         412,
                         "incompatible version"),
-                refusal("no cluster", pull().without(Protocol.CLUSTER_ID), 412, "cluster ID mismatch"),
-                refusal("other cluster", pull().with(Protocol.CLUSTER_ID, "beef"), 412, "cluster ID mismatch"),
-                refusal("no stream", Request.pull("/raft/stream"), 404, "invalid path"),
-                refusal("no member", Request.pull("/raft/stream/message"), 404, "invalid path"),
-                refusal("unknown stream", Request.pull("/raft/stream/msgprop/2"), 404, "invalid path"),
-                refusal("the push dialect's", Request.pull("/raft/stream/msgappv2/2"), 404, "invalid path"),
-                refusal("deeper path", Request.pull(message + "x/2"), 404, "invalid path"),
-                refusal("empty member", Request.pull(message), 404, "invalid from"),
-                refusal("malformed member", Request.pull(message + "zz"), 404, "invalid from"),
-                refusal("signed member", Request.pull(message + "+2"), 404, "invalid from"),
-                refusal("long member", Request.pull(message + "00000000000000002"), 404, "invalid from"),
-                refusal("removed", pull(), m -> m.removed.add(ReceivingMember.PEER), 410, "removed member"),
-                refusal("unknown member", Request.pull(message + "77"), 404, "error sender not found"),
-                refusal("no addressee", pull().without(Protocol.RAFT_TO), 412, "to field mismatch"),
-                refusal("other addressee", pull().with(Protocol.RAFT_TO, "9"), 412, "to field mismatch"));
+                rejection("no cluster", pull().without(Protocol.CLUSTER_ID), 412, "cluster ID mismatch"),
+                rejection("other cluster", pull().with(Protocol.CLUSTER_ID, "beef"), 412, "cluster ID mismatch"),
+                rejection("no stream", Request.pull("/raft/stream"), 404, "invalid path"),
+                rejection("no member", Request.pull("/raft/stream/message"), 404, "invalid path"),
+                rejection("unknown stream", Request.pull("/raft/stream/msgprop/2"), 404, "invalid path"),
+                rejection("the push dialect's", Request.pull("/raft/stream/msgappv2/2"), 404, "invalid path"),
+                rejection("deeper path", Request.pull(message + "x/2"), 404, "invalid path"),
+                rejection("empty member", Request.pull(message), 404, "invalid from"),
+                rejection("malformed member", Request.pull(message + "zz"), 404, "invalid from"),
+                rejection("signed member", Request.pull(message + "+2"), 404, "invalid from"),
+                rejection("long member", Request.pull(message + "00000000000000002"), 404, "invalid from"),
+                rejection("removed", pull(), m -> m.removed.add(ReceivingMember.PEER), 410, "removed member"),
+                rejection("unknown member", Request.pull(message + "77"), 404, "error sender not found"),
+                rejection("no addressee", pull().without(Protocol.RAFT_TO), 412, "to field mismatch"),
+                rejection("other addressee", pull().with(Protocol.RAFT_TO, "9"), 412, "to field mismatch"));
     }
 
-    static Stream<Arguments> orderOfChecksOfPulls() {
+    static Stream<Arguments> pullCheckOrder() {
         Request nowhere = Request.pull("/raft/stream/nowhere/zz");
         return Stream.of(
                 Arguments.of(
@@ -158,30 +158,30 @@ class StreamRefusalTest {
         return Request.stream(PATH);
     }
 
-    private static Arguments refusal(String what, Request request, int status, String body) {
-        return refusal(what, request, member -> {}, status, body);
+    private static Arguments rejection(String what, Request request, int status, String body) {
+        return rejection(what, request, member -> {}, status, body);
     }
 
-    private static Arguments refusal(
+    private static Arguments rejection(
             String what, Request request, Consumer<ReceivingMember> given, int status, String body) {
         return Arguments.of(what, request, given, status, body);
     }
 
     @ParameterizedTest(name = "{0}: {3} {4}")
-    @MethodSource("refusals")
-    void shouldRefuseInEtcdsWordsBeforeTheBody(
+    @MethodSource("rejections")
+    void shouldRejectPushStreamWithEtcdResponse(
             String what, Request request, Consumer<ReceivingMember> given, int status, String body) throws Exception {
-        assertRefused(request, given, status, body, "POST");
+        assertRejected(request, given, status, body, "POST");
     }
 
     @ParameterizedTest(name = "{0}: {3} {4}")
-    @MethodSource("refusalsOfPulls")
-    void shouldRefuseInEtcdsWordsWhenThePeerAsksForOurMessages(
+    @MethodSource("pullRejections")
+    void shouldRejectPullStreamWithEtcdResponse(
             String what, Request request, Consumer<ReceivingMember> given, int status, String body) throws Exception {
-        assertRefused(request, given, status, body, "GET");
+        assertRejected(request, given, status, body, "GET");
     }
 
-    private void assertRefused(
+    private void assertRejected(
             Request request, Consumer<ReceivingMember> given, int status, String body, String allowed)
             throws Exception {
         given.accept(member);
@@ -198,13 +198,13 @@ class StreamRefusalTest {
     }
 
     @ParameterizedTest(name = "{0}")
-    @MethodSource({"orderOfChecks", "orderOfChecksOfPulls"})
-    void shouldCheckInEtcdsOrder(String what, Request request, String body) throws Exception {
+    @MethodSource({"pushCheckOrder", "pullCheckOrder"})
+    void shouldCheckInSameOrderAsEtcd(String what, Request request, String body) throws Exception {
         assertThat(ScriptedPeer.exchange(member, request, NO_BODY).body()).isEqualTo(body + "\n");
     }
 
     @Test
-    void shouldIntroduceAnUnknownSenderWhenItNamesItsUrls() throws Exception {
+    void shouldOfferUnknownPushSenderAsRemote() throws Exception {
         ScriptedPeer.exchange(member, push().with(Protocol.SERVER_FROM, "77"), NO_BODY);
 
         assertThat(member.introduced).containsOnly(Map.entry(new MemberId(0x77), "http://127.0.0.1:2380"));
@@ -212,14 +212,14 @@ class StreamRefusalTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", ",", "http://", "ftp://a:1", "not a URL", "http://a:1,,http://b:1", "http://a:1/path"})
-    void shouldNotIntroduceAnUnknownSenderWhenItsUrlsAreInvalid(String urls) throws Exception {
+    void shouldNotOfferRemoteWithInvalidUrls(String urls) throws Exception {
         ScriptedPeer.exchange(member, push().with(Protocol.SERVER_FROM, "77").with(Protocol.PEER_URLS, urls), NO_BODY);
 
         assertThat(member.introduced).isEmpty();
     }
 
     @Test
-    void shouldIntroduceAnUnknownMemberWhenItAsksForOurMessages() throws Exception {
+    void shouldOfferUnknownPullSenderAsRemote() throws Exception {
         ScriptedPeer.exchange(member, Request.pull("/raft/stream/msgapp/77"), NO_BODY);
 
         assertThat(member.introduced).containsOnly(Map.entry(new MemberId(0x77), "http://127.0.0.1:2380"));
@@ -227,7 +227,7 @@ class StreamRefusalTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"2", "02", "0000000000000002", "2?x=1"})
-    void shouldAcceptEveryFormOfAnIdThatEtcdReads(String id) throws Exception {
+    void shouldAcceptAllEtcdIdFormats(String id) throws Exception {
         try (ReceivingMember etcdMember = etcdMember();
                 ScriptedPeer peer = new ScriptedPeer(etcdMember.url())) {
             peer.send(Request.pull(Protocol.PULL_MSGAPP_PATH + "/" + id).bytes());
@@ -237,7 +237,7 @@ class StreamRefusalTest {
     }
 
     @Test
-    void shouldRefuseAPushedStreamWhenThePeerIsOfEtcdsDialect() throws Exception {
+    void shouldRejectPushStreamFromEtcdDialectPeer() throws Exception {
         try (ReceivingMember etcdMember = etcdMember()) {
             Response response = ScriptedPeer.exchange(etcdMember, push(), NO_BODY);
 
@@ -252,7 +252,7 @@ class StreamRefusalTest {
     }
 
     @Test
-    void shouldNotIntroduceAMemberWhenItIsOfAnotherCluster() throws Exception {
+    void shouldNotOfferRemoteFromAnotherCluster() throws Exception {
         ScriptedPeer.exchange(
                 member, push().with(Protocol.SERVER_FROM, "77").with(Protocol.CLUSTER_ID, "beef"), NO_BODY);
 
@@ -260,7 +260,7 @@ class StreamRefusalTest {
     }
 
     @Test
-    void shouldAcceptWhenOnlyThePatchVersionsDiffer() throws Exception {
+    void shouldAcceptWhenOnlyPatchVersionsDiffer() throws Exception {
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(push().with(Protocol.MIN_CLUSTER_VERSION, "3.6.9")
                     .with(Protocol.SERVER_VERSION, "3.0.0-rc.1")

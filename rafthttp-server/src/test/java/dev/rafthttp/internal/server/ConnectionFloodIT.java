@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Verifies that a connection flood from unauthenticated clients neither blocks nor disconnects members at the same
  * address.
  */
-class CrowdIT {
+class ConnectionFloodIT {
     private static final AccessLimits FEW = new AccessLimits(64, 8, Duration.ofMinutes(1), 0, 0);
     private static final int CROWD = 4 * FEW.connections();
 
@@ -49,7 +49,7 @@ class CrowdIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "POST /ra", "GET /raft/probing HTTP/1.1\r\nHost: x\r\nX-A: a"})
-    void shouldKeepAndAcceptStreamsWhenUnauthenticatedClientsHoldTheirConnections(String prefix) throws Exception {
+    void shouldKeepAndAcceptStreamsDuringConnectionFlood(String prefix) throws Exception {
         Frames frames = new Frames(StreamType.MESSAGE);
         try (ScriptedPeer before = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
             open(prefix);
@@ -67,7 +67,7 @@ class CrowdIT {
     }
 
     @Test
-    void shouldCloseAConnectionWhoseHeadersDoNotEnd() throws Exception {
+    void shouldCloseConnectionWhenHeadersTimeOut() throws Exception {
         member.close();
         member = new ReceivingMember(builder -> builder.access(new AccessLimits(64, 8, Duration.ofMillis(100), 0, 0)));
         try (ScriptedPeer slow = new ScriptedPeer(member.url())) {
@@ -78,7 +78,7 @@ class CrowdIT {
     }
 
     @Test
-    void shouldCloseAConnectionWhoseNextHeadersDoNotEnd() throws Exception {
+    void shouldCloseConnectionWhenSecondRequestHeadersTimeOut() throws Exception {
         member.close();
         // The timeout also applies to the first request.
         member = new ReceivingMember(builder -> builder.access(new AccessLimits(64, 8, Duration.ofSeconds(1), 0, 0)));
@@ -92,7 +92,7 @@ class CrowdIT {
     }
 
     @Test
-    void shouldRefuseAPostWhenItsMemberUsesAllOfItsConnections() throws Exception {
+    void shouldRejectPostWhenMemberReachesConnectionLimit() throws Exception {
         for (int i = 0; i < FEW.connectionsPerMember(); i++) {
             ScriptedPeer slow = new ScriptedPeer(member.url());
             crowd.add(slow);
@@ -111,7 +111,7 @@ class CrowdIT {
     private static final byte[] VOTE = Frames.message(MessageType.MsgVote, 7).toByteArray();
 
     @Test
-    void shouldLetAConnectionWaitSoonWhenItsPostsAreNoMessages() throws Exception {
+    void shouldThrottleConnectionAfterMalformedPosts() throws Exception {
         member.close();
         member = new ReceivingMember(builder -> builder.access(ONE_PER_SECOND));
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
@@ -139,7 +139,7 @@ class CrowdIT {
     }
 
     @Test
-    void shouldLetRequestsOfNoMemberWaitWhenTheirAddressHasSentStreamsThatAreNoFrames() throws Exception {
+    void shouldThrottleNonMemberRequestsAfterCorruptStreams() throws Exception {
         exhaustAddressRateLimit();
         assertThat(member.rejectedConnections()).isEmpty();
 
@@ -149,7 +149,7 @@ class CrowdIT {
     }
 
     @Test
-    void shouldDelayNoRequestOfAMemberWhenAnotherClientHasUsedUpTheRateOfItsAddress() throws Exception {
+    void shouldNotThrottleMemberWhenAddressExceedsRateLimit() throws Exception {
         exhaustAddressRateLimit();
         Request probe = new Request("GET", Protocol.PROBING_PATH).without(Protocol.CLUSTER_ID);
 
@@ -163,7 +163,7 @@ class CrowdIT {
     }
 
     @Test
-    void shouldLimitTheGetsOfAConnectionButNotThePostsWhenAMemberSendsMany() throws Exception {
+    void shouldRateLimitMemberGetsButNotPosts() throws Exception {
         member.close();
         member = new ReceivingMember(builder -> builder.access(ONE_PER_SECOND));
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
@@ -182,7 +182,7 @@ class CrowdIT {
     }
 
     @Test
-    void shouldCloseTheLeastRecentlyUsedConnectionWhenThereAreTooMany() throws Exception {
+    void shouldEvictLeastRecentlyUsedConnection() throws Exception {
         byte[] probe = new Request("GET", Protocol.PROBING_PATH)
                 .without(Protocol.SERVER_FROM)
                 .bytes();
@@ -200,7 +200,7 @@ class CrowdIT {
     }
 
     @Test
-    void shouldCountRefusedRequestsByTheirStatus() throws Exception {
+    void shouldCountRejectedRequestsByStatus() throws Exception {
         ScriptedPeer.exchange(member, new Request("GET", Protocol.PROBING_PATH), new byte[0]);
         ScriptedPeer.exchange(member, Request.post(1), MALFORMED);
         ScriptedPeer.exchange(member, Request.post(1).with(Protocol.CLUSTER_ID, "beef"), MALFORMED);

@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests dialing from behind proxies: SNI, TLS with a plaintext listener, and forward proxies. */
-class DiallingIT {
+class DialingIT {
     private static final MemberId A = new MemberId(1);
     private static final MemberId B = new MemberId(2);
     private static final ClusterId CLUSTER = new ClusterId(0xcafe);
@@ -47,7 +47,7 @@ class DiallingIT {
     private final List<AutoCloseable> running = new ArrayList<>();
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @AfterEach
     void close() throws Exception {
@@ -66,13 +66,13 @@ class DiallingIT {
     }
 
     private Path caFile() throws IOException {
-        return Files.writeString(folder.resolve("trusted.pem"), ca.pem());
+        return Files.writeString(directory.resolve("trusted.pem"), ca.pem());
     }
 
     private UnaryOperator<JettyRaftTransport.Builder> tls(String kind) throws IOException {
         Path trusted = caFile();
         SSLContext context = TlsContexts.load(PeerTls.trustOnly(trusted));
-        PeerTls own = ca.mutual(folder, "a", "127.0.0.1");
+        PeerTls own = ca.mutual(directory, "a", "127.0.0.1");
         return builder -> switch (kind) {
             case "ca" -> builder.dialTls(PeerTls.trustOnly(trusted));
             case "context" -> builder.dialTls(context);
@@ -108,7 +108,7 @@ class DiallingIT {
 
     @ParameterizedTest
     @CsvSource({"ca,localhost,true", "context,localhost,true", "jvm,localhost,true", "ca,127.0.0.1,false"})
-    void shouldNameTheHostInTheHandshakeWhenItIsNoAddress(String kind, String host, boolean isNamed)
+    void shouldSendSniOnlyForHostNames(String kind, String host, boolean isNamed)
             throws IOException {
         try (ServerSocket server = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
             start(A, tls(kind)).addPeer(B, List.of(URI.create("https://" + host + ":" + server.getLocalPort())));
@@ -124,8 +124,8 @@ class DiallingIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"ca", "context", "certificate"})
-    void shouldDialWithTlsAndListenWithoutWhenTlsIsOnlyForDialling(String kind) throws IOException {
-        PeerTls ofB = ca.mutual(folder, "b", "127.0.0.1");
+    void shouldDialWithTlsAndListenInPlaintext(String kind) throws IOException {
+        PeerTls ofB = ca.mutual(directory, "b", "127.0.0.1");
         JettyRaftTransport a = start(A, tls(kind));
         JettyRaftTransport b = start(
                 B,
@@ -139,9 +139,9 @@ class DiallingIT {
     }
 
     @Test
-    void shouldAcceptAPeerOnlyWhenItsCaHasComeIntoTheFile() throws IOException {
-        Path trusted = Files.writeString(folder.resolve("trusted.pem"), new TestCa("other").pem());
-        PeerTls ofB = ca.mutual(folder, "b", "127.0.0.1");
+    void shouldAcceptPeerAfterCaIsAddedToTrustFile() throws IOException {
+        Path trusted = Files.writeString(directory.resolve("trusted.pem"), new TestCa("other").pem());
+        PeerTls ofB = ca.mutual(directory, "b", "127.0.0.1");
         JettyRaftTransport a =
                 start(A, builder -> builder.dialTls(PeerTls.trustOnly(trusted).withRenewal(Duration.ofMillis(400))));
         JettyRaftTransport b = start(B, builder -> builder.tls(PeerTls.of(ofB.certFile(), ofB.keyFile())));
@@ -163,11 +163,11 @@ class DiallingIT {
 
     @ParameterizedTest
     @CsvSource({"http,PUSH", "http,ETCD", "https,PUSH"})
-    void shouldTunnelAndLeaveTheNameToTheProxyWhenThereIsAForwardProxy(String scheme, Dialect dialect)
+    void shouldTunnelThroughForwardProxyWithoutResolvingName(String scheme, Dialect dialect)
             throws IOException {
         TunnelProxy proxy = new TunnelProxy();
         running.add(proxy);
-        PeerTls ofB = ca.mutual(folder, "b", "b.invalid");
+        PeerTls ofB = ca.mutual(directory, "b", "b.invalid");
         PeerTls trusting = PeerTls.trustOnly(caFile());
         JettyRaftTransport a =
                 start(A, builder -> builder.forwardProxy(proxy.url()).dialTls(trusting));
@@ -189,10 +189,10 @@ class DiallingIT {
         "context,No subject alternative DNS|No name matching",
         "jvm,PKIX|not trusted"
     })
-    void shouldRefuseAWrongCertificateWhenItComesThroughATunnel(String kind, String reason) throws IOException {
+    void shouldRejectInvalidCertificateThroughTunnel(String kind, String reason) throws IOException {
         TunnelProxy proxy = new TunnelProxy();
         running.add(proxy);
-        PeerTls ofB = ca.mutual(folder, "b", "127.0.0.1");
+        PeerTls ofB = ca.mutual(directory, "b", "127.0.0.1");
         UnaryOperator<JettyRaftTransport.Builder> tls = tls(kind);
         JettyRaftTransport a = start(A, builder -> tls.apply(builder).forwardProxy(proxy.url()));
         JettyRaftTransport b = start(B, builder -> builder.tls(PeerTls.of(ofB.certFile(), ofB.keyFile())));
@@ -209,19 +209,19 @@ class DiallingIT {
     }
 
     @Test
-    void shouldRefuseOptionsWhenTheListenerWouldNotDoWhatTheySay() throws IOException {
-        PeerTls mutual = ca.mutual(folder, "a", "127.0.0.1");
+    void shouldRejectConflictingOptions() throws IOException {
+        PeerTls mutual = ca.mutual(directory, "a", "127.0.0.1");
         PeerTls trusting = PeerTls.trustOnly(caFile());
 
-        assertRefused(builder -> builder.dialTls(mutual), "cannot require client certificates with dialTls");
-        assertRefused(builder -> builder.tls(trusting), "cannot listen with TLS without a certificate");
-        assertRefused(builder -> builder.tls(mutual).dialTls(trusting), "dialTls cannot be combined with tls");
-        assertRefused(
+        assertRejected(builder -> builder.dialTls(mutual), "cannot require client certificates with dialTls");
+        assertRejected(builder -> builder.tls(trusting), "cannot listen with TLS without a certificate");
+        assertRejected(builder -> builder.tls(mutual).dialTls(trusting), "dialTls cannot be combined with tls");
+        assertRejected(
                 builder -> builder.forwardProxy(URI.create("https://proxy:3128")),
                 "forward proxy \"https://proxy:3128\" is not of the form http://[user:password@]host:port");
     }
 
-    private void assertRefused(UnaryOperator<JettyRaftTransport.Builder> options, String why) {
+    private void assertRejected(UnaryOperator<JettyRaftTransport.Builder> options, String why) {
         assertThatIllegalArgumentException().isThrownBy(() -> start(A, options)).withMessageContaining(why);
     }
 }
