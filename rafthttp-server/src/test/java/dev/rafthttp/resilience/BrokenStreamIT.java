@@ -49,8 +49,7 @@ class BrokenStreamIT {
 
     @ParameterizedTest
     @EnumSource
-    void shouldPreserveOrderAndAccountingWhenConnectionsDrop(Dialect dialect)
-            throws InterruptedException {
+    void shouldPreserveOrderAndAccountingWhenConnectionsDrop(Dialect dialect) throws InterruptedException {
         Random random = new Random(SEED);
         boolean isPush = dialect == Dialect.PUSH;
         int cuts = isPush ? CUTS : ETCD_CUTS;

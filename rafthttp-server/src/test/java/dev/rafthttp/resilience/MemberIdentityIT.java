@@ -147,8 +147,8 @@ class MemberIdentityIT {
         // The real member's streams are unaffected, and its posts are accepted.
         assertThat(areAttached(one, two) && areAttached(two, one)).isTrue();
         assertThat(one.statusOf(two.id()).activeSince()).contains(since);
-        PeerTls own =
-                PeerTls.mutual(directory.resolve("two.pem"), directory.resolve("two.key"), directory.resolve("two-ca.pem"));
+        PeerTls own = PeerTls.mutual(
+                directory.resolve("two.pem"), directory.resolve("two.key"), directory.resolve("two-ca.pem"));
         assertThat(exchange(one, own, from("POST " + Protocol.PIPELINE_PATH, 2), heartbeat))
                 .isEqualTo("HTTP/1.1 204 No Content");
         assertThat(received).hasSize(1);

@@ -138,7 +138,9 @@ class PeerTlsIT {
             return RaftCallback.ACCEPTED;
         });
         try (JettyRaftTransport from = transport(
-                        1, ca.mutual(directory, "one", "127.0.0.1"), new FileSnapshotStore(directory.resolve("sender")));
+                        1,
+                        ca.mutual(directory, "one", "127.0.0.1"),
+                        new FileSnapshotStore(directory.resolve("sender")));
                 JettyRaftTransport to = transport(2, ca.mutual(directory, "two", "127.0.0.1"), receiver)) {
             to.addPeer(new MemberId(1), from.urls());
             from.addPeer(new MemberId(2), to.urls());

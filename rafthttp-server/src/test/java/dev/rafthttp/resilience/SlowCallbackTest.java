@@ -51,7 +51,9 @@ class SlowCallbackTest {
                         LaneStatus lane = lane(sender, receiver, Lane.MSGAPP);
                         assertThat(lane.queuedMessages()).isLessThanOrEqualTo(4_096);
 
-                        assertThat(lane.attached()).as("stream attached during backpressure").isTrue();
+                        assertThat(lane.attached())
+                                .as("stream attached during backpressure")
+                                .isTrue();
                         // Each heartbeat arrives before the next is sent, although the MsgApp lane is blocked.
                         boolean arrived = heartbeats.get() == sentHeartbeats.get();
                         if (arrived) {
@@ -61,7 +63,9 @@ class SlowCallbackTest {
                         return arrived && System.nanoTime() - start > BLOCKED.toNanos();
                     });
             assertThat(msgApps).as("MsgApps processed during backpressure").hasValue(0);
-            assertThat(heartbeats.get()).as("heartbeats delivered during backpressure").isGreaterThan(5);
+            assertThat(heartbeats.get())
+                    .as("heartbeats delivered during backpressure")
+                    .isGreaterThan(5);
 
             receiver.backpressure.release();
             LaneStatus lane = lane(sender, receiver, Lane.MSGAPP);

@@ -54,7 +54,8 @@ class SwappedAddressesTest {
             one.transport().send(TestMember.message(MessageType.MsgVote, 1, 2, i));
             long rejected = i;
             await().until(() ->
-                    droppedToTwo(Lane.PIPELINE, DropReason.REFUSED) + droppedToTwo(Lane.MESSAGE, DropReason.STREAM_LOST) == rejected);
+                    droppedToTwo(Lane.PIPELINE, DropReason.REFUSED) + droppedToTwo(Lane.MESSAGE, DropReason.STREAM_LOST)
+                            == rejected);
         }
 
         assertThat(one.transport()

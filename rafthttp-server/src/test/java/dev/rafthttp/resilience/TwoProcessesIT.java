@@ -21,8 +21,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 class TwoProcessesIT {
     private static final List<Lane> LANES = List.of(Lane.MSGAPP, Lane.MESSAGE);
 
-    private final LogLines rejections = LogLines.duplicateWarnings("dev.rafthttp.internal.server.ClusterGuard");
-    private final LogLines outages = LogLines.duplicateWarnings("dev.rafthttp.internal.stats.OutageLog");
+    private final LogLines rejections = LogLines.named("dev.rafthttp.internal.server.ClusterGuard");
+    private final LogLines outages = LogLines.named("dev.rafthttp.internal.stats.OutageLog");
     private final TestMember first = new TestMember(1, (lane, message) -> {});
     // Both have the same host and advertised URL.
     private final TestMember one = second("http://10.0.0.2:2380");
@@ -99,7 +99,8 @@ class TwoProcessesIT {
         assertBothLogged();
         // Without duplicate detection, the processes would keep replacing each other's streams.
         await().during(Duration.ofSeconds(3))
-                .until(() -> duplicateWarnings().size() <= 3 && outages.warnings().size() <= 6);
+                .until(() ->
+                        duplicateWarnings().size() <= 3 && outages.warnings().size() <= 6);
     }
 
     private List<String> duplicateWarnings() {

@@ -136,8 +136,7 @@ class BuilderTest {
 
     @ParameterizedTest
     @MethodSource("errors")
-    void shouldReportValueAndLimitOfInvalidSetting(
-            UnaryOperator<JettyRaftTransport.Builder> settings, String error) {
+    void shouldReportValueAndLimitOfInvalidSetting(UnaryOperator<JettyRaftTransport.Builder> settings, String error) {
         assertThatThrownBy(() -> build(settings))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageStartingWith(error);

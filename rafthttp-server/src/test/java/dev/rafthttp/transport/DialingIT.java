@@ -108,8 +108,7 @@ class DialingIT {
 
     @ParameterizedTest
     @CsvSource({"ca,localhost,true", "context,localhost,true", "jvm,localhost,true", "ca,127.0.0.1,false"})
-    void shouldSendSniOnlyForHostNames(String kind, String host, boolean isNamed)
-            throws IOException {
+    void shouldSendSniOnlyForHostNames(String kind, String host, boolean isNamed) throws IOException {
         try (ServerSocket server = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
             start(A, tls(kind)).addPeer(B, List.of(URI.create("https://" + host + ":" + server.getLocalPort())));
 
@@ -163,8 +162,7 @@ class DialingIT {
 
     @ParameterizedTest
     @CsvSource({"http,PUSH", "http,ETCD", "https,PUSH"})
-    void shouldTunnelThroughForwardProxyWithoutResolvingName(String scheme, Dialect dialect)
-            throws IOException {
+    void shouldTunnelThroughForwardProxyWithoutResolvingName(String scheme, Dialect dialect) throws IOException {
         TunnelProxy proxy = new TunnelProxy();
         running.add(proxy);
         PeerTls ofB = ca.mutual(directory, "b", "b.invalid");

@@ -120,8 +120,7 @@ class AcknowledgementTest {
 
     @ParameterizedTest
     @CsvSource({"full-acks, true", "'later, full-acks', true", "later, false", ", false"})
-    void shouldCountRejectionsAndHeartbeatsOnlyWithFullAcks(@Nullable String offer, boolean isFull)
-            throws Exception {
+    void shouldCountRejectionsAndHeartbeatsOnlyWithFullAcks(@Nullable String offer, boolean isFull) throws Exception {
         start(NEVER, NEVER);
         Frames frames = new Frames(StreamType.MESSAGE);
         Message misdirected = frames.message(2).toBuilder().setTo(9).build();

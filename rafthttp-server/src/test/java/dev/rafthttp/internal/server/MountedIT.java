@@ -201,7 +201,8 @@ class MountedIT {
 
         assertThat(raft.processed()).isEmpty();
         PeerTls two = ca.mutual(directory, "two", "127.0.0.1");
-        assertThat(exchange(context(two, both), Request.post(vote.length), vote)).isEqualTo("204");
+        assertThat(exchange(context(two, both), Request.post(vote.length), vote))
+                .isEqualTo("204");
 
         try (ScriptedPeer stream = send(
                         context(two, both), Request.stream(StreamType.MESSAGE).without("Expect"));

@@ -176,7 +176,12 @@ class PipelineServletTest {
     }
 
     private static Arguments rejection(
-            String what, Request request, Consumer<ReceivingMember> given, byte[] body, int status, String expectedBody) {
+            String what,
+            Request request,
+            Consumer<ReceivingMember> given,
+            byte[] body,
+            int status,
+            String expectedBody) {
         return Arguments.of(what, request, given, body, status, expectedBody);
     }
 

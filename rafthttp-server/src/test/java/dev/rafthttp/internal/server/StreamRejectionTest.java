@@ -45,7 +45,8 @@ class StreamRejectionTest {
                 rejection("no version", push().without(Protocol.SERVER_VERSION), 412, "incompatible version"),
                 rejection("empty version", push().with(Protocol.SERVER_VERSION, ""), 412, "incompatible version"),
                 rejection("old version", push().with(Protocol.SERVER_VERSION, "2.3.8"), 412, "incompatible version"),
-                rejection("malformed version", push().with(Protocol.SERVER_VERSION, "3.x"), 412, "incompatible version"),
+                rejection(
+                        "malformed version", push().with(Protocol.SERVER_VERSION, "3.x"), 412, "incompatible version"),
                 rejection(
                         "minimum above ours",
                         push().with(Protocol.MIN_CLUSTER_VERSION, "3.7.0"),

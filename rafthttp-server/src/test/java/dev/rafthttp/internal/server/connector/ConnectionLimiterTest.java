@@ -86,7 +86,10 @@ class ConnectionLimiterTest {
             crowd.add(new FakeConnection("10.0.0." + i));
         }
 
-        assertThat(crowd).extracting(FakeConnection::isOpen).startsWith(false, true).doesNotContainSequence(true, false);
+        assertThat(crowd)
+                .extracting(FakeConnection::isOpen)
+                .startsWith(false, true)
+                .doesNotContainSequence(true, false);
         assertThat(limiter.count(Reason.TOO_MANY)).isOne();
     }
 
@@ -126,7 +129,8 @@ class ConnectionLimiterTest {
         assertThat(first).extracting(FakeConnection::isOpen).containsExactly(false, true, true, true);
         assertThat(second).allMatch(FakeConnection::isOpen);
         assertThat(newest.isOpen()).isTrue();
-        assertThat(limiter.admit(B, new FakeConnection("10.0.0.1").getEndPoint())).isTrue();
+        assertThat(limiter.admit(B, new FakeConnection("10.0.0.1").getEndPoint()))
+                .isTrue();
     }
 
     @Test
