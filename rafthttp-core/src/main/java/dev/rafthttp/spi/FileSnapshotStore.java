@@ -88,7 +88,7 @@ public final class FileSnapshotStore implements SnapshotReceiver {
     public FileSnapshotStore(Path directory, long maxBytes) {
         this.maxBytes = maxBytes;
         try {
-            SafeFiles.createFolder(directory);
+            SafeFiles.createDirectories(directory);
             this.directory = directory.toRealPath();
         } catch (IOException e) {
             throw new UncheckedIOException(

@@ -389,7 +389,7 @@ class GroupsIT {
         assertThat(upload)
                 .failsWithin(TIMEOUT)
                 .withThrowableThat()
-                .withMessageContaining("of group 3, and this member takes no groups");
+                .withMessageContaining("of group 3: groups are disabled");
         await().atMost(TIMEOUT).untilAsserted(() -> {
             assertThat(plain).containsExactly(ofNoGroup);
             assertThat(a.drops).containsOnly("1 groups_unsupported", "2 unknown_peer");

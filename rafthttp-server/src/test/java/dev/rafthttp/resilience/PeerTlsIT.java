@@ -180,7 +180,7 @@ class PeerTlsIT {
         three.transport().addPeer(one.id(), List.of(one.url()));
 
         awaitLine(handshakes, "client certificate is not trusted (the certificate of \"CN=unauthenticated client\"");
-        awaitLine(handshakes, "comes from the CA \"CN=other\", which is not trusted");
+        awaitLine(handshakes, "was issued by CA \"CN=other\", which is not trusted");
         awaitLine(dials, "cannot be reached at " + one.url() + ": SSL");
         awaitLine(dials, "cannot be reached at " + three.url() + ": SSLHandshakeException");
         assertThat(areAttached(three, one)).isFalse();

@@ -406,7 +406,7 @@ class SnapshotUploadIT {
         assertThat(leader.sendSnapshot(Envelope.of(message(0)), SnapshotSource.of(file.resolveSibling("missing"))))
                 .failsWithin(TIMEOUT)
                 .withThrowableThat()
-                .withMessageContainingAll("cannot be read", "missing");
+                .withMessageContainingAll("cannot read snapshot", "missing");
 
         assertReported(FAILURE);
     }

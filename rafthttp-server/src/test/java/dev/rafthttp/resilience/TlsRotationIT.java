@@ -123,7 +123,7 @@ class TlsRotationIT {
                 .isNotEmpty()
                 .allSatisfy(line -> assertThat(line)
                         .contains("because its certificate is no longer trusted: the certificate of \"CN=three\"")
-                        .contains(" has been revoked since "));
+                        .contains(" was revoked at "));
         assertThat(areAttached(one, two) && areAttached(two, one)).isTrue();
         assertThat(one.statusOf(two.id()).activeSince()).contains(since);
     }
@@ -248,7 +248,7 @@ class TlsRotationIT {
     @ParameterizedTest
     @CsvSource({
         "expired, client certificate has expired",
-        "foreign, comes from the CA \"CN=foreign\"",
+        "foreign, was issued by CA \"CN=foreign\"",
         "of another member, 412 \"certificate of another member"
     })
     void shouldKeepStreamsWhenNewCertificateIsRejected(String kind, String reason) throws Exception {

@@ -109,7 +109,7 @@ class BuilderTest {
                 error(
                         b -> b.forwardProxy(URI.create("user:secret@proxy:3128")),
                         "forward proxy \"user:xxxxx@proxy:3128\" is not of the form"
-                                + " http://[user:password@]host:port: its scheme is not http"),
+                                + " http://[user:password@]host:port: unsupported scheme"),
                 error(b -> b.maxMessageBytes(1023), "message size limit must be at least 1024 bytes: 1023"),
                 error(b -> b.maxMessageBytes(1L << 40), "message size limit of 1099511627776 bytes exceeds the "),
                 error(b -> b.maxMemoryBytes(0), "memory budget must be between 1 MiB and half the heap"),
@@ -127,7 +127,7 @@ class BuilderTest {
                 error(
                         b -> b.heartbeatCoalescing(ofSeconds(2)),
                         "heartbeat coalescing is 2s, but must be between 0s and 1s"),
-                error(b -> b.snapshotRate(1), "snapshot rate is 1 bytes per second: expected at least 32768"),
+                error(b -> b.snapshotRate(1), "snapshot rate must be 0 (unlimited) or at least 32768"),
                 error(b -> b.peer(MEMBER, "http://a:1"), "cannot add peer 1: it is the local member"),
                 error(
                         b -> b.advertisedUrls(List.of(URI.create("ftp://a:1"))),
@@ -149,7 +149,7 @@ class BuilderTest {
 
         assertThatThrownBy(() -> build(builder -> builder.tls(PeerTls.of(absent, empty))))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("certificate file " + absent + " is not there; expected a PEM file")
+                .hasMessageContaining("certificate file " + absent + " does not exist; expected a PEM file")
                 .hasMessageContaining("key file " + empty + " is not PEM: ");
     }
 

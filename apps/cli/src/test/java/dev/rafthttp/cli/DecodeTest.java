@@ -136,8 +136,8 @@ class DecodeTest {
                 .singleElement()
                 .asString()
                 .matches(
-                        "rafthttp decode: cannot decode .*cut: corrupt frame at offset 406: the capture ends within the frame that"
-                                + " begins at offset \\d+");
+                        "rafthttp decode: cannot decode .*cut: corrupt frame at offset 406: capture truncated in the frame"
+                                + " starting at offset \\d+");
     }
 
     @Test
@@ -152,7 +152,7 @@ class DecodeTest {
         assertThat(outLines()).isEmpty();
         assertThat(errLines())
                 .containsExactly("rafthttp decode: cannot decode " + damaged
-                        + ": corrupt frame at offset 0: frame type 7 is none of 0, 1 and 2");
+                        + ": corrupt frame at offset 0: unknown frame type 7");
     }
 
     @Test
@@ -183,7 +183,7 @@ class DecodeTest {
         assertThat(errLines())
                 .singleElement()
                 .asString()
-                .endsWith("offset " + bytes + ": the capture ends within the snapshot's message");
+                .endsWith("offset " + bytes + ": capture truncated in the snapshot message");
     }
 
     @Test
@@ -298,7 +298,7 @@ class DecodeTest {
         assertThat(errLines())
                 .singleElement()
                 .asString()
-                .contains("offset 121: a block of 114 bytes does not match its checksum");
+                .contains("offset 121: block of 114 bytes does not match its checksum");
     }
 
     @Test
@@ -308,7 +308,7 @@ class DecodeTest {
 
         assertThat(run("decode", "--stream=msgappv2", "--extensions=crc32c", file.toString()))
                 .isEqualTo(1);
-        assertThat(errLines()).singleElement().asString().endsWith("offset 130: the capture ends within a block");
+        assertThat(errLines()).singleElement().asString().endsWith("offset 130: capture truncated in a block");
     }
 
     @ParameterizedTest

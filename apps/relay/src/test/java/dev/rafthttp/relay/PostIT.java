@@ -310,7 +310,7 @@ class PostIT extends RelayFixture {
             assertThat(log.warnings()).hasSizeLessThan(posts / 2);
             assertThat(log.warnings().get(0))
                     .contains("failed to parse message of 3 bytes: ")
-                    .endsWith("; 0 more since the last such line");
+                    .doesNotContain("suppressed");
         }
         assertThat(counts().undecodableSum()).isEqualTo(posts);
     }

@@ -110,7 +110,7 @@ class RelayRotationIT {
         for (RotatingFiles each : files) {
             each.trust(next);
         }
-        sendUntil(() -> lines("^new connections use") >= 2L * transports);
+        sendUntil(() -> lines("^reloaded TLS") >= 2L * transports);
         sendBatch();
 
         assertThat(peerOf(a).activeSince())

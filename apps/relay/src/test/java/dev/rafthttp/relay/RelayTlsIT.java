@@ -161,7 +161,7 @@ class RelayTlsIT {
         await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(handshakes.warnings())
                         .anySatisfy(line ->
-                                assertThat(line).contains("comes from the CA \"CN=other\", which is not trusted")));
+                                assertThat(line).contains("was issued by CA \"CN=other\", which is not trusted")));
     }
 
     @Test

@@ -143,7 +143,7 @@ class SidecarTlsIT extends SidecarFixture {
         assertThat(send(TlsContexts.load(filesA), request)).contains(200);
 
         await().untilAsserted(() -> assertThat(handshakes.warnings())
-                .anySatisfy(line -> assertThat(line).contains("comes from the CA \"CN=other\", which is not trusted")));
+                .anySatisfy(line -> assertThat(line).contains("was issued by CA \"CN=other\", which is not trusted")));
     }
 
     @Test

@@ -159,7 +159,7 @@ class MicroRaftMemberIT {
     void shouldRejectEndpointWithMissingOrInvalidUrl() {
         assertThatThrownBy(() -> MicroRaftMember.builder(CLUSTER, endpoint(1), List.of(MemberEndpoint.of(2))))
                 .hasMessage("the endpoint of member 2 has no URL");
-        assertThatThrownBy(() -> MemberEndpoint.of(4, "http://host")).hasMessageContaining("it has no port");
+        assertThatThrownBy(() -> MemberEndpoint.of(4, "http://host")).hasMessageContaining("missing port");
     }
 
     private MemberEndpoint endpoint(int id) {

@@ -162,7 +162,7 @@ class ClientTlsTest {
                 .isInstanceOf(ExecutionException.class)
                 .cause()
                 .isInstanceOf(SSLHandshakeException.class)
-                .hasMessageContaining("comes from the CA \"CN=ca\", which is not trusted");
+                .hasMessageContaining("was issued by CA \"CN=ca\", which is not trusted");
     }
 
     @Test

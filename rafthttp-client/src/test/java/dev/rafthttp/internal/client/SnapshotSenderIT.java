@@ -403,7 +403,7 @@ class SnapshotSenderIT {
                 Arguments.of(
                         TestSnapshotData.failing(0, new IllegalStateException("bug")),
                         -1,
-                        "reading the snapshot data failed: IllegalStateException: bug"));
+                        "cannot read snapshot data: IllegalStateException: bug"));
     }
 
     @ParameterizedTest
@@ -593,7 +593,7 @@ class SnapshotSenderIT {
         TestSnapshotData late = TestSnapshotData.endless();
 
         assertThat(failureOf(send(snapshot(1), early, -1)))
-                .hasMessage("no snapshot is sent to peer b2 before the transport is started, or after it is closed");
+                .hasMessage("cannot send snapshot to peer b2: transport is not running");
         await().until(() -> reports.snapshots().size() == 1);
         manager.close();
         assertThat(failureOf(send(snapshot(1), late, -1)))

@@ -122,12 +122,12 @@ public final class CaptureDecoder implements AutoCloseable {
         if (isInSnapshotData()) {
             listener.snapshotData(frameOffset, snapshotBytes);
         } else if (snapshot) {
-            throw new CorruptFrameException(frames.offset(), "the capture ends within the snapshot's message");
+            throw new CorruptFrameException(frames.offset(), "capture truncated in the snapshot message");
         } else if (!frames.isAtFrameBoundary()) {
             throw new CorruptFrameException(
-                    frames.offset(), "the capture ends within the frame that begins at offset " + frameOffset);
+                    frames.offset(), "capture truncated in the frame starting at offset " + frameOffset);
         } else if (!body.isAtFrameBoundary()) {
-            throw new CorruptFrameException(body.offset(), "the capture ends within a block");
+            throw new CorruptFrameException(body.offset(), "capture truncated in a block");
         }
     }
 
@@ -168,7 +168,7 @@ public final class CaptureDecoder implements AutoCloseable {
 
         private void checkType(MessageType type) {
             if (snapshot && type != MessageType.MsgSnap) {
-                throw new CorruptFrameException(0, "a snapshot begins with MsgSnap, not with " + type);
+                throw new CorruptFrameException(0, "expected MsgSnap, but got " + type);
             }
         }
     }

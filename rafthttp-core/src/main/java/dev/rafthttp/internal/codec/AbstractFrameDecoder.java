@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 public abstract class AbstractFrameDecoder implements FrameDecoder {
     /** Initial capacity of the body buffer, roughly one socket read. */
-    private static final int FIRST_BYTES = 64 << 10;
+    private static final int INITIAL_BODY_BYTES = 64 << 10;
 
     private static final byte[] NONE = {};
     private static final ByteBuffer NO_INPUT = ByteBuffer.wrap(NONE);
@@ -38,7 +38,7 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
     private static final VarHandle U64 = MethodHandles.byteBufferViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
     /** Messages up to this length cannot exceed a stream's uncharged memory when decoded, so they are not scanned. */
-    private static final int HARMLESS_BYTES = 128;
+    private static final int UNSCANNED_BYTES = 128;
 
     /** Larger bodies take too long to parse on an event loop. */
     private static final int LONG_BODY_BYTES = 128 << 10;
@@ -60,7 +60,7 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
     private int collected;
     private byte[] body = NONE;
 
-    private int largestBody = FIRST_BYTES;
+    private int largestBody = INITIAL_BODY_BYTES;
 
     // The input of the current call. Empty between calls, so that the caller's buffer can be reused or collected.
     private ByteBuffer in = NO_INPUT;
@@ -192,7 +192,7 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
         }
         // Protobuf aliases only bytes that it knows to be immutable.
         ByteString encoded = UnsafeByteOperations.unsafeWrap(body, 0, length);
-        if (isPart || length > HARMLESS_BYTES) {
+        if (isPart || length > UNSCANNED_BYTES) {
             long total = MessageSize.heapBytesToParse(
                     builder.getDescriptorForType(), encoded, decodedBytes, maxDecodedBytes);
             if (!reserve(total, out)) {
@@ -211,7 +211,7 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
             coded.checkLastTagWas(0);
         } catch (IOException e) {
             throw new CorruptFrameException(
-                    offset() - length + coded.getTotalBytesRead(), String.valueOf(e.getMessage()), e);
+                    offset() - length + coded.getTotalBytesRead(), "invalid protobuf: " + e.getMessage(), e);
         }
         return true;
     }
@@ -245,12 +245,12 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
     }
 
     /** Passes a complete message to the sink, and returns whether to continue. */
-    final boolean give(Message whole, int encodedBytes, FrameSink out) {
+    final boolean emit(Message message, int encodedBytes, FrameSink out) {
         decodedBytes = 0;
-        return out.message(whole, encodedBytes);
+        return out.message(message, encodedBytes);
     }
 
-    final void giveLinkHeartbeat(FrameSink out) {
+    final void emitLinkHeartbeat(FrameSink out) {
         decodedBytes = 0;
         out.linkHeartbeat();
     }
@@ -266,7 +266,7 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
             throw new FrameTooLargeException(what + " of " + Long.toUnsignedString(length) + " bytes at offset "
                     + (offset() - Long.BYTES)
                     + (before == 0 ? "" : ", after " + before + " bytes of the same frame,")
-                    + " is above the limit of " + maxFrameBytes + " bytes");
+                    + " exceeds the limit of " + maxFrameBytes + " bytes");
         }
         return (int) length;
     }
@@ -274,15 +274,15 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
     /**
      * Validates an element count that was read from the stream.
      *
-     * @param least the minimum encoded size of an element
-     * @param decoded the minimum heap size of an element
+     * @param minEncodedBytes the minimum encoded size of an element
+     * @param minHeapBytes the minimum heap size of an element
      * @throws FrameTooLargeException if that many elements cannot fit within the limits
      */
-    final long checkedCount(String what, long count, int least, int decoded) {
-        if (count < 0 || count > maxFrameBytes / least) {
+    final long checkedCount(String what, long count, int minEncodedBytes, int minHeapBytes) {
+        if (count < 0 || count > maxFrameBytes / minEncodedBytes) {
             throw tooMany(what, count, maxFrameBytes + " bytes");
         }
-        if (count > maxDecodedBytes / decoded) {
+        if (count > maxDecodedBytes / minHeapBytes) {
             throw tooMany(what, count, maxDecodedBytes + " bytes for a decoded frame");
         }
         return count;
@@ -290,6 +290,6 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
 
     private FrameTooLargeException tooMany(String what, long count, String limit) {
         return new FrameTooLargeException(Long.toUnsignedString(count) + " " + what + " at offset "
-                + (offset() - Long.BYTES) + " are above the limit of " + limit);
+                + (offset() - Long.BYTES) + " exceed the limit of " + limit);
     }
 }

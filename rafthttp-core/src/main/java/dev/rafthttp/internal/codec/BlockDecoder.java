@@ -27,12 +27,12 @@ public final class BlockDecoder implements FrameDecoder {
 
     private final FrameDecoder frames;
     private final @Nullable CRC32C checksum;
-    private final Runnable mismatch;
+    private final Runnable onMismatch;
 
     private final BlockBuffer payloads;
     private final BlockBuffer outputs;
     private final ByteBuffer header = ByteBuffer.allocate(BlockHeader.BYTES);
-    private final Pausing sink = new Pausing();
+    private final PauseTrackingSink sink = new PauseTrackingSink();
 
     /** Guarded by this, so that it cannot be freed while in use. Null if the stream is uncompressed. */
     private final Compression.@Nullable Decompressor decompressor;
@@ -56,16 +56,16 @@ public final class BlockDecoder implements FrameDecoder {
 
     /**
      * @param frames decodes the block contents; closed with this decoder
-     * @param mismatch called for each block that was corrupted in transit
+     * @param onMismatch called for each block that was corrupted in transit
      */
     public BlockDecoder(
             FrameDecoder frames,
             boolean hasChecksums,
             Optional<Compression> compression,
             MemoryBudget budget,
-            Runnable mismatch) {
+            Runnable onMismatch) {
         this.frames = frames;
-        this.mismatch = mismatch;
+        this.onMismatch = onMismatch;
         checksum = hasChecksums ? new CRC32C() : null;
         payloads = new BlockBuffer(budget);
         outputs = new BlockBuffer(budget);
@@ -122,18 +122,18 @@ public final class BlockDecoder implements FrameDecoder {
         blockOffset = offset - BlockHeader.BYTES;
         verified = NONE;
         if (!BlockHeader.isIntact(value)) {
-            throw damaged("the header of a block does not match its check bits");
+            throw damaged("block header check failed");
         }
-        Kind named = BlockHeader.kind(value);
+        Kind parsedKind = BlockHeader.kind(value);
         int length = BlockHeader.length(value);
-        if (named == null) {
-            throw corrupt("a block of an unknown kind");
+        if (parsedKind == null) {
+            throw corrupt("unknown block kind");
         }
-        if (length == 0 || length > named.maxPayloadBytes) {
-            throw corrupt("a block of " + length + " bytes: expected 1 to " + named.maxPayloadBytes);
+        if (length == 0 || length > parsedKind.maxPayloadBytes) {
+            throw corrupt("invalid block length " + length + ": expected 1 to " + parsedKind.maxPayloadBytes);
         }
         payload = payloads.acquire(length + (checksum == null ? 0 : BlockHeader.CHECKSUM_BYTES));
-        kind = named;
+        kind = parsedKind;
     }
 
     private void open() {
@@ -144,7 +144,7 @@ public final class BlockDecoder implements FrameDecoder {
             checksum.update(header.flip());
             checksum.update(payload.slice(0, length));
             if (payload.getInt(length) != (int) checksum.getValue()) {
-                throw damaged("a block of " + length + " bytes does not match its checksum");
+                throw damaged("block of " + length + " bytes does not match its checksum");
             }
             payload.limit(length);
         }
@@ -158,30 +158,30 @@ public final class BlockDecoder implements FrameDecoder {
             throw new PeerUnreachableException("the stream has been closed");
         }
         if (decompressor == null) {
-            throw corrupt("a compressed block, but the stream has no compression");
+            throw corrupt("compressed block on an uncompressed stream");
         }
         // The extra byte detects output that exceeds the limit.
         ByteBuffer output = outputs.acquire(limit + 1);
         try {
             decompressor.decompress(payload, output);
         } catch (IOException e) {
-            throw new CorruptFrameException(blockOffset, "a block cannot be decompressed: " + e.getMessage(), e);
+            throw new CorruptFrameException(blockOffset, "cannot decompress block: " + e.getMessage(), e);
         }
         if (!output.hasRemaining()) {
-            throw new FrameTooLargeException("the block at offset " + blockOffset
-                    + " decompresses to more than the limit of " + limit + " bytes");
+            throw new FrameTooLargeException(
+                    "block at offset " + blockOffset + " decompresses to more than the limit of " + limit + " bytes");
         }
         decompressedBytes += output.position();
         return output.flip();
     }
 
-    private CorruptFrameException damaged(String what) {
-        mismatch.run();
-        return corrupt(what + ": it was altered on its way");
+    private CorruptFrameException damaged(String reason) {
+        onMismatch.run();
+        return corrupt(reason + " (corrupted in transit)");
     }
 
-    private CorruptFrameException corrupt(String what) {
-        return new CorruptFrameException(blockOffset, what);
+    private CorruptFrameException corrupt(String reason) {
+        return new CorruptFrameException(blockOffset, reason);
     }
 
     @Override
@@ -207,7 +207,7 @@ public final class BlockDecoder implements FrameDecoder {
     }
 
     /** Forwards to the caller's sink and records whether it has paused decoding. */
-    private static final class Pausing implements FrameSink {
+    private static final class PauseTrackingSink implements FrameSink {
         private @Nullable FrameSink next;
         private boolean isPaused;
 

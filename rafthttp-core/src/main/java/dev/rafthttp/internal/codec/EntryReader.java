@@ -18,12 +18,12 @@ final class EntryReader {
     private static final int GROUP_BITS = 7;
     private static final int GROUP_MASK = 0x7F;
 
-    private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
+    private static final ByteBuffer NO_INPUT = ByteBuffer.allocate(0);
 
     private final Entry.Builder builder = Entry.newBuilder();
 
     // Input of the current call.
-    private ByteBuffer in = NOTHING;
+    private ByteBuffer in = NO_INPUT;
     private int end;
 
     /** Index of the next byte. Set past {@link #end} to mark unexpected input. */
@@ -40,25 +40,25 @@ final class EntryReader {
         in = buffer;
         at = from;
         end = from + length;
-        if (comes(EntryTags.TYPE)) {
+        if (consumeTag(EntryTags.TYPE)) {
             setType(varint());
         }
-        if (comes(EntryTags.TERM)) {
+        if (consumeTag(EntryTags.TERM)) {
             builder.setTerm(varint());
         }
-        if (comes(EntryTags.INDEX)) {
+        if (consumeTag(EntryTags.INDEX)) {
             builder.setIndex(varint());
         }
-        if (comes(EntryTags.DATA)) {
+        if (consumeTag(EntryTags.DATA)) {
             setData(varint());
         }
         Entry entry = at == end ? builder.buildPartial() : null;
         builder.clear();
-        in = NOTHING;
+        in = NO_INPUT;
         return entry;
     }
 
-    private boolean comes(byte tag) {
+    private boolean consumeTag(byte tag) {
         if (at < end && in.get(at) == tag) {
             at++;
             return true;

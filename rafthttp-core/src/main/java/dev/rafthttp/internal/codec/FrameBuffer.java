@@ -52,7 +52,7 @@ public final class FrameBuffer {
     private static final byte[] NO_ARRAY = {};
 
     /** Maximum cached views per array. A batch needs one view for the bytes that precede each referenced buffer. */
-    private static final int MOST_KEPT_VIEWS = 64;
+    private static final int MAX_CACHED_VIEWS = 64;
 
     /**
      * Upper bound on the size of an Entry without its data: 3 × (1 + 10) for the integers, 1 + 5 for the data's tag and
@@ -90,9 +90,9 @@ public final class FrameBuffer {
     private int largeEnd;
 
     /** Serializes messages into the pages. Backed by an OutputStream, because an array-backed one cannot be reused. */
-    private final CodedOutputStream messages = CodedOutputStream.newInstance(new Copies(), MESSAGE_BYTES);
+    private final CodedOutputStream messages = CodedOutputStream.newInstance(new PageOutputStream(), MESSAGE_BYTES);
 
-    private final ByteOutput dataOutput = new Data();
+    private final ByteOutput dataOutput = new DataOutput();
 
     /** Returns the number of bytes added since the last {@link #clear}. */
     public long size() {
@@ -127,7 +127,7 @@ public final class FrameBuffer {
             messages.flush();
             reservedBytes = 0;
         } catch (IOException e) {
-            throw new UncheckedIOException("writing to memory failed", e);
+            throw new UncheckedIOException("cannot encode message", e);
         }
     }
 
@@ -198,7 +198,7 @@ public final class FrameBuffer {
         try {
             UnsafeByteOperations.unsafeWriteTo(bytes, dataOutput);
         } catch (IOException e) {
-            throw new UncheckedIOException("writing to memory failed", e);
+            throw new UncheckedIOException("cannot encode message", e);
         }
     }
 
@@ -316,7 +316,7 @@ public final class FrameBuffer {
                 return views.get(viewsUsed++).limit(to).position(from);
             }
             ByteBuffer view = ByteBuffer.wrap(bytes, from, to - from);
-            if (viewsUsed < MOST_KEPT_VIEWS) {
+            if (viewsUsed < MAX_CACHED_VIEWS) {
                 views.add(view);
                 viewsUsed++;
             }
@@ -328,7 +328,7 @@ public final class FrameBuffer {
      * Receives protobuf's output. Protobuf's internal buffer is small, so any large array belongs to an immutable
      * {@link ByteString} and can safely be referenced.
      */
-    private final class Copies extends OutputStream {
+    private final class PageOutputStream extends OutputStream {
         @Override
         public void write(int value) {
             putByte(value);
@@ -344,7 +344,7 @@ public final class FrameBuffer {
      * References large data. Small fragments of a concatenated ByteString are copied, which is cheaper than one write
      * each.
      */
-    private final class Data extends ByteOutput {
+    private final class DataOutput extends ByteOutput {
         @Override
         public void write(byte value) {
             putByte(value);

@@ -50,7 +50,7 @@ public interface FrameDecoder extends AutoCloseable {
          * @param encodedBytes the frame size without the group prefix; 0 for a repeated heartbeat
          */
         default boolean envelope(Envelope envelope, int encodedBytes) {
-            throw new UnsupportedOperationException(getClass().getName() + " takes no groups");
+            throw new UnsupportedOperationException(getClass().getName() + " does not support groups");
         }
 
         void linkHeartbeat();

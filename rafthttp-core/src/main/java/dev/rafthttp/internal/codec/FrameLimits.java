@@ -14,7 +14,7 @@ public record FrameLimits(int maxFrameBytes) {
     public static final FrameLimits DEFAULT =
             new FrameLimits(MemoryBudget.ofProcess().maxMessageBytes());
 
-    private static final int MOST_BYTES = 1 << 30;
+    private static final int MAX_BYTES = 1 << 30;
 
     /** Returns the heap limit for a decoded frame. */
     public long maxDecodedBytes() {
@@ -22,8 +22,9 @@ public record FrameLimits(int maxFrameBytes) {
     }
 
     public FrameLimits {
-        if (maxFrameBytes < 1 || maxFrameBytes > MOST_BYTES) {
-            throw new IllegalArgumentException("frame limit is " + maxFrameBytes + " bytes, not 1 to " + MOST_BYTES);
+        if (maxFrameBytes < 1 || maxFrameBytes > MAX_BYTES) {
+            throw new IllegalArgumentException(
+                    "frame limit must be 1 to " + MAX_BYTES + " bytes, but is " + maxFrameBytes);
         }
     }
 }

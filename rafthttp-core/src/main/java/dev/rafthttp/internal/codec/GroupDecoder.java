@@ -23,7 +23,7 @@ public final class GroupDecoder implements FrameDecoder {
     private final MemberId sender;
     private final int maxSlots;
     private final List<Slot> slots = new ArrayList<>();
-    private final Enveloping enveloping = new Enveloping();
+    private final EnvelopeSink envelopeSink = new EnvelopeSink();
     private @Nullable FrameSink out;
     private Expected expected = Expected.TYPE;
 
@@ -73,14 +73,14 @@ public final class GroupDecoder implements FrameDecoder {
     @Override
     public void decode(ByteBuffer in, FrameSink sink) {
         out = sink;
-        frames.decode(in, enveloping, this);
+        frames.decode(in, envelopeSink, this);
     }
 
     /** See {@link AbstractFrameDecoder#step}. */
     boolean step() {
         return switch (expected) {
             case TYPE -> type();
-            case MESSAGE -> frames.step(enveloping);
+            case MESSAGE -> frames.step(envelopeSink);
             case REPEATS -> repeats();
             default -> varint();
         };
@@ -89,7 +89,7 @@ public final class GroupDecoder implements FrameDecoder {
     private boolean type() {
         int next = frames.isAtFrameBoundary() ? frames.peekByte() : -1;
         if (next < GroupFrames.BIND || next > GroupFrames.REPEAT) {
-            return frames.step(enveloping);
+            return frames.step(envelopeSink);
         }
         type = frames.nextByte();
         expected = type == GroupFrames.REPEAT ? Expected.REPEAT_COUNT : Expected.SLOT;
@@ -99,7 +99,7 @@ public final class GroupDecoder implements FrameDecoder {
     private boolean varint() {
         for (int next = frames.nextByte(); next >= 0; next = frames.nextByte()) {
             if (shift == Long.SIZE - 1 && next > 1) {
-                throw corrupt("a varint of more than 64 bits");
+                throw corrupt("varint has more than 64 bits");
             }
             varint |= (long) (next & VARINT_MASK) << shift;
             shift += VARINT_BITS;
@@ -107,43 +107,43 @@ public final class GroupDecoder implements FrameDecoder {
                 long value = varint;
                 varint = 0;
                 shift = 0;
-                take(value);
+                onVarint(value);
                 return true;
             }
         }
         return false;
     }
 
-    private void take(long value) {
+    private void onVarint(long value) {
         switch (expected) {
             case SLOT -> slot(value);
             case GROUP -> bind(value);
             case REPEAT_COUNT -> {
-                repeatsLeft = within("the number of repeats", value, 1, slots.size());
+                repeatsLeft = checkRange("repeat count", value, 1, slots.size());
                 number = 0;
                 expected = Expected.RUN;
             }
             case RUN -> {
-                number += within("the gap before a run", value >>> 1, 0, slots.size() - number - 1);
+                number += checkRange("run gap", value >>> 1, 0, slots.size() - number - 1);
                 runLeft = 1;
                 expected = (value & 1) == 0 ? Expected.REPEATS : Expected.RUN_LENGTH;
             }
             case RUN_LENGTH -> {
-                runLeft = within("the length of a run", value, 2, Math.min(repeatsLeft, slots.size() - number));
+                runLeft = checkRange("run length", value, 2, Math.min(repeatsLeft, slots.size() - number));
                 expected = Expected.REPEATS;
             }
-            default -> throw new IllegalStateException(expected + " is no varint");
+            default -> throw new IllegalStateException("unexpected varint in state " + expected);
         }
     }
 
     private void slot(long value) {
         if (type == GroupFrames.BIND) {
-            number = within("the slot to bind", value, 0, Math.min(slots.size(), maxSlots - 1));
+            number = checkRange("bind slot", value, 0, Math.min(slots.size(), maxSlots - 1));
             expected = Expected.GROUP;
         } else if (type == GroupFrames.KEEP && !(frames instanceof MessageDecoder)) {
-            throw corrupt("a heartbeat to keep on the msgapp stream");
+            throw corrupt("keep frame on the msgapp stream");
         } else {
-            number = within("the slot of a message", value, 0, slots.size() - 1);
+            number = checkRange("message slot", value, 0, slots.size() - 1);
             frames.enterGroup(slots.get(number).appends);
             expected = Expected.MESSAGE;
         }
@@ -151,7 +151,7 @@ public final class GroupDecoder implements FrameDecoder {
 
     private void bind(long group) {
         if (group == Envelope.NO_GROUP) {
-            throw corrupt("slot " + number + " is bound to group 0, which stands for \"no group\"");
+            throw corrupt("slot " + number + " cannot be bound to group 0");
         }
         if (number == slots.size()) {
             slots.add(new Slot(group));
@@ -164,7 +164,7 @@ public final class GroupDecoder implements FrameDecoder {
     private boolean repeats() {
         Envelope kept = slots.get(number).kept;
         if (kept == null) {
-            throw corrupt("slot " + number + " is repeated, but has kept no heartbeat");
+            throw corrupt("cannot repeat slot " + number + ": no cached heartbeat");
         }
         number++;
         repeatsLeft--;
@@ -178,10 +178,10 @@ public final class GroupDecoder implements FrameDecoder {
         return Objects.requireNonNull(out);
     }
 
-    private int within(String what, long value, int min, int max) {
+    private int checkRange(String what, long value, int min, int max) {
         if (value < min || value > max) {
-            throw corrupt(what + " is " + Long.toUnsignedString(value) + ": expected " + min + " to " + max + ", with "
-                    + slots.size() + " slots bound");
+            throw corrupt("invalid " + what + " " + Long.toUnsignedString(value) + ": expected " + min + " to " + max
+                    + " (" + slots.size() + " slots bound)");
         }
         return (int) value;
     }
@@ -191,7 +191,7 @@ public final class GroupDecoder implements FrameDecoder {
     }
 
     /** Wraps a decoded message in an envelope if a group is selected. */
-    private final class Enveloping implements FrameSink {
+    private final class EnvelopeSink implements FrameSink {
         @Override
         public boolean message(Message message, int encodedBytes) {
             if (expected == Expected.TYPE) {
@@ -201,9 +201,9 @@ public final class GroupDecoder implements FrameDecoder {
             Envelope envelope = new Envelope(sender, slot.group, message);
             if (type == GroupFrames.KEEP) {
                 if (encodedBytes - Long.BYTES > GroupFrames.MAX_KEPT_BYTES || !GroupFrames.mayBeKept(message)) {
-                    throw corrupt("a " + message.getType() + " of " + (encodedBytes - Long.BYTES)
-                            + " bytes is to be kept: expected a plain" + " heartbeat or response of at most "
-                            + GroupFrames.MAX_KEPT_BYTES);
+                    throw corrupt("cannot cache " + message.getType() + " of " + (encodedBytes - Long.BYTES)
+                            + " bytes: a keep frame requires a plain heartbeat or response of at most "
+                            + GroupFrames.MAX_KEPT_BYTES + " bytes");
                 }
                 slot.kept = envelope;
             }
@@ -215,7 +215,7 @@ public final class GroupDecoder implements FrameDecoder {
         @Override
         public void linkHeartbeat() {
             if (expected != Expected.TYPE) {
-                throw corrupt("a link heartbeat in a group");
+                throw corrupt("link heartbeat in a group frame");
             }
             sink().linkHeartbeat();
         }

@@ -36,9 +36,9 @@ public final class MessageDecoder extends AbstractFrameDecoder {
         int frameBytes = Long.BYTES + length;
         length = NO_LENGTH;
         if (MessageEncoder.isLinkHeartbeat(message) && !isInGroup()) {
-            giveLinkHeartbeat(out);
+            emitLinkHeartbeat(out);
             return true;
         }
-        return give(message, frameBytes, out);
+        return emit(message, frameBytes, out);
     }
 }

@@ -15,7 +15,7 @@ import java.util.List;
  */
 public final class MsgAppV2Decoder extends AbstractFrameDecoder {
     /** The entry list is discarded instead of reused once it has grown beyond this size. */
-    private static final int KEPT_ENTRIES = 1 << 14;
+    private static final int MAX_REUSED_ENTRIES = 1 << 14;
 
     private final AppendState own;
 
@@ -80,7 +80,7 @@ public final class MsgAppV2Decoder extends AbstractFrameDecoder {
             case MsgAppV2Frame.LINK_HEARTBEAT -> out.linkHeartbeat();
             case MsgAppV2Frame.APP_ENTRIES -> expected = Expected.ENTRY_COUNT;
             case MsgAppV2Frame.MSG_APP -> expected = Expected.MESSAGE_LENGTH;
-            default -> throw new CorruptFrameException(offset() - 1, "frame type " + type + " is none of 0, 1 and 2");
+            default -> throw new CorruptFrameException(offset() - 1, "unknown frame type " + type);
         }
         return true;
     }
@@ -146,13 +146,13 @@ public final class MsgAppV2Decoder extends AbstractFrameDecoder {
                 .setIndex(state.index)
                 .addAllEntries(entries)
                 .setCommit(takeLong());
-        forgetEntries();
+        clearEntries();
         state.index += entryCount;
         return deliver(out, message.buildPartial(), 1 + Long.BYTES + entryCount * Long.BYTES + entryBytes + Long.BYTES);
     }
 
-    private void forgetEntries() {
-        if (entries.size() > KEPT_ENTRIES) {
+    private void clearEntries() {
+        if (entries.size() > MAX_REUSED_ENTRIES) {
             entries = new ArrayList<>();
         } else {
             entries.clear();
@@ -172,14 +172,14 @@ public final class MsgAppV2Decoder extends AbstractFrameDecoder {
         if (!merge(length, message, false, out)) {
             return false;
         }
-        Message whole = MessageSize.compact(message.buildPartial(), length);
-        stateOr(own).follow(whole);
-        return deliver(out, whole, 1L + Long.BYTES + length);
+        Message decoded = MessageSize.compact(message.buildPartial(), length);
+        stateOr(own).follow(decoded);
+        return deliver(out, decoded, 1L + Long.BYTES + length);
     }
 
-    private boolean deliver(FrameSink out, Message whole, long bytes) {
+    private boolean deliver(FrameSink out, Message decoded, long bytes) {
         message.clear();
         expected = Expected.TYPE;
-        return give(whole, (int) Math.min(Integer.MAX_VALUE, bytes), out);
+        return emit(decoded, (int) Math.min(Integer.MAX_VALUE, bytes), out);
     }
 }

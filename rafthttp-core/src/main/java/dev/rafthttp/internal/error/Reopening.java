@@ -6,6 +6,6 @@ package dev.rafthttp.internal.error;
  */
 public final class Reopening extends RuntimeException {
     public Reopening() {
-        super("the stream is opened again", null, false, false);
+        super("stream closed for reopening", null, false, false);
     }
 }

@@ -86,7 +86,7 @@ public final class MessageSize {
         MessageSize size = new MessageSize(encoded.newCodedInput(), limit, before + encoded.size());
         Type type = TYPES.get(descriptor);
         if (type == null) {
-            throw new IllegalArgumentException(descriptor.getFullName() + " is no message of raftpb");
+            throw new IllegalArgumentException("unsupported message type " + descriptor.getFullName());
         }
         size.add(type.objectBytes);
         try {
@@ -187,30 +187,30 @@ public final class MessageSize {
         try {
             return (T) parsed.getParserForType().parseFrom(parsed.toByteString());
         } catch (InvalidProtocolBufferException e) {
-            throw new IllegalStateException("protobuf cannot parse what it has written", e);
+            throw new IllegalStateException("cannot reparse a serialized message", e);
         }
     }
 
     private void add(long more) {
         bytes += more;
         if (bytes > limit) {
-            throw new FrameTooLargeException("decoded, the message would take more than the limit of " + limit
-                    + " bytes: " + bytes + " with its first " + in.getTotalBytesRead() + " bytes");
+            throw new FrameTooLargeException("decoded message would exceed the limit of " + limit + " bytes (" + bytes
+                    + " bytes after reading " + in.getTotalBytesRead() + ")");
         }
     }
 
     private void message(Type type, int depth) throws IOException {
         if (depth > MAX_DEPTH) {
-            throw new InvalidProtocolBufferException("nested too deeply");
+            throw new InvalidProtocolBufferException("message is nested too deeply");
         }
         int lastUnknown = 0;
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
             int wireType = WireFormat.getTagWireType(tag);
             if (wireType == WireFormat.WIRETYPE_END_GROUP) {
-                throw new InvalidProtocolBufferException("a group ends that has not begun");
+                throw new InvalidProtocolBufferException("unmatched end-group tag");
             }
             Field field = type.fields[Math.min(WireFormat.getTagFieldNumber(tag), type.fields.length - 1)];
-            if (field == null || !field.takes(wireType)) {
+            if (field == null || !field.accepts(wireType)) {
                 add(unknownBytes(tag, lastUnknown));
                 lastUnknown = tag;
                 skip(tag, depth);
@@ -258,7 +258,7 @@ public final class MessageSize {
     /** Skips an unknown field. If it is a group, counts the fields in it. */
     private void skip(int tag, int depth) throws IOException {
         if (depth > MAX_DEPTH) {
-            throw new InvalidProtocolBufferException("nested too deeply");
+            throw new InvalidProtocolBufferException("message is nested too deeply");
         }
         if (WireFormat.getTagWireType(tag) != WireFormat.WIRETYPE_START_GROUP) {
             in.skipField(tag);
@@ -269,7 +269,7 @@ public final class MessageSize {
                 WireFormat.getTagWireType(inner) != WireFormat.WIRETYPE_END_GROUP;
                 inner = in.readTag()) {
             if (inner == 0) {
-                throw new InvalidProtocolBufferException("a group does not end");
+                throw new InvalidProtocolBufferException("unterminated group");
             }
             add(unknownBytes(inner, last));
             last = inner;
@@ -305,7 +305,7 @@ public final class MessageSize {
             boolean isNumbers,
             @Nullable Type nested,
             @Nullable EnumDescriptor values) {
-        boolean takes(int other) {
+        boolean accepts(int other) {
             return other == wireType || isNumbers && other == WireFormat.WIRETYPE_LENGTH_DELIMITED;
         }
     }

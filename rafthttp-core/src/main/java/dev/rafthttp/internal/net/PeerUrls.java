@@ -82,14 +82,14 @@ public final class PeerUrls {
     /** Returns why a URL is not a valid peer URL, or empty if it is valid. */
     public static Optional<String> validationError(URI url) {
         if (!"http".equalsIgnoreCase(url.getScheme()) && !"https".equalsIgnoreCase(url.getScheme())) {
-            return Optional.of("its scheme is neither http nor https");
+            return Optional.of("unsupported scheme");
         }
         if (url.isOpaque()) {
-            return Optional.of("it has no host");
+            return Optional.of("missing host");
         }
         String authority = url.getRawAuthority();
         if (authority != null && authority.contains("@")) {
-            return Optional.of("it has a user");
+            return Optional.of("credentials are not allowed");
         }
         UrlHost host;
         try {
@@ -98,13 +98,13 @@ public final class PeerUrls {
             return Optional.ofNullable(e.getMessage());
         }
         if (host.port() <= 0) {
-            return Optional.of(host.port() < 0 ? "it has no port" : "its port is 0");
+            return Optional.of(host.port() < 0 ? "missing port" : "port 0 is not allowed");
         }
         if (!url.getRawPath().isEmpty() && !url.getRawPath().equals("/")) {
-            return Optional.of("it has a path");
+            return Optional.of("a path is not allowed");
         }
         return url.getRawQuery() != null || url.getRawFragment() != null
-                ? Optional.of("it has a query or a fragment")
+                ? Optional.of("a query or fragment is not allowed")
                 : Optional.empty();
     }
 }

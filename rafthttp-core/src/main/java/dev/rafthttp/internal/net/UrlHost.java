@@ -33,19 +33,19 @@ public record UrlHost(String name, int port) {
         }
         String authority = url.getRawAuthority();
         if (authority == null || authority.startsWith(":")) {
-            throw new IllegalArgumentException("it has no host");
+            throw new IllegalArgumentException("missing host");
         }
         Matcher parts = NAME_AND_PORT.matcher(authority);
         if (!parts.matches()) {
-            throw new IllegalArgumentException("\"" + authority
-                    + "\" is not a host and port: a name has only letters, digits, \"-\", \"_\" and \".\"");
+            throw new IllegalArgumentException("invalid host or port \"" + authority
+                    + "\": host names may contain only letters, digits, \"-\", \"_\" and \".\"");
         }
         return checked(parts.group(1), parts.group(2) == null ? -1 : Integer.parseInt(parts.group(2)));
     }
 
     private static UrlHost checked(String name, int port) {
         if (port > MAX_PORT) {
-            throw new IllegalArgumentException("its port is " + port + ", not in 1 to " + MAX_PORT);
+            throw new IllegalArgumentException("port " + port + " exceeds " + MAX_PORT);
         }
         return new UrlHost(name, port);
     }

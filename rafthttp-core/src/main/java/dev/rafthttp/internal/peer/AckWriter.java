@@ -136,10 +136,12 @@ public final class AckWriter {
     }
 
     private boolean isDue() {
-        return timerDue || receiver.linkHeartbeats() != ackedHeartbeats || (complete != null && hasNews());
+        return timerDue
+                || receiver.linkHeartbeats() != ackedHeartbeats
+                || (complete != null && hasUnreportedProgress());
     }
 
-    private boolean hasNews() {
+    private boolean hasUnreportedProgress() {
         return receiver.delivered() != writtenDelivered || receiver.hasDroppedGroups();
     }
 
@@ -192,9 +194,7 @@ public final class AckWriter {
                 // Queued first, so that the response is completed even if closing the stream throws.
                 mailbox.execute(flusher::resume);
                 receiver.close(
-                        cause instanceof IOException
-                                ? cause
-                                : new IOException("the response cannot be written", cause));
+                        cause instanceof IOException ? cause : new IOException("cannot write acknowledgement", cause));
             });
         }
     }

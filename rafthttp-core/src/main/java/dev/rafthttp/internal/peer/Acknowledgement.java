@@ -36,7 +36,7 @@ public record Acknowledgement(long delivered, long refused, long linkHeartbeats,
     public static List<Long> decodeGroups(ByteBuffer in) {
         if (in.remaining() % Long.BYTES != 0) {
             throw new PeerUnreachableException(
-                    "impossible acknowledgement: a list of groups of " + in.remaining() + " bytes");
+                    "invalid acknowledgement: group list length " + in.remaining() + " is not a multiple of 8");
         }
         int count = checkedCount(in.remaining() / Long.BYTES);
         return LongStream.generate(in::getLong).limit(count).boxed().toList();
@@ -45,8 +45,8 @@ public record Acknowledgement(long delivered, long refused, long linkHeartbeats,
     /** @throws PeerUnreachableException if the count is out of range */
     static int checkedCount(int groups) {
         if (groups < 0 || groups > MAX_DROPPED_GROUPS) {
-            throw new PeerUnreachableException("impossible acknowledgement: it lists "
-                    + Integer.toUnsignedString(groups) + " groups, expected at most " + MAX_DROPPED_GROUPS);
+            throw new PeerUnreachableException("invalid acknowledgement: " + Integer.toUnsignedString(groups)
+                    + " groups exceed the limit of " + MAX_DROPPED_GROUPS);
         }
         return groups;
     }

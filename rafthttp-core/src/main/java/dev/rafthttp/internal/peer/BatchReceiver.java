@@ -29,7 +29,7 @@ public final class BatchReceiver {
 
         void respond(Batch.Response response);
 
-        void refuse(Refusal refusal, String why);
+        void refuse(Refusal refusal, String reason);
     }
 
     private final Scheduler scheduler;
@@ -84,21 +84,21 @@ public final class BatchReceiver {
 
     /** Receives a batch, which may overlap earlier ones. */
     public void receive(Batch batch, Responder responder) {
-        mailbox.executeLater(() -> take(batch, responder));
+        mailbox.executeLater(() -> onBatch(batch, responder));
     }
 
-    private void take(Batch batch, Responder responder) {
+    private void onBatch(Batch batch, Responder responder) {
         // If an earlier post is still waiting, its sender has abandoned it.
         respond();
         long end = batch.offset() + batch.body().remaining();
         boolean isLast = batch.position() == Batch.Position.LAST;
         if (closeCause != null && !(isLast && closeCause instanceof Reopening)) {
-            responder.refuse(Refusal.UNKNOWN_STREAM, "it has been closed: " + closeCause.getMessage());
+            responder.refuse(Refusal.UNKNOWN_STREAM, "stream closed: " + closeCause.getMessage());
         } else if (batch.offset() > offset || (paused && (end > offset || isLast)) || (isLast && end != offset)) {
             responder.refuse(
                     Refusal.OFFSET_MISMATCH,
-                    "bytes " + batch.offset() + " to " + end + " came, but the stream has " + offset
-                            + (paused ? ", and applies backpressure" : ""));
+                    "received bytes " + batch.offset() + " to " + end + ", but the stream is "
+                            + (paused ? "paused " : "") + "at offset " + offset);
         } else {
             waiting = responder;
             if (end > offset) {
@@ -161,13 +161,13 @@ public final class BatchReceiver {
     }
 
     private void respond() {
-        Responder responder = takeWaiting();
+        Responder responder = removeWaiting();
         if (responder != null) {
             responder.respond(new Batch.Response(receiver.acknowledgement(), !paused));
         }
     }
 
-    private @Nullable Responder takeWaiting() {
+    private @Nullable Responder removeWaiting() {
         Responder responder = waiting;
         waiting = null;
         deadline.cancel();
@@ -181,9 +181,9 @@ public final class BatchReceiver {
         closeCause = cause;
         paused = false;
         setUnread(NO_BYTES);
-        Responder responder = takeWaiting();
+        Responder responder = removeWaiting();
         if (responder != null) {
-            responder.refuse(Refusal.UNKNOWN_STREAM, "it has been closed: " + cause.getMessage());
+            responder.refuse(Refusal.UNKNOWN_STREAM, "stream closed: " + cause.getMessage());
         }
     }
 }

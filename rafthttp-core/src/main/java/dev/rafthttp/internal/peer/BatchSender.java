@@ -32,7 +32,7 @@ public final class BatchSender implements DialledStream, StreamSink {
     /** The batch size adapts to the link, so that even a slow link yields one acknowledgement per second. */
     private static final int MIN_BYTES = 8 << 10;
 
-    private static final int FIRST_BYTES = 16 << 10;
+    private static final int INITIAL_BYTES = 16 << 10;
     private static final long QUICK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
     private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(750);
 
@@ -91,18 +91,18 @@ public final class BatchSender implements DialledStream, StreamSink {
     private long pendingBytes;
     private Extensions extensions = Extensions.NONE;
     private long offset;
-    private int batchBytes = FIRST_BYTES;
+    private int batchBytes = INITIAL_BYTES;
     private int maxBatchBytes;
     private long quickestNanos = Long.MAX_VALUE;
     private int retries;
     private boolean backpressure;
     private boolean ending;
-    private boolean over;
+    private boolean closed;
 
     /** Null until the peer has accepted the stream. */
     private @Nullable OutboundStream stream;
 
-    private @Nullable Post underWay;
+    private @Nullable Post inFlight;
 
     /** The write to complete once the pending bytes fall below the batch size. */
     private @Nullable WriteCompletion waiting;
@@ -113,7 +113,7 @@ public final class BatchSender implements DialledStream, StreamSink {
         // A stream holds up to three batches, which are not charged. All of them together stay below a fifth of the
         // budget.
         long share = environment.memory().maxBytes() / 16 / environment.memory().peers();
-        this.maxBatchBytes = (int) Math.max(FIRST_BYTES, Math.min(Protocol.MAX_BATCH_BYTES, share));
+        this.maxBatchBytes = (int) Math.max(INITIAL_BYTES, Math.min(Protocol.MAX_BATCH_BYTES, share));
         this.peer = peer;
         this.type = type;
         this.transport = transport;
@@ -142,7 +142,7 @@ public final class BatchSender implements DialledStream, StreamSink {
         byte[] copy = new byte[piece.remaining()];
         piece.get(copy);
         mailbox.execute(() -> {
-            if (over) {
+            if (closed) {
                 completion.failed(new PeerUnreachableException("the stream has been closed"));
                 return;
             }
@@ -176,7 +176,7 @@ public final class BatchSender implements DialledStream, StreamSink {
     }
 
     private void postNext() {
-        if (!over && underWay == null && (stream == null || backpressure || pendingBytes > 0 || ending)) {
+        if (!closed && inFlight == null && (stream == null || backpressure || pendingBytes > 0 || ending)) {
             int bytes = backpressure ? 0 : (int) Math.min(pendingBytes, batchBytes);
             Position position =
                     stream == null ? Position.FIRST : backpressure || bytes > 0 ? Position.MIDDLE : Position.LAST;
@@ -184,7 +184,7 @@ public final class BatchSender implements DialledStream, StreamSink {
         }
         // Buffer at most one further batch, to bound the delay of urgent messages.
         WriteCompletion written = waiting;
-        if (written != null && pendingBytes - (underWay == null ? 0 : underWay.bytes) < batchBytes) {
+        if (written != null && pendingBytes - (inFlight == null ? 0 : inFlight.bytes) < batchBytes) {
             waiting = null;
             written.succeeded();
         }
@@ -222,7 +222,7 @@ public final class BatchSender implements DialledStream, StreamSink {
         }
 
         void start() {
-            underWay = this;
+            inFlight = this;
             try {
                 abort = transport.post(new Batch(offset, position, peek(bytes)), this);
             } catch (RuntimeException | Error e) {
@@ -233,7 +233,7 @@ public final class BatchSender implements DialledStream, StreamSink {
 
         private void ended(Runnable event) {
             mailbox.execute(() -> {
-                if (equals(underWay)) {
+                if (equals(inFlight)) {
                     abort = Cancellable.NONE;
                     event.run();
                 }
@@ -262,7 +262,7 @@ public final class BatchSender implements DialledStream, StreamSink {
     }
 
     private void onResponse(Post post, Batch.Response response) {
-        underWay = null;
+        inFlight = null;
         retries = 0;
         backpressure = !response.isConsumed();
         advance(post.bytes);
@@ -276,13 +276,13 @@ public final class BatchSender implements DialledStream, StreamSink {
         }
         stream.acknowledged(response.acknowledgement());
         if (post.position == Position.LAST) {
-            over = true;
-            stream.responseEnded(new PeerUnreachableException("the stream has ended"));
+            closed = true;
+            stream.responseEnded(new PeerUnreachableException("stream ended"));
             listener.lost();
         }
         if (!backpressure) {
             polls.reset();
-        } else if (!over && post.bytes == 0) {
+        } else if (!closed && post.bytes == 0) {
             long delay = polls.nextNanos() - (scheduler.nanoTime() - post.startNanos);
             if (delay > 0) {
                 startAfter(delay, post, Position.MIDDLE, 0);
@@ -293,16 +293,16 @@ public final class BatchSender implements DialledStream, StreamSink {
 
     /** Starts a post after a delay, during which the previous one counts as in flight. */
     private void startAfter(long delayNanos, Post previous, Position position, int bytes) {
-        underWay = previous;
+        inFlight = previous;
         previous.abort = scheduler.schedule(() -> previous.ended(() -> new Post(position, bytes).start()), delayNanos);
     }
 
     private void adaptSize(Post post) {
-        long took = scheduler.nanoTime() - post.startNanos;
-        quickestNanos = Math.min(quickestNanos, took);
-        if (took - quickestNanos > SLOW_NANOS) {
+        long elapsed = scheduler.nanoTime() - post.startNanos;
+        quickestNanos = Math.min(quickestNanos, elapsed);
+        if (elapsed - quickestNanos > SLOW_NANOS) {
             batchBytes = Math.max(MIN_BYTES, batchBytes / 2);
-        } else if (post.bytes == batchBytes && took - quickestNanos < QUICK_NANOS) {
+        } else if (post.bytes == batchBytes && elapsed - quickestNanos < QUICK_NANOS) {
             batchBytes = Math.min(maxBatchBytes, 2 * batchBytes);
         }
     }
@@ -321,22 +321,22 @@ public final class BatchSender implements DialledStream, StreamSink {
     }
 
     private void end(Throwable cause) {
-        if (over) {
+        if (closed) {
             return;
         }
-        over = true;
+        closed = true;
         pending.clear();
-        Post post = underWay;
-        underWay = null;
+        Post post = inFlight;
+        inFlight = null;
         if (post != null) {
             post.abort.cancel();
         }
         if (stream == null) {
             listener.refused(
-                    cause instanceof RaftTransportException ours
-                            ? ours
+                    cause instanceof RaftTransportException transportError
+                            ? transportError
                             : new PeerUnreachableException(
-                                    "peer " + peer.id() + " was not dialled: " + Failures.brief(cause), cause));
+                                    "cannot dial peer " + peer.id() + ": " + Failures.brief(cause), cause));
             return;
         }
         stream.close(cause);

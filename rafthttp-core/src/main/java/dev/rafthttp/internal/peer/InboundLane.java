@@ -171,7 +171,7 @@ public final class InboundLane {
     /** Replaces the current stream, or closes the new one if a later dial has superseded it. */
     private void accepted(StreamReceiver receiver, DialNumber dial) {
         if (dial.isSupersededBy(lastDial)) {
-            receiver.close(new PeerUnreachableException("a later dial of the same process has arrived before it"));
+            receiver.close(new PeerUnreachableException("superseded by a later dial"));
             return;
         }
         lastDial = dial;
@@ -180,9 +180,7 @@ public final class InboundLane {
         current = receiver;
         if (old != null) {
             // Report the close now, so that listeners see it before the new stream opens.
-            stats.ended(
-                    type,
-                    old.closeOrCause(new PeerUnreachableException("replaced by a newer stream of the same kind")));
+            stats.ended(type, old.closeOrCause(new PeerUnreachableException("replaced by a newer stream")));
         }
         if (closeCause != null) {
             receiver.close(closeCause);
@@ -239,10 +237,10 @@ public final class InboundLane {
         }
     }
 
-    void tick(long nowNanos, boolean mayCut) {
+    void tick(long nowNanos, boolean mayTimeOut) {
         StreamReceiver receiver = open();
         if (receiver != null) {
-            receiver.tick(nowNanos, mayCut);
+            receiver.tick(nowNanos, mayTimeOut);
         }
     }
 }

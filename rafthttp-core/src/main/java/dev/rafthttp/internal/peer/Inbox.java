@@ -57,7 +57,7 @@ public final class Inbox {
                 config.capacities().queueMessages(),
                 environment.scheduler()::nanoTime,
                 environment.executor(),
-                new Backlogged());
+                new BacklogHandler());
     }
 
     MemberId peer() {
@@ -110,21 +110,20 @@ public final class Inbox {
     }
 
     private CompletionStage<Void> callRaft(Envelope envelope) throws Exception {
-        return Objects.requireNonNull(
-                callback.process(envelope), "process returned null: expected ACCEPTED or a stage");
+        return Objects.requireNonNull(callback.process(envelope), "RaftCallback.process returned null");
     }
 
     private CompletionStage<Void> process(Lane lane, Envelope envelope) {
         MessageType type = envelope.message().getType();
-        CompletionStage<Void> taken;
+        CompletionStage<Void> accepted;
         try {
-            taken = callRaft(envelope);
+            accepted = callRaft(envelope);
         } catch (Exception | Error e) {
             return failed(lane, type, e);
         }
-        return Stages.isDone(taken)
+        return Stages.isDone(accepted)
                 ? RaftCallback.ACCEPTED
-                : taken.exceptionallyCompose(failure -> failed(lane, type, Failures.cause(failure)));
+                : accepted.exceptionallyCompose(failure -> failed(lane, type, Failures.cause(failure)));
     }
 
     /**
@@ -148,20 +147,20 @@ public final class Inbox {
     }
 
     /** Handles messages from the backlog. Failures never close the stream, because other groups share it. */
-    private final class Backlogged implements GroupDispatcher.Handler {
+    private final class BacklogHandler implements GroupDispatcher.Handler {
         @Override
         public CompletionStage<Void> process(Envelope envelope) {
             Lane lane = laneOf(envelope);
             MessageType type = envelope.message().getType();
-            CompletionStage<Void> taken;
+            CompletionStage<Void> accepted;
             try {
-                taken = Inbox.this.process(lane, envelope);
+                accepted = Inbox.this.process(lane, envelope);
             } catch (Error reported) {
-                taken = CompletableFuture.failedStage(reported);
+                accepted = CompletableFuture.failedStage(reported);
             }
-            return Stages.isDone(taken)
-                    ? taken
-                    : taken.exceptionallyCompose(reported -> {
+            return Stages.isDone(accepted)
+                    ? accepted
+                    : accepted.exceptionallyCompose(reported -> {
                         stats.processFailed(lane, type, Failures.cause(reported));
                         return RaftCallback.ACCEPTED;
                     });
@@ -195,10 +194,10 @@ public final class Inbox {
     public CompletionStage<Void> takePost(Message m) throws Exception {
         acceptPost(m);
         try {
-            CompletionStage<Void> taken = callRaft(new Envelope(peer, Envelope.NO_GROUP, m));
-            return Stages.isDone(taken)
+            CompletionStage<Void> accepted = callRaft(new Envelope(peer, Envelope.NO_GROUP, m));
+            return Stages.isDone(accepted)
                     ? RaftCallback.ACCEPTED
-                    : taken.whenComplete((done, failure) -> {
+                    : accepted.whenComplete((done, failure) -> {
                         if (failure != null) {
                             postFailed(m, Failures.cause(failure));
                         }

@@ -74,14 +74,14 @@ public final class OutboundStream {
     private final long idleAllowanceNanos;
 
     /** How long after a message a link heartbeat may wait to share a packet with the next one. Zero unless quiet. */
-    private final long rideNanos;
+    private final long piggybackNanos;
 
     private final long timeoutNanos;
     /** Null if the stream carries no groups. */
     private final @Nullable GroupEncoder groups;
 
     /** Unacknowledged group MsgSnap messages, in order. */
-    private final Queue<UnreadSnapshot> snapshots = new ArrayDeque<>();
+    private final Queue<UnackedSnapshot> snapshots = new ArrayDeque<>();
 
     /** The peer's message size limit. */
     private final int peerMaxBytes;
@@ -99,7 +99,7 @@ public final class OutboundStream {
     private volatile @Nullable Long postedNanos;
 
     /** @param number the message's one-based position in the stream */
-    private record UnreadSnapshot(Envelope envelope, long number) {}
+    private record UnackedSnapshot(Envelope envelope, long number) {}
 
     private enum State {
         NEW,
@@ -167,7 +167,7 @@ public final class OutboundStream {
         Duration ackIdle = config.timers().ackIdleInterval();
         this.idleAllowanceNanos =
                 Math.max(idleHeartbeatNanos - heartbeatNanos, extensions.idleNanos(type, ackIdle) - ackIdle.toNanos());
-        this.rideNanos = extensions.isQuiet() ? heartbeatNanos / 2 : 0;
+        this.piggybackNanos = extensions.isQuiet() ? heartbeatNanos / 2 : 0;
         this.counters = new StreamCounters(stats, type.lane(), acknowledged);
         this.sent = new BatchCounter(type.lane(), stats::sent);
         this.groups = extensions.hasGroups() ? new GroupEncoder(encoder, limits.groupSlots()) : null;
@@ -179,7 +179,7 @@ public final class OutboundStream {
         state = State.OPEN;
         lastProgressNanos = clock.nanoTime();
         lastHeartbeatNanos = lastProgressNanos;
-        batchStartNanos = lastProgressNanos - rideNanos;
+        batchStartNanos = lastProgressNanos - piggybackNanos;
     }
 
     private void post(Runnable event) {
@@ -203,7 +203,7 @@ public final class OutboundStream {
     /** Encodes the next batch of queued messages, and a link heartbeat if one is due. */
     void fill(MessageQueue queue) {
         try {
-            take(queue);
+            dequeue(queue);
             if (groups != null) {
                 groups.flush(batch);
             }
@@ -224,7 +224,7 @@ public final class OutboundStream {
         }
     }
 
-    private void take(MessageQueue queue) {
+    private void dequeue(MessageQueue queue) {
         dequeued = queue.poll(FrameBuffer.BATCH_BYTES, true, abort);
         if (dequeued == null) {
             return;
@@ -272,7 +272,7 @@ public final class OutboundStream {
             hasSentSinceHeartbeat = true;
         }
         if (message.getType() == MessageType.MsgSnap) {
-            snapshots.add(new UnreadSnapshot(envelope, counters.sent() + batchMessages));
+            snapshots.add(new UnackedSnapshot(envelope, counters.sent() + batchMessages));
         }
         long before = batch.size();
         try {
@@ -327,8 +327,8 @@ public final class OutboundStream {
     }
 
     /** Returns the number of messages in flight. */
-    long underWay() {
-        return counters.underWay();
+    long inFlight() {
+        return counters.inFlight();
     }
 
     // Acknowledgements and liveness.
@@ -349,7 +349,7 @@ public final class OutboundStream {
             listener.droppedByPeer(ack.droppedGroups());
         }
         if (newest.getAndSet(ack) == null) {
-            post(this::takeAcknowledgement);
+            post(this::processAcknowledgement);
         }
     }
 
@@ -361,15 +361,15 @@ public final class OutboundStream {
         postedNanos = nanos;
     }
 
-    private void takeAcknowledgement() {
+    private void processAcknowledgement() {
         lastProgressNanos = clock.nanoTime();
         long roundTrip;
         try {
             Acknowledgement ack = Objects.requireNonNull(newest.getAndSet(null));
             roundTrip = counters.acknowledged(ack, lastProgressNanos);
             reportAcknowledged(ack);
-        } catch (PeerUnreachableException impossible) {
-            listener.ended(impossible);
+        } catch (PeerUnreachableException invalid) {
+            listener.ended(invalid);
             return;
         }
         if (roundTrip > 0) {
@@ -398,23 +398,23 @@ public final class OutboundStream {
     }
 
     /** Closes a silent stream, or schedules a link heartbeat. Busy streams send them too, to measure the round trip. */
-    void tick(long now, boolean mayCut, boolean isPeerHeard) {
+    void tick(long now, boolean mayTimeOut, boolean isPeerSending) {
         // WIRE: etcd's dialect has no acknowledgements. The only sign of a dead reader is a write that does not
         // complete.
         long silence = acknowledged || hasPiece() ? now - lastProgressNanos : 0;
         // The kernel accepts bytes only when a third of its buffer is free, so a slow link looks stalled. A peer that
         // is still sending is alive.
-        boolean isSlowLink = !acknowledged && isPeerHeard && silence < STALLED_TIMEOUTS * timeoutNanos;
-        if (mayCut && !isSlowLink && silence >= stats.detector().closeNanos(timeoutNanos)) {
-            String sign = acknowledged ? "no acknowledgement" : "a write has been under way";
-            listener.ended(new PeerUnreachableException(sign + " for " + silence / 1_000_000 + " ms"));
+        boolean isSlowLink = !acknowledged && isPeerSending && silence < STALLED_TIMEOUTS * timeoutNanos;
+        if (mayTimeOut && !isSlowLink && silence >= stats.detector().closeNanos(timeoutNanos)) {
+            String reason = acknowledged ? "no acknowledgement" : "write stalled";
+            listener.ended(new PeerUnreachableException(reason + " for " + silence / 1_000_000 + " ms"));
         } else if (heartbeatDue) {
             listener.changed();
         } else if (now - lastHeartbeatNanos >= (hasSentSinceHeartbeat ? heartbeatNanos : idleHeartbeatNanos)) {
             lastHeartbeatNanos = now;
             heartbeatDue = true;
             // On a busy stream, piggyback on the next message, but wait no longer than one tick.
-            if (!hasSentSinceHeartbeat || rideNanos == 0 || now - batchStartNanos >= rideNanos) {
+            if (!hasSentSinceHeartbeat || piggybackNanos == 0 || now - batchStartNanos >= piggybackNanos) {
                 listener.changed();
             }
         }
@@ -470,8 +470,8 @@ public final class OutboundStream {
         if (!isFinished) {
             closeSink(cause);
         }
-        snapshots.forEach(unread ->
-                stats.snapshotFailed(unread.envelope.group(), unread.envelope.message(), Failures.brief(cause)));
+        snapshots.forEach(unacked ->
+                stats.snapshotFailed(unacked.envelope.group(), unacked.envelope.message(), Failures.brief(cause)));
         stats.inDoubt(type.lane(), counters.inDoubt());
         if (!isFinished) {
             stats.detached(type, cause);

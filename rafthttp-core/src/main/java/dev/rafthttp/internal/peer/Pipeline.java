@@ -113,7 +113,7 @@ final class Pipeline {
         } catch (RuntimeException | Error e) {
             // The copy of a large message may not fit in the heap. Only this post is affected.
             post.failed(e);
-            LOG.error("a post to {} could not be started", post.url, e);
+            LOG.error("cannot start post to {}", post.url, e);
         }
     }
 
@@ -126,7 +126,7 @@ final class Pipeline {
         private final URI url;
         private final CompletableFuture<Throwable> aborted;
         private boolean begun;
-        private boolean over;
+        private boolean ended;
 
         Post(MessageQueue.Batch batch, URI url, CompletableFuture<Throwable> aborted) {
             Envelope envelope = batch.takeMessages().get(0).envelope();
@@ -145,7 +145,7 @@ final class Pipeline {
         @Override
         public void begun() {
             mailbox.execute(() -> {
-                if (!over) {
+                if (!ended) {
                     begun = true;
                     stats.sent(Lane.PIPELINE, message.getType(), 1, message.getSerializedSize());
                 }
@@ -180,8 +180,8 @@ final class Pipeline {
 
         private void end(Runnable outcome) {
             mailbox.execute(() -> {
-                if (!over) {
-                    over = true;
+                if (!ended) {
+                    ended = true;
                     batch.release();
                     bulkInFlight -= isBulk ? 1 : 0;
                     flusher.signal();
@@ -197,6 +197,6 @@ final class Pipeline {
 
     @Override
     public String toString() {
-        return "pipeline, " + inFlight + " posts under way, " + queue.messages() + " messages waiting";
+        return "pipeline, " + inFlight + " posts in flight, " + queue.messages() + " messages waiting";
     }
 }

@@ -23,7 +23,7 @@ public final class SnapshotReceipt {
     }
 
     /** Records that the data is stored and Raft has accepted the message. */
-    public void taken(long bytes) {
+    public void succeeded(long bytes) {
         stats.snapshotEnded(meter, true, bytes, clock.nanoTime() - startNanos);
     }
 

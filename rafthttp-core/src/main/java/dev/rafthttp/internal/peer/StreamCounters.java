@@ -68,14 +68,14 @@ final class StreamCounters {
 
         long total = ack.delivered();
         if (total < delivered || total > sent) {
-            throw new PeerUnreachableException("impossible acknowledgement of " + Long.toUnsignedString(total)
-                    + " messages: " + sent + " were sent, and " + delivered + " acknowledged before");
+            throw new PeerUnreachableException("invalid acknowledgement of " + Long.toUnsignedString(total)
+                    + " messages: " + sent + " sent, " + delivered + " already acknowledged");
         }
         if (ack.refused() < refused
                 || ack.refused() > sent - total
                 || ack.linkHeartbeats() < heartbeatsAcked
                 || ack.linkHeartbeats() > heartbeatsSent) {
-            throw new PeerUnreachableException("impossible acknowledgement " + ack + ": " + sent + " messages and "
+            throw new PeerUnreachableException("invalid acknowledgement " + ack + ": " + sent + " messages and "
                     + heartbeatsSent + " link heartbeats were sent");
         }
         stats.delivered(lane, total - delivered);
@@ -97,7 +97,7 @@ final class StreamCounters {
      * Returns the number of messages in flight. If the peer does not report rejections, a rejected message is counted
      * until the stream has been idle between two link heartbeats.
      */
-    long underWay() {
+    long inFlight() {
         return sent - (acknowledged ? Math.max(delivered + refused, sentAtSilence) : written);
     }
 }

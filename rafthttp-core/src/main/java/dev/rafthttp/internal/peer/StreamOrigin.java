@@ -22,7 +22,7 @@ public record StreamOrigin(String host, int port, String urls, String instance) 
             return HexFormat.of()
                     .formatHex(MessageDigest.getInstance("SHA-256").digest(instance.getBytes(StandardCharsets.UTF_8)));
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JVM has SHA-256", e);
+            throw new IllegalStateException("SHA-256 is not available", e);
         }
     }
 

@@ -341,7 +341,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     public void end() {
         if (!decoder.isAtFrameBoundary()) {
             stats.corrupt(type());
-            throw new CorruptFrameException(decoder.offset(), "the stream ends within a frame");
+            throw new CorruptFrameException(decoder.offset(), "stream ended in the middle of a frame");
         }
     }
 

@@ -76,8 +76,8 @@ final class StreamWriter {
     // Written in the mailbox, and read by senders and for the status.
     private volatile Phase phase;
     private volatile long lastWriteNanos;
-    private volatile long underWay;
-    private volatile long heardNanos;
+    private volatile long inFlight;
+    private volatile long lastAckNanos;
     private volatile long idleAllowanceNanos;
 
     private Phase unattached;
@@ -87,10 +87,10 @@ final class StreamWriter {
     private @Nullable Throwable closeCause;
 
     private long endedNanos;
-    private int writesInARow;
+    private int consecutiveWrites;
 
-    /** @param dialled whether this member, rather than the peer, dials the lane's streams */
-    StreamWriter(StreamType type, boolean dialled, PeerEnvironment environment, Mailbox mailbox, PeerStats stats) {
+    /** @param dials whether this member, rather than the peer, dials the lane's streams */
+    StreamWriter(StreamType type, boolean dials, PeerEnvironment environment, Mailbox mailbox, PeerStats stats) {
         this.type = type;
         this.lane = type.lane();
         this.config = environment.config();
@@ -105,7 +105,7 @@ final class StreamWriter {
         this.mailbox = mailbox;
         this.flusher = new Flusher(mailbox, this::step);
         this.age = new QueueAge(queue);
-        this.unattached = dialled ? Phase.CONNECTING : Phase.DETACHED;
+        this.unattached = dials ? Phase.CONNECTING : Phase.DETACHED;
         this.phase = unattached;
         this.lastWriteNanos = clock.nanoTime() - WriteScheduler.BUSY_WITHIN_NANOS;
     }
@@ -148,7 +148,7 @@ final class StreamWriter {
             if (!isFlushDeferred.get() && !isFlushDeferred.getAndSet(true)) {
                 EventLoopThread.defer(deferredFlush);
             }
-        } else if (!isAttached() || isForSender(clock.nanoTime())) {
+        } else if (!isAttached() || shouldWriteInline(clock.nanoTime())) {
             flusher.signal();
         } else {
             flusher.signalLater();
@@ -160,7 +160,7 @@ final class StreamWriter {
         flusher.signal();
     }
 
-    private boolean isForSender(long now) {
+    private boolean shouldWriteInline(long now) {
         return now - lastWriteNanos >= WriteScheduler.BUSY_WITHIN_NANOS && writes.letSenderWrite(now);
     }
 
@@ -181,7 +181,7 @@ final class StreamWriter {
                 }
             }
         }
-        writesInARow = 0;
+        consecutiveWrites = 0;
         if (phase == Phase.DETACHED) {
             dropQueued();
         }
@@ -204,11 +204,11 @@ final class StreamWriter {
                 return false;
             }
             // Counted before they leave the queue, so that the status never misses them.
-            underWay = stream.underWay() + queue.messages();
+            inFlight = stream.inFlight() + queue.messages();
             try {
                 stream.fill(queue);
             } finally {
-                underWay = stream.underWay();
+                inFlight = stream.inFlight();
             }
             if (!stream.hasPiece()) {
                 if (queue.messages() > 0) {
@@ -218,7 +218,7 @@ final class StreamWriter {
                 return false;
             }
         }
-        if (++writesInARow % WRITES_PER_TURN == 0) {
+        if (++consecutiveWrites % WRITES_PER_TURN == 0) {
             mailbox.endTurn();
         }
         stream.writePiece();
@@ -256,13 +256,13 @@ final class StreamWriter {
         }
         if (current != null) {
             // CONNECTING keeps messages from falling back to another lane between the two streams.
-            end(current, new PeerUnreachableException("replaced by a newer stream of the same kind"), Phase.CONNECTING);
+            end(current, new PeerUnreachableException("replaced by a newer stream"), Phase.CONNECTING);
         }
         current = stream;
-        heardNanos = clock.nanoTime();
+        lastAckNanos = clock.nanoTime();
         idleAllowanceNanos = stream.idleAllowanceNanos();
         phase = Phase.ATTACHED;
-        writesInARow = 0;
+        consecutiveWrites = 0;
         stream.opened();
         stats.attached(type);
         flusher.resume();
@@ -276,20 +276,20 @@ final class StreamWriter {
             lastWriteNanos = nowNanos;
             writes.wrote(nowNanos);
             queue.recordProgress();
-            underWay = Objects.requireNonNull(current).underWay();
+            inFlight = Objects.requireNonNull(current).inFlight();
             flusher.resume();
         }
 
         @Override
         public void changed() {
-            heardNanos = Objects.requireNonNull(current).lastProgressNanos();
-            underWay = Objects.requireNonNull(current).underWay();
+            lastAckNanos = Objects.requireNonNull(current).lastProgressNanos();
+            inFlight = Objects.requireNonNull(current).inFlight();
             flusher.signal();
         }
 
         @Override
         public void ended(Throwable cause) {
-            lose(cause);
+            onStreamEnded(cause);
         }
 
         @Override
@@ -299,7 +299,7 @@ final class StreamWriter {
         }
     }
 
-    private void lose(Throwable cause) {
+    private void onStreamEnded(Throwable cause) {
         if (current != null) {
             boolean isRenewal = cause instanceof Reopening;
             end(current, cause, isRenewal ? Phase.CONNECTING : unattached);
@@ -316,7 +316,7 @@ final class StreamWriter {
         phase = closeCause == null ? next : Phase.DETACHED;
         endedNanos = clock.nanoTime();
         stream.end(cause);
-        underWay = 0;
+        inFlight = 0;
     }
 
     /** Switches to streams that this member dials. Messages then wait for the outcome of each dial. */
@@ -352,14 +352,14 @@ final class StreamWriter {
 
     /** Closes the attached stream, if any. */
     void detach(Throwable cause) {
-        mailbox.execute(() -> lose(cause));
+        mailbox.execute(() -> onStreamEnded(cause));
     }
 
     /** Closes the lane and its stream, and drops all queued and later messages. */
     void close(Throwable cause) {
         mailbox.execute(() -> {
             closeCause = cause;
-            lose(cause);
+            onStreamEnded(cause);
             detachIfUnattached();
             queue.close(null);
         });
@@ -369,15 +369,15 @@ final class StreamWriter {
      * Writes a link heartbeat if one is due, closes a silent stream, and samples the queueing delay.
      *
      * @param nowNanos the time of this call. Earlier acknowledgements are processed first, however busy the mailbox is
-     * @param mayCut false if this process has just been suspended, so that silence proves nothing
-     * @param isPeerHeard whether the peer's inbound streams are delivering data
+     * @param mayTimeOut false if this process has just been suspended, so that silence proves nothing
+     * @param isPeerSending whether the peer's inbound streams are delivering data
      */
-    void tick(long nowNanos, boolean mayCut, boolean isPeerHeard) {
+    void tick(long nowNanos, boolean mayTimeOut, boolean isPeerSending) {
         mailbox.execute(() -> {
             if (current != null) {
                 stats.waited(type, age.at(nowNanos));
-                current.tick(nowNanos, mayCut, isPeerHeard);
-            } else if (mayCut
+                current.tick(nowNanos, mayTimeOut, isPeerSending);
+            } else if (mayTimeOut
                     && unattached == Phase.DETACHED
                     && nowNanos - endedNanos >= config.timers().dialTimeout().toNanos()) {
                 detachIfUnattached();
@@ -387,16 +387,16 @@ final class StreamWriter {
 
     /** Returns the time since the last acknowledgement, or {@link Long#MAX_VALUE} if no stream is attached. */
     long silenceNanos(long nowNanos) {
-        return isAttached() ? nowNanos - heardNanos : Long.MAX_VALUE;
+        return isAttached() ? nowNanos - lastAckNanos : Long.MAX_VALUE;
     }
 
     /** Like {@link #silenceNanos}, minus the allowance for an idle stream. */
     long unusualSilenceNanos(long nowNanos) {
-        return isAttached() ? nowNanos - heardNanos - idleAllowanceNanos : Long.MAX_VALUE;
+        return isAttached() ? nowNanos - lastAckNanos - idleAllowanceNanos : Long.MAX_VALUE;
     }
 
     LaneStatus status() {
-        return stats.status(lane, isAttached(), queue.messages(), queue.bytes(), underWay);
+        return stats.status(lane, isAttached(), queue.messages(), queue.bytes(), inFlight);
     }
 
     @Override

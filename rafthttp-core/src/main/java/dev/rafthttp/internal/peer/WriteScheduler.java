@@ -32,8 +32,8 @@ public final class WriteScheduler {
     // Guarded by this.
     private final Queue<Runnable> urgent = new ArrayDeque<>();
     private final Queue<Runnable> bulk = new ArrayDeque<>();
-    private int urgentInARow;
-    private int sendersWrites;
+    private int consecutiveUrgent;
+    private int senderWrites;
     private long lastWriteNanos;
 
     /** @param maxThreads 1 or more */
@@ -52,11 +52,11 @@ public final class WriteScheduler {
      * writes indicates CPU starvation rather than low load.
      */
     synchronized boolean letSenderWrite(long nowNanos) {
-        int before = nowNanos - lastWriteNanos < BUSY_WITHIN_NANOS ? sendersWrites : 0;
+        int before = nowNanos - lastWriteNanos < BUSY_WITHIN_NANOS ? senderWrites : 0;
         if (before >= SENDERS_WRITES || urgent.size() + bulk.size() > SENDERS_WRITES) {
             return false;
         }
-        sendersWrites = before + 1;
+        senderWrites = before + 1;
         lastWriteNanos = nowNanos;
         return true;
     }
@@ -84,8 +84,8 @@ public final class WriteScheduler {
     }
 
     private synchronized Runnable next() {
-        boolean isUrgent = bulk.isEmpty() || (!urgent.isEmpty() && urgentInARow < URGENT_IN_A_ROW);
-        urgentInARow = isUrgent && !bulk.isEmpty() ? urgentInARow + 1 : 0;
+        boolean isUrgent = bulk.isEmpty() || (!urgent.isEmpty() && consecutiveUrgent < URGENT_IN_A_ROW);
+        consecutiveUrgent = isUrgent && !bulk.isEmpty() ? consecutiveUrgent + 1 : 0;
         return (isUrgent ? urgent : bulk).remove();
     }
 }

@@ -148,9 +148,9 @@ public enum Refusal {
             return header.apply(Protocol.CLUSTER_ID) == null ? Meaning.UNREACHABLE : claimed;
         }
         // WIRE: a member includes its version in every stream response, but never in a post response.
-        boolean isProved = isFromMember(ours, header)
+        boolean isTrusted = isFromMember(ours, header)
                 && (claimed != Meaning.REMOVED || asked == Asked.POST || header.apply(Protocol.SERVER_VERSION) != null);
-        return isProved ? claimed : Meaning.UNREACHABLE;
+        return isTrusted ? claimed : Meaning.UNREACHABLE;
     }
 
     /**
@@ -174,14 +174,14 @@ public enum Refusal {
 
     private static Meaning claimed(Asked asked, int status, String words) {
         for (Refusal refusal : values()) {
-            if (refusal.status == status && refusal.isSaidBy(asked, words)) {
+            if (refusal.status == status && refusal.matches(asked, words)) {
                 return refusal.meaning;
             }
         }
         return Meaning.UNREACHABLE;
     }
 
-    private boolean isSaidBy(Asked asked, String body) {
+    private boolean matches(Asked asked, String body) {
         return switch (this) {
             // The status alone is sufficient.
             case REMOVED_MEMBER -> asked == Asked.STREAM;
@@ -192,8 +192,8 @@ public enum Refusal {
     }
 
     /** Returns the rejection for a posted message that failed validation. */
-    public static Refusal of(DropReason broken) {
-        return switch (broken) {
+    public static Refusal of(DropReason reason) {
+        return switch (reason) {
             case TO_MISMATCH -> TO_FIELD_MISMATCH;
             case FROM_MISMATCH, FROM_REMOVED -> INVALID_FROM;
             case UNKNOWN_PEER -> SENDER_NOT_FOUND;

@@ -59,7 +59,7 @@ final class InboundUpload {
         LOADING,
         OPEN,
         COMPLETING,
-        OVER
+        ENDED
     }
 
     private final PeerEnvironment environment;
@@ -76,7 +76,7 @@ final class InboundUpload {
     private final SnapshotReceipt receipt;
 
     /** Out-of-order parts by offset. Their responses are deferred until they are appended. */
-    private final NavigableMap<Long, Early> early = new TreeMap<>();
+    private final NavigableMap<Long, EarlyPart> early = new TreeMap<>();
 
     private Phase phase = Phase.LOADING;
     private String id = "";
@@ -92,14 +92,14 @@ final class InboundUpload {
     private long lastRequestNanos;
 
     /** The request that is waiting for the current phase to end. */
-    private @Nullable Held held;
+    private @Nullable HeldRequest held;
 
     /** The response to every request after the upload has ended. */
     private UploadResponse result = Status.PENDING;
 
-    private record Early(Part part, Consumer<UploadResponse> responder) {}
+    private record EarlyPart(Part part, Consumer<UploadResponse> responder) {}
 
-    private record Held(Runnable repeat, Consumer<UploadResponse> responder) {}
+    private record HeldRequest(Runnable repeat, Consumer<UploadResponse> responder) {}
 
     /** Opens the partial file and starts hashing its existing content. */
     InboundUpload(
@@ -147,7 +147,7 @@ final class InboundUpload {
 
     /** Returns whether the upload still owns its file. */
     boolean isActive() {
-        return phase != Phase.OVER;
+        return phase != Phase.ENDED;
     }
 
     boolean uses(Path other) {
@@ -168,16 +168,16 @@ final class InboundUpload {
     void handle(UploadRequest request, Consumer<UploadResponse> responder, Runnable repeat) {
         lastRequestNanos = environment.scheduler().nanoTime();
         try {
-            if (phase == Phase.OVER) {
+            if (phase == Phase.ENDED) {
                 responder.accept(request instanceof Part && result == Status.DONE ? lost() : result);
             } else if (request instanceof Part part) {
-                take(part, responder);
+                onPart(part, responder);
             } else if (phase != Phase.OPEN) {
-                hold(new Held(repeat, responder));
+                hold(new HeldRequest(repeat, responder));
             } else if (request instanceof Offer offer) {
                 responder.accept(accept(offer));
             } else if (request instanceof Complete complete) {
-                complete(complete, new Held(repeat, responder));
+                complete(complete, new HeldRequest(repeat, responder));
             } else {
                 end(lost(), true);
                 responder.accept(Status.DONE);
@@ -189,13 +189,13 @@ final class InboundUpload {
     }
 
     private static Refused lost() {
-        return new Refused(Refusal.UNKNOWN_UPLOAD, "it has ended, or has been offered again");
+        return new Refused(Refusal.UNKNOWN_UPLOAD, "upload has ended or was superseded by a new offer");
     }
 
     private Accepted accept(Offer offer) throws IOException {
-        refuseEarly(lost());
+        rejectEarlyParts(lost());
         if (!id.isEmpty()) {
-            receipt.meter().retried(RetryReason.CONNECTION, "offered again at byte " + file.length());
+            receipt.meter().retried(RetryReason.CONNECTION, "resumed at byte " + file.length());
         }
         announced = offer.length();
         inline = offer.inline();
@@ -219,31 +219,31 @@ final class InboundUpload {
 
     // Parts.
 
-    private void take(Part part, Consumer<UploadResponse> responder) {
+    private void onPart(Part part, Consumer<UploadResponse> responder) {
         long end = part.offset() + part.bytes();
-        String range = "bytes " + part.offset() + " to " + end + " of the snapshot of term "
-                + Long.toUnsignedString(term) + " and index " + Long.toUnsignedString(index);
+        String range = "bytes " + part.offset() + " to " + end + " of the snapshot at term "
+                + Long.toUnsignedString(term) + ", index " + Long.toUnsignedString(index);
         if (!part.isIntact()) {
             sender.stats().checksumMismatch(Lane.PIPELINE);
-            receipt.meter().retried(RetryReason.DAMAGED, range + " do not match their checksum");
+            receipt.meter().retried(RetryReason.DAMAGED, "checksum mismatch in " + range);
             responder.accept(new Refused(Refusal.CHECKSUM_MISMATCH, range));
         } else if (announced >= 0 && end > announced && !part.isCompressed()) {
-            responder.accept(new Refused(Refusal.INVALID_UPLOAD, range + " came, but it has " + announced));
+            responder.accept(new Refused(Refusal.INVALID_UPLOAD, range + " exceed its length of " + announced));
         } else if (phase != Phase.OPEN
                 || part.offset() < file.length()
                 || early.containsKey(part.offset())
                 || (part.offset() > file.length() && early.size() >= UploadRequest.MAX_PARTS)) {
-            responder.accept(
-                    new Refused(Refusal.OFFSET_MISMATCH, range + " came, but " + file.length() + " are stored"));
+            responder.accept(new Refused(
+                    Refusal.OFFSET_MISMATCH, "received " + range + ", but the upload is at offset " + file.length()));
         } else {
-            early.put(part.offset(), new Early(part, responder));
+            early.put(part.offset(), new EarlyPart(part, responder));
             appendDue();
         }
     }
 
     private void appendDue() {
         try {
-            for (Early next = early.get(file.length()); next != null; next = early.get(file.length())) {
+            for (EarlyPart next = early.get(file.length()); next != null; next = early.get(file.length())) {
                 append(next.part);
                 early.remove(next.part.offset());
                 next.responder.accept(Status.DONE);
@@ -260,7 +260,8 @@ final class InboundUpload {
         int bytes = content.stream().mapToInt(ByteBuffer::remaining).sum();
         if (announced >= 0 && file.length() + bytes > announced) {
             throw new SnapshotRejectedException(
-                    Refusal.INVALID_UPLOAD, "the part at byte " + part.offset() + " ends after byte " + announced);
+                    Refusal.INVALID_UPLOAD,
+                    "part at offset " + part.offset() + " exceeds the upload length of " + announced);
         }
         if (bytes > allowance) {
             allowance = directory.reserve(bytes);
@@ -287,19 +288,19 @@ final class InboundUpload {
 
     // Completion.
 
-    private void complete(Complete request, Held waiting) throws IOException {
+    private void complete(Complete request, HeldRequest waiting) throws IOException {
         if (request.length() != file.length()) {
             waiting.responder.accept(new Refused(
                     Refusal.OFFSET_MISMATCH,
-                    "it is to end at byte " + request.length() + ", but " + file.length() + " are stored"));
+                    "final length is " + request.length() + " bytes, but " + file.length() + " are stored"));
             return;
         }
         if (!request.sha256().equals(file.digest())) {
-            String why = "the " + file.length() + " bytes do not match their SHA-256, and are deleted";
-            receipt.meter().retried(RetryReason.DAMAGED, why);
-            throw new SnapshotRejectedException(Refusal.DIGEST_MISMATCH, why);
+            String reason = "SHA-256 verification failed; discarded " + file.length() + " bytes";
+            receipt.meter().retried(RetryReason.DAMAGED, reason);
+            throw new SnapshotRejectedException(Refusal.DIGEST_MISMATCH, reason);
         }
-        refuseEarly(lost());
+        rejectEarlyParts(lost());
         enter(Phase.COMPLETING);
         receipt.meter().setTotal(file.length());
         receipt.meter().enter(State.COMPLETING);
@@ -336,15 +337,15 @@ final class InboundUpload {
     }
 
     /** Splits the content into the message and a durable file with the snapshot data. */
-    private Message extract(Quota.Charge charge, Path taken) throws IOException {
+    private Message extract(Quota.Charge charge, Path target) throws IOException {
         long end = file.length() - Long.BYTES;
         long bytes = end < 0 ? -1 : file.readBefore(file.length(), Long.BYTES).getLong();
         int limit = environment.config().maxMessageBytes();
         if (bytes < 0 || bytes > Math.min(limit, end)) {
             throw new SnapshotRejectedException(
                     Refusal.SNAPSHOT_NO_MESSAGE,
-                    "a message of " + Long.toUnsignedString(bytes) + " bytes in an upload of " + file.length()
-                            + ", with a limit of " + limit);
+                    "invalid message length " + Long.toUnsignedString(bytes) + " in an upload of " + file.length()
+                            + " bytes (limit " + limit + ")");
         }
         charge.reserve(bytes);
         Message message = parse(UnsafeByteOperations.unsafeWrap(file.readBefore(end, (int) bytes)), charge);
@@ -356,7 +357,7 @@ final class InboundUpload {
                         Refusal.UNKNOWN_UPLOAD, "peer " + sender.id() + " has been removed or closed");
             }
             // Renaming prevents any resume from this file, because Raft may now receive it.
-            SafeFiles.rename(path, taken);
+            SafeFiles.rename(path, target);
             file.truncate(end - bytes);
             file.sync();
             file.close();
@@ -373,15 +374,15 @@ final class InboundUpload {
         } catch (IOException | FrameTooLargeException e) {
             throw new SnapshotRejectedException(Refusal.SNAPSHOT_NO_MESSAGE, String.valueOf(e.getMessage()));
         }
-        Optional<DropReason> broken = sender.inbox().checkSnapshot(group, message);
-        if (broken.isPresent()) {
+        Optional<DropReason> violation = sender.inbox().checkSnapshot(group, message);
+        if (violation.isPresent()) {
             throw new SnapshotRejectedException(
-                    Refusal.of(broken.get()), broken.get().label());
+                    Refusal.of(violation.get()), violation.get().label());
         }
         SnapshotMetadata metadata = message.getSnapshot().getMetadata();
         if (metadata.getTerm() != term || metadata.getIndex() != index) {
             throw new SnapshotRejectedException(
-                    Refusal.INVALID_UPLOAD, "its message is of another term or index than its offer");
+                    Refusal.INVALID_UPLOAD, "snapshot term or index does not match the offer");
         }
         return message;
     }
@@ -396,7 +397,7 @@ final class InboundUpload {
     /** Fails the upload if the Raft node that it was sent to has detached. Its file stays, so a new attempt can resume. */
     void abortIfNodeDetached() {
         if (phase != Phase.COMPLETING && sender.inbox().epoch() != epoch) {
-            end(refusalFor(nodeDetached()), false);
+            end(rejectionFor(nodeDetached()), false);
         }
     }
 
@@ -405,7 +406,7 @@ final class InboundUpload {
     }
 
     private void fail(Throwable cause) {
-        Refused refused = refusalFor(cause);
+        Refused refused = rejectionFor(cause);
         // Keep the file if a retry with the same bytes can succeed.
         end(
                 refused,
@@ -416,7 +417,7 @@ final class InboundUpload {
         fail(cause instanceof IOException io ? SnapshotRejectedException.notSaved(io) : cause);
     }
 
-    private static Refused refusalFor(Throwable cause) {
+    private static Refused rejectionFor(Throwable cause) {
         FatalErrors.report(cause);
         Refusal refusal =
                 cause instanceof MemoryLimitException ? Refusal.SNAPSHOT_OUT_OF_MEMORY : Refusal.ofSnapshot(cause);
@@ -426,7 +427,7 @@ final class InboundUpload {
     }
 
     private void end(UploadResponse outcome, boolean deletes) {
-        if (phase == Phase.OVER) {
+        if (phase == Phase.ENDED) {
             return;
         }
         result = outcome;
@@ -441,29 +442,29 @@ final class InboundUpload {
                 directory.deleteUpTo(group, index);
             }
         } catch (IOException | RuntimeException e) {
-            LOG.warn("the files of uploads cannot be cleaned up: {}", Failures.brief(e));
+            LOG.warn("cannot clean up snapshot upload files: {}", Failures.brief(e));
         }
         if (outcome == Status.DONE) {
-            receipt.taken(received);
+            receipt.succeeded(received);
         } else {
             receipt.failed(received);
         }
-        refuseEarly(outcome);
+        rejectEarlyParts(outcome);
         if (phase == Phase.LOADING) {
             respondToHeld(outcome);
         }
-        enter(Phase.OVER);
+        enter(Phase.ENDED);
     }
 
     // Deferred requests.
 
-    private void refuseEarly(UploadResponse refusal) {
-        List<Early> waiting = List.copyOf(early.values());
+    private void rejectEarlyParts(UploadResponse refusal) {
+        List<EarlyPart> waiting = List.copyOf(early.values());
         early.clear();
         waiting.forEach(each -> each.responder.accept(refusal));
     }
 
-    private void hold(Held request) {
+    private void hold(HeldRequest request) {
         respondToHeld(Status.PENDING);
         held = request;
         environment
@@ -478,7 +479,7 @@ final class InboundUpload {
     }
 
     private void respondToHeld(UploadResponse response) {
-        Held waiting = held;
+        HeldRequest waiting = held;
         held = null;
         if (waiting != null) {
             waiting.responder.accept(response);
@@ -487,7 +488,7 @@ final class InboundUpload {
 
     private void enter(Phase next) {
         phase = next;
-        Held waiting = held;
+        HeldRequest waiting = held;
         held = null;
         if (waiting != null) {
             owner.execute(waiting.repeat);

@@ -55,7 +55,7 @@ final class PartCompressor implements AutoCloseable {
                 compressor.compress(pieces.get(i).duplicate(), output, i == pieces.size() - 1);
             }
         } catch (IOException e) {
-            throw new UncheckedIOException(e);
+            throw new UncheckedIOException("cannot compress snapshot part", e);
         }
         return output.flip();
     }
@@ -75,18 +75,18 @@ final class PartCompressor implements AutoCloseable {
         // The extra byte detects output that exceeds the limit.
         ByteBuffer output = ByteBuffer.allocate(limit + 1);
         try (Compression.Decompressor decompressor = compression
-                .orElseThrow(() -> new IOException("this member has no compression"))
+                .orElseThrow(() -> new IOException("compression is disabled"))
                 .newDecompressor()) {
             for (ByteBuffer piece : part.body()) {
                 decompressor.decompress(piece.duplicate(), output);
             }
             if (!output.hasRemaining()) {
-                throw new IOException("it has more than the limit of " + limit + " bytes");
+                throw new IOException("output exceeds the limit of " + limit + " bytes");
             }
         } catch (IOException e) {
             throw new SnapshotRejectedException(
                     Refusal.INVALID_UPLOAD,
-                    "the part at byte " + part.offset() + " cannot be decompressed: " + e.getMessage());
+                    "cannot decompress part at offset " + part.offset() + ": " + e.getMessage());
         }
         return List.of(output.flip());
     }

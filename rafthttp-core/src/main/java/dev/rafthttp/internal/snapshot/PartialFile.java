@@ -68,7 +68,7 @@ final class PartialFile implements Closeable {
             while (piece.hasRemaining()) {
                 int read = channel.read(piece, position);
                 if (read < 0) {
-                    throw new EOFException("the file of the upload ends at byte " + position + ", not " + length);
+                    throw new EOFException("upload file truncated at byte " + position + " of " + length);
                 }
                 position += read;
             }
@@ -83,7 +83,7 @@ final class PartialFile implements Closeable {
     /** Flushes the file to disk. After one failure, all later calls fail too. Thread-safe. */
     synchronized void sync() throws IOException {
         if (syncFailure != null) {
-            throw new IOException("an earlier sync has failed: " + syncFailure.getMessage(), syncFailure);
+            throw new IOException("earlier fsync failed: " + syncFailure.getMessage(), syncFailure);
         }
         try {
             channel.force(true);

@@ -14,7 +14,7 @@ final class Sha256 {
         try {
             return MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JVM has SHA-256", e);
+            throw new IllegalStateException("SHA-256 is not available", e);
         }
     }
 
@@ -25,7 +25,7 @@ final class Sha256 {
             further.forEach(piece -> copy.update(piece.duplicate()));
             return ByteString.copyFrom(copy.digest());
         } catch (CloneNotSupportedException e) {
-            throw new IllegalStateException("the SHA-256 of " + soFar.getProvider() + " cannot be copied", e);
+            throw new IllegalStateException("cannot clone SHA-256 digest of provider " + soFar.getProvider(), e);
         }
     }
 }

@@ -9,8 +9,8 @@ public final class SnapshotRejectedException extends IOException {
 
     private final Refusal refusal;
 
-    public SnapshotRejectedException(Refusal refusal, String why) {
-        super(why);
+    public SnapshotRejectedException(Refusal refusal, String reason) {
+        super(reason);
         this.refusal = refusal;
     }
 

@@ -57,8 +57,8 @@ public final class SnapshotScheduler {
     /** Returns {@code rate} if it is a valid limit, and otherwise throws {@link IllegalArgumentException}. */
     public static long checkRate(long rate) {
         if (rate != 0 && rate < RaftTransport.MIN_SNAPSHOT_RATE) {
-            throw new IllegalArgumentException("snapshot rate is " + rate + " bytes per second: expected at least "
-                    + RaftTransport.MIN_SNAPSHOT_RATE + ", or 0 for no limit");
+            throw new IllegalArgumentException("snapshot rate must be 0 (unlimited) or at least "
+                    + RaftTransport.MIN_SNAPSHOT_RATE + " bytes per second, but is " + rate);
         }
         return rate;
     }
@@ -109,7 +109,7 @@ public final class SnapshotScheduler {
             synchronized (SnapshotScheduler.this) {
                 waiting.add(ticket);
             }
-            takeNext().ifPresent(Ticket::start);
+            assignNextSlot().ifPresent(Ticket::start);
         }
 
         /** Removes a finished or canceled snapshot, and starts the next. */
@@ -120,10 +120,10 @@ public final class SnapshotScheduler {
                     running--;
                 }
             }
-            takeNext().ifPresent(Ticket::start);
+            assignNextSlot().ifPresent(Ticket::start);
         }
 
-        private Optional<Ticket> takeNext() {
+        private Optional<Ticket> assignNextSlot() {
             synchronized (SnapshotScheduler.this) {
                 if (slots.size() >= slotsPerPeer()) {
                     return Optional.empty();

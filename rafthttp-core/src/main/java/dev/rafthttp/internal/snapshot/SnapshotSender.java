@@ -38,7 +38,7 @@ public final class SnapshotSender {
     private final SnapshotScheduler.Share share;
     private final SnapshotClient client;
     private final LogLimiter fallbackLog;
-    private final Set<Job> underWay = new CopyOnWriteArraySet<>();
+    private final Set<Job> inFlight = new CopyOnWriteArraySet<>();
 
     /**
      * The group of each snapshot that is in flight or being admitted. Guarded by itself. A snapshot is added before its
@@ -74,7 +74,7 @@ public final class SnapshotSender {
             unreserve(group);
             throw e;
         }
-        underWay.add(job);
+        inFlight.add(job);
         share.enqueue(job);
         if (peer.isClosed()) {
             close();
@@ -97,13 +97,13 @@ public final class SnapshotSender {
     /** Fails the snapshots in flight. Call after closing the peer, so that no new ones start. */
     public void close() {
 
-        underWay.forEach(job -> job.end(
+        inFlight.forEach(job -> job.end(
                 new PeerUnreachableException("peer " + peer.id() + " was removed, or the transport was closed")));
     }
 
     /** Moves or fails the transfers whose URL no longer belongs to the peer. */
     public void leaveUnlisted() {
-        underWay.forEach(Job::leaveUnlisted);
+        inFlight.forEach(Job::leaveUnlisted);
     }
 
     /** Tracks one snapshot from queueing to completion. */
@@ -141,8 +141,8 @@ public final class SnapshotSender {
             } else if (group() == Envelope.NO_GROUP) {
                 post();
             } else {
-                fail(new PeerUnreachableException("peer " + peer.id() + " has etcd's dialect, which cannot carry the"
-                        + " snapshot" + LogText.ofGroup(group())));
+                fail(new PeerUnreachableException("cannot send snapshot" + LogText.ofGroup(group()) + " to peer "
+                        + peer.id() + ": etcd's dialect does not support groups"));
             }
         }
 
@@ -152,14 +152,14 @@ public final class SnapshotSender {
                 withdraw();
                 return;
             }
-            String problem = "peer " + peer.id() + " takes no snapshot uploads (" + cause.getMessage() + ")";
+            String problem = "peer " + peer.id() + " does not support snapshot uploads (" + cause.getMessage() + ")";
             if (group() != Envelope.NO_GROUP || environment.config().checksums() == Checksums.ON) {
                 String need = group() == Envelope.NO_GROUP ? "checksums" : "groups";
                 fail(new PeerUnreachableException(problem + ", which " + need + " require", cause));
                 return;
             }
             if (fallbackLog.acquire() >= 0) {
-                LOG.warn("{}: sending one request, without checksums, compression or resuming", problem);
+                LOG.warn("{}; falling back to a single request without checksums, compression or resuming", problem);
             }
             post();
         }
@@ -175,14 +175,14 @@ public final class SnapshotSender {
             run(() -> client.post(message, data, delivery, share));
         }
 
-        private void run(Supplier<SnapshotTransfer> way) {
+        private void run(Supplier<SnapshotTransfer> factory) {
             try {
                 if (!client.isRunning()) {
-                    throw new PeerUnreachableException("no snapshot is sent to peer " + peer.id()
-                            + " before the transport is started, or after it is closed");
+                    throw new PeerUnreachableException(
+                            "cannot send snapshot to peer " + peer.id() + ": transport is not running");
                 }
                 delivery.pickUrl();
-                adopt(way.get())
+                adopt(factory.get())
                         .send()
                         .whenComplete((done, failure) -> finish(
                                 failure == null
@@ -193,7 +193,7 @@ public final class SnapshotSender {
             } catch (RuntimeException | Error e) {
                 // Raft sends nothing else to the peer until the snapshot's outcome is reported.
                 fail(new PeerUnreachableException(
-                        "the snapshot to peer " + peer.id() + " cannot be sent: " + Failures.brief(e), e));
+                        "cannot start snapshot transfer to peer " + peer.id() + ": " + Failures.brief(e), e));
             }
         }
 
@@ -238,7 +238,7 @@ public final class SnapshotSender {
             // Asynchronous, because a long queue of failing snapshots would otherwise overflow the stack.
             environment.executor().execute(() -> share.release(this));
             data.close(() -> {
-                if (underWay.remove(this)) {
+                if (inFlight.remove(this)) {
                     unreserve(group());
                 }
                 completion.run();

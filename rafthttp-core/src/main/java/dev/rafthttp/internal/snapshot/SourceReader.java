@@ -44,7 +44,7 @@ public final class SourceReader {
         try {
             size = source.size();
         } catch (RuntimeException | Error e) {
-            sizeFailure = new IOException("the size of the snapshot data cannot be read: " + Failures.brief(e), e);
+            sizeFailure = new IOException("cannot read snapshot size: " + Failures.brief(e), e);
         }
     }
 
@@ -77,11 +77,10 @@ public final class SourceReader {
                 }
             } catch (IOException e) {
                 boolean hasReason = e.getMessage() != null && !(e instanceof FileSystemException);
-                failed.accept(
-                        hasReason ? e : new IOException("the snapshot data cannot be read: " + Failures.brief(e), e));
+                failed.accept(hasReason ? e : new IOException("cannot read snapshot data: " + Failures.brief(e), e));
                 return;
             } catch (RuntimeException | Error e) {
-                failed.accept(new IOException("reading the snapshot data failed: " + Failures.brief(e), e));
+                failed.accept(new IOException("cannot read snapshot data: " + Failures.brief(e), e));
                 return;
             } finally {
                 current.complete(null);
@@ -109,7 +108,7 @@ public final class SourceReader {
         try {
             return source.canRewind();
         } catch (RuntimeException | Error e) {
-            LOG.warn("SnapshotSource.canRewind threw an exception, so the data is not read again", e);
+            LOG.warn("SnapshotSource.canRewind failed; assuming that the source cannot rewind", e);
             return false;
         }
     }
@@ -140,7 +139,7 @@ public final class SourceReader {
         try {
             source.close();
         } catch (IOException | RuntimeException | Error e) {
-            LOG.debug("the data of a snapshot was not closed cleanly", e);
+            LOG.debug("failed to close snapshot source", e);
         }
     }
 }

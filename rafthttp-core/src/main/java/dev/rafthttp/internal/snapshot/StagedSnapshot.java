@@ -70,7 +70,7 @@ public final class StagedSnapshot {
                 return ((InlineSnapshotReceiver) receiver).receiveInline(snapshot, file);
             }
             return Objects.requireNonNull(
-                    receiver.receive(snapshot, file, this::process), "the receiver of snapshots returned null");
+                    receiver.receive(snapshot, file, this::process), "SnapshotReceiver.receive returned null");
         } catch (IOException e) {
             return CompletableFuture.failedStage(SnapshotRejectedException.notSaved(e));
         } catch (RuntimeException | Error e) {

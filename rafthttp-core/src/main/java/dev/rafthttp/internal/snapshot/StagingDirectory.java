@@ -162,7 +162,7 @@ final class StagingDirectory {
             if (free < bytes) {
                 throw new SnapshotRejectedException(
                         Refusal.INSUFFICIENT_STORAGE,
-                        bytes + " more bytes are needed, and the disk and the quota allow "
+                        bytes + " more bytes are needed, but the disk and quota allow "
                                 + (isEnough ? free : free + reclaimable));
             }
         }

@@ -12,13 +12,13 @@ import java.util.concurrent.TimeUnit;
  */
 final class UploadWindow {
     private static final int MIN_BYTES = 2 * MIN_PART_BYTES;
-    private static final int FIRST_BYTES = MAX_PARTS * MIN_PART_BYTES;
+    private static final int INITIAL_BYTES = MAX_PARTS * MIN_PART_BYTES;
 
     /** The window grows if a part completes within this time plus the three round trips that a new connection needs. */
     private static final long QUEUE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private int maxPartBytes;
-    private int bytes = FIRST_BYTES;
+    private int bytes = INITIAL_BYTES;
     private long roundTripNanos = Long.MAX_VALUE;
 
     UploadWindow(int maxPartBytes) {

@@ -107,8 +107,7 @@ public final class Uploads {
 
     /** Returns the rejection for an upload that is not {@linkplain #knows known}. */
     public static Refused unknown() {
-        return new Refused(
-                Refusal.UNKNOWN_UPLOAD, "it has expired or been offered again, or this member has restarted");
+        return new Refused(Refusal.UNKNOWN_UPLOAD, "upload has expired, was superseded, or was lost in a restart");
     }
 
     /**
@@ -166,7 +165,7 @@ public final class Uploads {
         if (offer.group() != Envelope.NO_GROUP && !environment.config().groups()) {
             throw new SnapshotRejectedException(
                     Refusal.INVALID_UPLOAD,
-                    "it is" + LogText.ofGroup(offer.group()) + ", and this member takes no groups");
+                    "cannot accept snapshot" + LogText.ofGroup(offer.group()) + ": groups are disabled");
         }
         if (offer.inline() && !(receiver instanceof InlineSnapshotReceiver)) {
             throw new SnapshotRejectedException(
@@ -189,7 +188,7 @@ public final class Uploads {
         if (smallOfGroup >= MAX_SMALL || small.size() >= MAX_SMALL_OF_GROUPS) {
             throw new SnapshotRejectedException(
                     Refusal.SNAPSHOTS_TOO_MANY,
-                    (smallOfGroup >= MAX_SMALL ? MAX_SMALL : MAX_SMALL_OF_GROUPS) + " small ones from peer "
+                    (smallOfGroup >= MAX_SMALL ? MAX_SMALL : MAX_SMALL_OF_GROUPS) + " small uploads from peer "
                             + sender.id() + " within " + TimeUnit.NANOSECONDS.toMillis(timeoutNanos()) + " ms");
         }
         directory.admit(sender.id(), directory.pathOf(sender.id(), offer));
@@ -197,7 +196,7 @@ public final class Uploads {
         // A peer that rejoins may need a snapshot for each of thousands of groups.
         LOG.atLevel(offer.group() == Envelope.NO_GROUP ? Level.INFO : Level.DEBUG)
                 .log(
-                        "receiving the snapshot{} of term {} and index {} from member {}",
+                        "receiving snapshot{} at term {}, index {} from member {}",
                         LogText.ofGroup(offer.group()),
                         Long.toUnsignedString(offer.term()),
                         Long.toUnsignedString(offer.index()),
@@ -219,7 +218,7 @@ public final class Uploads {
                     .max(Comparator.comparingLong(InboundUpload::idleNanos))
                     .orElseThrow(() -> new SnapshotRejectedException(
                             Refusal.SNAPSHOTS_TOO_MANY,
-                            "Raft has yet to take " + active.size() + " from peer " + sender.id()))
+                            active.size() + " snapshots from peer " + sender.id() + " are waiting for Raft"))
                     .suspend();
         }
     }
@@ -238,7 +237,7 @@ public final class Uploads {
         try {
             directory.deleteExpired(environment.scheduler().now());
         } catch (IOException e) {
-            LOG.warn("the files of uploads cannot be cleaned up: {}", Failures.brief(e));
+            LOG.warn("cannot clean up snapshot upload files: {}", Failures.brief(e));
         }
     }
 

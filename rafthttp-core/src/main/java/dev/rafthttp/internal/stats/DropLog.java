@@ -57,24 +57,23 @@ final class DropLog {
         long suppressed = acquire(reason);
         if (suppressed >= 0) {
             LOG.warn(
-                    "dropped {} of {} bytes {} peer {} ({} lane): {}; {} more since the last such line",
+                    "dropped {} of {} bytes {} peer {} ({} lane): {}{}",
                     LogText.typeIn(group, m.getType()),
                     m.getSerializedSize(),
                     direction,
                     peer,
                     lane.label(),
                     reason.label() + detail,
-                    suppressed);
+                    LogLimiter.suffix(suppressed));
         }
     }
 
     /** Logs a stream message that failed validation. */
-    void refused(Lane lane, long group, Message m, DropReason reason) {
+    void rejected(Lane lane, long group, Message m, DropReason reason) {
         long suppressed = acquire(reason);
         if (suppressed >= 0) {
             LOG.warn(
-                    "refused {} from member {} to member {}, which came to member {} on the {} stream of peer {}: {};"
-                            + " {} more since the last such line",
+                    "rejected {} from member {} to member {} (local member {}, {} stream from peer {}): {}{}",
                     LogText.typeIn(group, m.getType()),
                     Long.toHexString(m.getFrom()),
                     Long.toHexString(m.getTo()),
@@ -82,7 +81,7 @@ final class DropLog {
                     lane.label(),
                     peer,
                     reason.label(),
-                    suppressed);
+                    LogLimiter.suffix(suppressed));
         }
     }
 

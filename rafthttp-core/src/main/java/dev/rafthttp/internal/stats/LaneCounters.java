@@ -90,7 +90,7 @@ final class LaneCounters {
     }
 
     /** Returns the lane's status, combining the counters with the state that its owner supplies. */
-    LaneStatus status(boolean attached, int queuedMessages, long queuedBytes, long underWay) {
+    LaneStatus status(boolean attached, int queuedMessages, long queuedBytes, long inFlight) {
         // Read before the sent count, so that no message appears delivered before it appears sent.
         long deliveredSoFar = delivered.get();
         long inDoubtSoFar = inDoubt.get();
@@ -99,7 +99,7 @@ final class LaneCounters {
                 attached && batched,
                 queuedMessages,
                 queuedBytes,
-                underWay,
+                inFlight,
                 sent.get(),
                 deliveredSoFar,
                 inDoubtSoFar,

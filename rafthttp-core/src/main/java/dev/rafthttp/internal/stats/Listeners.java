@@ -55,7 +55,7 @@ public final class Listeners {
     }
 
     private void failed(Throwable failure) {
-        log.log(LOG, Level.ERROR, "a listener failed to take an event", failure);
+        log.log(LOG, Level.ERROR, "listener threw an exception", failure);
     }
 
     /** The listeners of one peer. */
@@ -67,14 +67,14 @@ public final class Listeners {
             this.listeners = listeners;
         }
 
-        void tell(Consumer<PeerListener> event) {
+        void dispatch(Consumer<PeerListener> event) {
             for (PeerListener each : listeners) {
                 guarded(() -> event.accept(each));
             }
         }
 
         /** Avoids allocating a lambda on the message path. */
-        void tellMessages(Direction direction, Lane lane, MessageType type, int messages, long bytes) {
+        void dispatchMessages(Direction direction, Lane lane, MessageType type, int messages, long bytes) {
             for (PeerListener each : listeners) {
                 try {
                     if (direction == Direction.OUTBOUND) {

@@ -156,8 +156,7 @@ final class OutageLog {
         long suppressed = limiter.acquire();
         enter(suppressed < 0 ? State.UNLOGGED : State.UNREACHABLE);
         if (suppressed >= 0) {
-            LOG.atLevel(warn)
-                    .log("{}{}", line, suppressed == 0 ? "" : " (" + suppressed + " similar messages suppressed)");
+            LOG.atLevel(warn).log("{}{}", line, LogLimiter.suffix(suppressed));
         }
     }
 

@@ -96,9 +96,9 @@ public class PeerStats {
         this.reports = reports;
         this.clock = scheduler;
         this.lanes = Stream.of(Lane.values()).map(lane -> new LaneCounters()).toArray(LaneCounters[]::new);
-        this.activity = new Activity(scheduler, active -> listeners.tell(each -> each.activeChanged(active)));
+        this.activity = new Activity(scheduler, active -> listeners.dispatch(each -> each.activeChanged(active)));
         this.outage =
-                new UnreachableReporter(scheduler, peer, () -> listeners.tell(PeerListener::unreachable), reports);
+                new UnreachableReporter(scheduler, peer, () -> listeners.dispatch(PeerListener::unreachable), reports);
         this.delay = new SlowPeerDetector(config, scheduler.nanoTime());
         this.detector = new FailureDetector(config);
         this.dropLog = new DropLog(config.memberId(), peer, scheduler);
@@ -124,7 +124,7 @@ public class PeerStats {
      */
     public void sent(Lane lane, MessageType type, int messages, long bytes) {
         counters(lane).sent(messages);
-        listeners.tellMessages(Direction.OUTBOUND, lane, type, messages, bytes);
+        listeners.dispatchMessages(Direction.OUTBOUND, lane, type, messages, bytes);
     }
 
     /** Records stream messages that the peer has acknowledged. */
@@ -136,7 +136,7 @@ public class PeerStats {
     public void inDoubt(Lane lane, long messages) {
         if (messages > 0) {
             counters(lane).inDoubt(messages);
-            listeners.tell(each -> each.inDoubt(lane, messages));
+            listeners.dispatch(each -> each.inDoubt(lane, messages));
             if (lane != Lane.PIPELINE && !closed) {
                 delay.lost(clock.nanoTime());
             }
@@ -154,19 +154,19 @@ public class PeerStats {
                 lane == Lane.PIPELINE && (reason == DropReason.REFUSED || reason == DropReason.UNREACHABLE));
     }
 
-    private void dropped(Lane lane, long group, Message m, DropReason reason, String cause, boolean isPostsEnd) {
+    private void dropped(Lane lane, long group, Message m, DropReason reason, String cause, boolean isPostOutcome) {
         boolean isInGroup = group != Envelope.NO_GROUP;
         counters(lane).dropped(reason);
-        listeners.tell(each -> each.dropped(Direction.OUTBOUND, lane, group, m.getType(), reason));
+        listeners.dispatch(each -> each.dropped(Direction.OUTBOUND, lane, group, m.getType(), reason));
 
-        if (m.getType() == MessageType.MsgSnap && !isPostsEnd) {
+        if (m.getType() == MessageType.MsgSnap && !isPostOutcome) {
             snapshotFailed(group, m, cause);
         }
         if (closed || reason == DropReason.PAUSED) {
             return;
         }
         boolean isOutage = reason == DropReason.STREAM_LOST || reason == DropReason.UNREACHABLE;
-        if (!isInGroup || (isOutage && !isPostsEnd)) {
+        if (!isInGroup || (isOutage && !isPostOutcome)) {
             outage.lost();
         } else if (lane != Lane.PIPELINE) {
             reports.dropped(peer, group, reason);
@@ -185,7 +185,7 @@ public class PeerStats {
      */
     public void tooLarge(Lane lane, Envelope envelope, int limit, boolean isPeersLimit) {
         String cause = dropLog.tooLarge(lane, envelope, limit, isPeersLimit);
-        listeners.tell(
+        listeners.dispatch(
                 each -> each.tooLarge(envelope.group(), envelope.message().getType(), cause));
         dropped(lane, envelope.group(), envelope.message(), DropReason.TOO_LARGE, cause, false);
     }
@@ -204,13 +204,13 @@ public class PeerStats {
 
     /** Reports to Raft that the peer has received a MsgSnap. */
     public void snapshotDelivered(long group, Message m) {
-        listeners.tell(each -> each.snapshotReported(group, Optional.empty()));
+        listeners.dispatch(each -> each.snapshotReported(group, Optional.empty()));
         reports.snapshot(new Envelope(peer, group, m), SnapshotStatus.FINISH);
     }
 
     /** Reports to Raft that sending a MsgSnap has failed. */
     public void snapshotFailed(long group, Message m, String cause) {
-        listeners.tell(each -> each.snapshotReported(group, Optional.of(cause)));
+        listeners.dispatch(each -> each.snapshotReported(group, Optional.of(cause)));
         reports.snapshot(new Envelope(peer, group, m), SnapshotStatus.FAILURE);
     }
 
@@ -225,7 +225,7 @@ public class PeerStats {
             outageLog.streamOpened(type);
         }
         reachable();
-        listeners.tell(each -> each.streamOpened(type, Direction.OUTBOUND));
+        listeners.dispatch(each -> each.streamOpened(type, Direction.OUTBOUND));
     }
 
     /** Records the loss of an attached outbound stream. */
@@ -242,20 +242,20 @@ public class PeerStats {
             }
             outage.lost();
         }
-        listeners.tell(each -> each.streamClosed(type, Direction.OUTBOUND, cause));
+        listeners.dispatch(each -> each.streamClosed(type, Direction.OUTBOUND, cause));
     }
 
     /** Records the graceful close of an outbound stream. */
     public void finished(StreamType type, Throwable cause) {
 
         activity.detached();
-        listeners.tell(each -> each.streamClosed(type, Direction.OUTBOUND, cause));
+        listeners.dispatch(each -> each.streamClosed(type, Direction.OUTBOUND, cause));
     }
 
     /** Records a local failure of a lane, such as an exception from its encoder or sink. */
     public void failed(StreamType type, Throwable cause) {
-        listeners.tell(each -> each.streamFailed(type.lane()));
-        LOG.error("the {} lane to peer {} failed; its stream is closed", type.label(), peer, cause);
+        listeners.dispatch(each -> each.streamFailed(type.lane()));
+        LOG.error("closing the {} stream to peer {} after an unexpected error", type.label(), peer, cause);
     }
 
     /** Records the loss of a stream that this member dialed. */
@@ -278,11 +278,11 @@ public class PeerStats {
 
     /** Notifies the listeners that a dial has failed or been canceled. */
     public void dialAbandoned(StreamType type, RaftTransportException cause) {
-        listeners.tell(each -> each.dialFailed(type, cause));
+        listeners.dispatch(each -> each.dialFailed(type, cause));
     }
 
     public void versionAnnounced(ServerVersion version) {
-        listeners.tell(each -> each.versionAnnounced(version));
+        listeners.dispatch(each -> each.versionAnnounced(version));
     }
 
     /** Records the round-trip time of a link heartbeat. */
@@ -296,7 +296,7 @@ public class PeerStats {
         if (type == StreamType.MESSAGE) {
             detector.measured(nanos);
         }
-        listeners.tell(each -> each.roundTrip(type.lane(), nanos));
+        listeners.dispatch(each -> each.roundTrip(type.lane(), nanos));
     }
 
     /** Records the age of a lane's oldest queued message. */
@@ -372,7 +372,7 @@ public class PeerStats {
         }
         if (!closed && group == Envelope.NO_GROUP) {
             outage.lost();
-            LOG.debug("a post of {} to peer {} failed: {}", m.getType(), peer, Failures.brief(cause));
+            LOG.debug("cannot post {} to peer {}: {}", m.getType(), peer, Failures.brief(cause));
         }
     }
 
@@ -386,7 +386,7 @@ public class PeerStats {
     /** Records the end of a snapshot, and the bytes of message and data that were transferred. */
     public void snapshotEnded(SnapshotMeter meter, boolean succeeded, long bytes, long tookNanos) {
         snapshots.remove(meter);
-        listeners.tell(each -> each.snapshotEnded(meter.direction(), succeeded, bytes, tookNanos));
+        listeners.dispatch(each -> each.snapshotEnded(meter.direction(), succeeded, bytes, tookNanos));
     }
 
     /** Forgets a snapshot transfer that never started. */
@@ -397,12 +397,12 @@ public class PeerStats {
     void snapshotProgress(SnapshotMeter meter) {
         if (snapshots.contains(meter)) {
             SnapshotProgress progress = meter.progress();
-            listeners.tell(each -> each.snapshotProgress(progress));
+            listeners.dispatch(each -> each.snapshotProgress(progress));
         }
     }
 
     void snapshotRetried(Direction direction, SnapshotProgress.RetryReason reason) {
-        listeners.tell(each -> each.snapshotRetried(direction, reason));
+        listeners.dispatch(each -> each.snapshotRetried(direction, reason));
     }
 
     // Messages and streams from the peer.
@@ -415,19 +415,19 @@ public class PeerStats {
      */
     public void received(Lane lane, MessageType type, int messages, long bytes) {
         received.add(messages);
-        listeners.tellMessages(Direction.INBOUND, lane, type, messages, bytes);
+        listeners.dispatchMessages(Direction.INBOUND, lane, type, messages, bytes);
     }
 
     /** Records a dropped inbound message. Rejected posts are logged where the response is sent. */
     public void droppedReceived(Lane lane, long group, Message m, DropReason reason) {
         counters(lane).dropped(reason);
-        listeners.tell(each -> each.dropped(Direction.INBOUND, lane, group, m.getType(), reason));
+        listeners.dispatch(each -> each.dropped(Direction.INBOUND, lane, group, m.getType(), reason));
         switch (reason) {
             case PAUSED, CLOSED, NO_NODE -> {}
             case PROPOSALS_FULL, BACKLOG_FULL -> dropLog.received(lane, group, m, reason);
             default -> {
                 if (lane != Lane.PIPELINE) {
-                    dropLog.refused(lane, group, m, reason);
+                    dropLog.rejected(lane, group, m, reason);
                 }
             }
         }
@@ -435,15 +435,15 @@ public class PeerStats {
 
     /** Records a failure of the Raft callback. Failed posts are logged where the response is sent. */
     public void processFailed(Lane lane, MessageType type, Throwable failure) {
-        listeners.tell(each -> each.processFailed(lane, type));
+        listeners.dispatch(each -> each.processFailed(lane, type));
         long suppressed = lane == Lane.PIPELINE ? -1 : processLog.acquire();
         if (suppressed >= 0) {
             LOG.warn(
-                    "Raft failed to take {} from peer {} ({} lane); {} more like it since the last such line",
+                    "Raft failed to process {} from peer {} ({} lane){}",
                     type,
                     peer,
                     lane.label(),
-                    suppressed,
+                    LogLimiter.suffix(suppressed),
                     failure);
         }
     }
@@ -460,7 +460,7 @@ public class PeerStats {
 
     /** Records that an inbound stream is in use. */
     public void begun(StreamType type) {
-        listeners.tell(each -> each.streamOpened(type, Direction.INBOUND));
+        listeners.dispatch(each -> each.streamOpened(type, Direction.INBOUND));
     }
 
     /** Records that an inbound stream has closed. */
@@ -470,7 +470,7 @@ public class PeerStats {
         } else if (cause instanceof Reopening) {
             closedGracefully();
         }
-        listeners.tell(each -> each.streamClosed(type, Direction.INBOUND, cause));
+        listeners.dispatch(each -> each.streamClosed(type, Direction.INBOUND, cause));
     }
 
     /** Records that the peer has closed an inbound stream gracefully. */
@@ -494,7 +494,7 @@ public class PeerStats {
 
     /** Records a corrupt frame on an inbound stream. */
     public void corrupt(StreamType type) {
-        listeners.tell(each -> each.streamCorrupted(type.lane()));
+        listeners.dispatch(each -> each.streamCorrupted(type.lane()));
     }
 
     /** Counts a request in the peer's name that was rejected for using another member's certificate. */
@@ -506,9 +506,9 @@ public class PeerStats {
 
     /** Notifies the listeners that the peer was added. Tolerates a concurrent removal. */
     public void started(Supplier<PeerStatus> status) {
-        listeners.tell(each -> each.started(status));
+        listeners.dispatch(each -> each.started(status));
         if (closed) {
-            listeners.tell(PeerListener::closed);
+            listeners.dispatch(PeerListener::closed);
         }
     }
 
@@ -565,7 +565,7 @@ public class PeerStats {
     public void probed(ProbeStatus status) {
         probe = status;
         if (status.healthy()) {
-            listeners.tell(each -> each.roundTrip(Lane.PIPELINE, status.roundTripNanos()));
+            listeners.dispatch(each -> each.roundTrip(Lane.PIPELINE, status.roundTripNanos()));
             if (!hasStreamRoundTrips) { // Probes are the only round-trip source.
                 delay.roundTrip(Lane.PIPELINE, status.roundTripNanos());
                 detector.measured(status.roundTripNanos());
@@ -575,10 +575,10 @@ public class PeerStats {
 
     /** Reevaluates whether the peer is slow, and reports any change. Call several times per second. */
     public void evaluate() {
-        delay.evaluate(clock.nanoTime()).filter(changed -> !closed).ifPresent(this::slowness);
+        delay.evaluate(clock.nanoTime()).filter(changed -> !closed).ifPresent(this::onSlowChanged);
     }
 
-    private void slowness(LinkStatus now) {
+    private void onSlowChanged(LinkStatus now) {
         // An outage makes a peer look slow, and has its own log lines.
         if (now.slow() && !outageLog.isOngoing()) {
             isSlowLogged = true;
@@ -595,7 +595,7 @@ public class PeerStats {
         closed = true;
         outage.close();
         activity.close();
-        listeners.tell(PeerListener::closed);
+        listeners.dispatch(PeerListener::closed);
     }
 
     private void reachable() {
@@ -610,8 +610,8 @@ public class PeerStats {
     // Queries.
 
     /** Returns a lane's status, combining its counters with the state that the lane supplies. */
-    public LaneStatus status(Lane lane, boolean attached, int queuedMessages, long queuedBytes, long underWay) {
-        return counters(lane).status(attached, queuedMessages, queuedBytes, underWay);
+    public LaneStatus status(Lane lane, boolean attached, int queuedMessages, long queuedBytes, long inFlight) {
+        return counters(lane).status(attached, queuedMessages, queuedBytes, inFlight);
     }
 
     /** Returns the snapshots in flight, oldest first. */

@@ -36,7 +36,7 @@ public final class RaftReports {
 
     private final RaftCallback raft;
     private final Executor executor;
-    private final Executor inTurn;
+    private final Executor serial;
     private final Clock clock;
     private final AtomicReference<@Nullable Removal> removal = new AtomicReference<>();
     private final Set<Drop> waitingDrops = ConcurrentHashMap.newKeySet();
@@ -47,34 +47,34 @@ public final class RaftReports {
     public RaftReports(RaftCallback raft, Executor executor, Clock clock) {
         this.raft = raft;
         this.executor = executor;
-        this.inTurn = new LimitedExecutor(executor, 1);
+        this.serial = new LimitedExecutor(executor, 1);
         this.clock = clock;
     }
 
     public void unreachable(MemberId peer) {
-        reportInTurn("peer " + peer + " is unreachable", () -> raft.reportUnreachable(peer));
+        reportSerially("peer " + peer + " is unreachable", () -> raft.reportUnreachable(peer));
     }
 
     /** Reports that a peer has become slow or has recovered. */
     public void slow(MemberId peer, LinkStatus link) {
-        reportInTurn(
+        reportSerially(
                 "peer " + peer + " is " + (link.slow() ? "slow" : "no longer slow"), () -> raft.reportSlow(peer, link));
     }
 
     /** Reports the outcome of an outbound snapshot. */
     public void snapshot(Envelope snapshot, SnapshotStatus status) {
-        String what = "a snapshot" + LogText.ofGroup(snapshot.group()) + " to peer " + snapshot.peer() + " ended with "
-                + status;
+        String description = "a snapshot" + LogText.ofGroup(snapshot.group()) + " to peer " + snapshot.peer()
+                + " ended with " + status;
         // Thousands of group snapshots can end at once, and must not occupy one thread each.
-        (snapshot.group() == Envelope.NO_GROUP ? executor : inTurn)
-                .execute(() -> run(what, () -> raft.reportSnapshot(snapshot, status)));
+        (snapshot.group() == Envelope.NO_GROUP ? executor : serial)
+                .execute(() -> run(description, () -> raft.reportSnapshot(snapshot, status)));
     }
 
     /** Reports a dropped group message, unless an identical report is already pending. */
     public void dropped(MemberId peer, long group, DropReason reason) {
         Drop drop = new Drop(peer, group, reason);
         if (waitingDrops.add(drop)) {
-            reportInTurn("messages" + LogText.ofGroup(group) + " to peer " + peer + " were dropped", () -> {
+            reportSerially("messages" + LogText.ofGroup(group) + " to peer " + peer + " were dropped", () -> {
                 waitingDrops.remove(drop);
                 raft.reportDropped(peer, group, reason);
             });
@@ -83,8 +83,8 @@ public final class RaftReports {
 
     /** Reports that this member has been removed, according to a peer. Only the first call has an effect. */
     public void removed(RemovedMemberException cause) {
-        Removal told = new Removal(cause.reportedBy(), clock.now(), cause.getMessage());
-        if (removal.compareAndSet(null, told)) {
+        Removal reported = new Removal(cause.reportedBy(), clock.now(), cause.getMessage());
+        if (removal.compareAndSet(null, reported)) {
             report("this member was removed", () -> raft.reportRemoved(cause));
         }
     }
@@ -94,19 +94,19 @@ public final class RaftReports {
         return Optional.ofNullable(removal.get());
     }
 
-    private void report(String what, Runnable report) {
-        executor.execute(() -> run(what, report));
+    private void report(String description, Runnable report) {
+        executor.execute(() -> run(description, report));
     }
 
-    private void reportInTurn(String what, Runnable report) {
-        inTurn.execute(() -> run(what, report));
+    private void reportSerially(String description, Runnable report) {
+        serial.execute(() -> run(description, report));
     }
 
-    private static void run(String what, Runnable report) {
+    private static void run(String description, Runnable report) {
         try {
             report.run();
         } catch (RuntimeException | Error e) {
-            LOG.error("Raft failed to take the report that {}", what, e);
+            LOG.error("Raft failed to process the report that {}", description, e);
             FatalErrors.report(e);
         }
     }

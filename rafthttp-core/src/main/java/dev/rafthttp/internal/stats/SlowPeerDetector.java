@@ -23,54 +23,54 @@ import org.jspecify.annotations.Nullable;
  */
 final class SlowPeerDetector {
     /** A slow peer recovers below this score. The hysteresis prevents flapping around 1. */
-    private static final double WELL = 0.5;
+    private static final double RECOVERY_SCORE = 0.5;
 
     /** With one sample per link heartbeat, the median reflects a higher delay after 3.5 s by default. */
-    private static final int KEPT = 13;
+    private static final int SAMPLES = 13;
 
     /** With one probe every 3 s, the median reflects a higher delay after 9 s. */
-    private static final int KEPT_PROBES = 5;
+    private static final int PROBE_SAMPLES = 5;
 
-    /** This many lost streams within {@link #LOST_NANOS} make a peer slow. */
-    private static final int LOST = 3;
+    /** This many lost streams within {@link #LOSS_WINDOW_NANOS} make a peer slow. */
+    private static final int MAX_LOST_STREAMS = 3;
 
-    private static final long LOST_NANOS = TimeUnit.SECONDS.toNanos(30);
+    private static final long LOSS_WINDOW_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     /** Streams lost within this time count once, because they share a cause such as a peer restart. */
-    private static final long ONE_CAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long LOSS_MERGE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final long limitNanos;
     private final long intervalNanos;
-    private final Measured[] lanes;
-    private final Lowest usual;
+    private final LaneSamples[] lanes;
+    private final Baseline baseline;
     private long delay;
-    private final long[] lostNanos = new long[LOST];
+    private final long[] lostNanos = new long[MAX_LOST_STREAMS];
     private int lost;
     private long evaluatedNanos;
     private @Nullable LinkStatus status;
 
     /** The recent measurements of one lane. */
-    private static final class Measured {
+    private static final class LaneSamples {
         private final DurationWindow roundTrips;
-        private final DurationWindow waits = new DurationWindow(KEPT);
+        private final DurationWindow waits = new DurationWindow(SAMPLES);
 
         /** The longest queueing delay since the last evaluation. */
         private long longestWait;
 
-        Measured(Lane lane) {
-            roundTrips = new DurationWindow(lane == Lane.PIPELINE ? KEPT_PROBES : KEPT);
+        LaneSamples(Lane lane) {
+            roundTrips = new DurationWindow(lane == Lane.PIPELINE ? PROBE_SAMPLES : SAMPLES);
         }
     }
 
     /** Tracks the lowest delay in the last 30 to 60 minutes. */
-    private static final class Lowest {
+    private static final class Baseline {
         private static final long HALF_NANOS = TimeUnit.MINUTES.toNanos(30);
 
         private long since;
         private long before = Long.MAX_VALUE;
         private long now = Long.MAX_VALUE;
 
-        Lowest(long nowNanos) {
+        Baseline(long nowNanos) {
             since = nowNanos;
         }
 
@@ -93,8 +93,8 @@ final class SlowPeerDetector {
     SlowPeerDetector(TransportConfig config, long nowNanos) {
         this.limitNanos = config.timers().slowDelay().toNanos();
         this.intervalNanos = config.timers().linkHeartbeatInterval().toNanos();
-        this.lanes = Stream.of(Lane.values()).map(Measured::new).toArray(Measured[]::new);
-        this.usual = new Lowest(nowNanos);
+        this.lanes = Stream.of(Lane.values()).map(LaneSamples::new).toArray(LaneSamples[]::new);
+        this.baseline = new Baseline(nowNanos);
         this.evaluatedNanos = nowNanos;
     }
 
@@ -105,19 +105,19 @@ final class SlowPeerDetector {
 
     /** Records the age of a lane's oldest queued message. */
     synchronized void waited(Lane lane, long nanos) {
-        Measured measured = lanes[lane.ordinal()];
+        LaneSamples measured = lanes[lane.ordinal()];
         measured.longestWait = Math.max(measured.longestWait, nanos);
     }
 
     /** Discards a lane's measurements, which do not apply to its next stream. */
     synchronized void detached(Lane lane) {
-        lanes[lane.ordinal()] = new Measured(lane);
+        lanes[lane.ordinal()] = new LaneSamples(lane);
     }
 
     /** Records a stream that was lost with messages in doubt. */
     synchronized void lost(long nowNanos) {
-        if (lost == 0 || nowNanos - lostNanos[(lost - 1) % LOST] >= ONE_CAUSE_NANOS) {
-            lostNanos[lost % LOST] = nowNanos;
+        if (lost == 0 || nowNanos - lostNanos[(lost - 1) % MAX_LOST_STREAMS] >= LOSS_MERGE_NANOS) {
+            lostNanos[lost % MAX_LOST_STREAMS] = nowNanos;
             lost++;
         }
     }
@@ -137,11 +137,11 @@ final class SlowPeerDetector {
             // No samples yet, because the stream is missing or new. Keep the last result.
             return Optional.empty();
         }
-        double longer = (double) (delay - usual.nanos()) / limitNanos;
-        double score = Math.max(longer, (double) recentlyLost / LOST);
+        double delayScore = (double) (delay - baseline.nanos()) / limitNanos;
+        double score = Math.max(delayScore, (double) recentlyLost / MAX_LOST_STREAMS);
         boolean wasSlow = status != null && status.slow();
-        boolean isSlow = score >= (wasSlow ? WELL : 1);
-        status = new LinkStatus(isSlow, Math.floor(score * 100) / 100, delay, usual.nanos(), recentlyLost);
+        boolean isSlow = score >= (wasSlow ? RECOVERY_SCORE : 1);
+        status = new LinkStatus(isSlow, Math.floor(score * 100) / 100, delay, baseline.nanos(), recentlyLost);
         return isSlow == wasSlow ? Optional.empty() : Optional.of(status);
     }
 
@@ -149,7 +149,7 @@ final class SlowPeerDetector {
     private boolean measure(long nowNanos) {
         long roundTrip = -1;
         long wait = 0;
-        for (Measured lane : lanes) {
+        for (LaneSamples lane : lanes) {
             lane.waits.record(lane.longestWait);
             lane.longestWait = 0;
             wait = Math.max(wait, lane.waits.median());
@@ -161,14 +161,14 @@ final class SlowPeerDetector {
             return false;
         }
         delay = roundTrip + wait;
-        usual.record(delay, nowNanos);
+        baseline.record(delay, nowNanos);
         return true;
     }
 
     private int recentlyLost(long nowNanos) {
         int recent = 0;
-        for (int i = 0; i < Math.min(lost, LOST); i++) {
-            if (nowNanos - lostNanos[i] < LOST_NANOS) {
+        for (int i = 0; i < Math.min(lost, MAX_LOST_STREAMS); i++) {
+            if (nowNanos - lostNanos[i] < LOSS_WINDOW_NANOS) {
                 recent++;
             }
         }

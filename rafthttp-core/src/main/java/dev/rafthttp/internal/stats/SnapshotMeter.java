@@ -33,12 +33,12 @@ public final class SnapshotMeter {
     private long reportedNanos;
 
     /** Bytes that count toward the rate, excluding those already stored when the transfer resumed. */
-    private long moved;
+    private long transferred;
 
     private Sample older;
     private Sample newer;
 
-    private record Sample(long nanos, long moved) {}
+    private record Sample(long nanos, long transferred) {}
 
     SnapshotMeter(boolean outbound, long group, long term, long index, Clock clock, PeerStats stats) {
         this.outbound = outbound;
@@ -61,7 +61,7 @@ public final class SnapshotMeter {
     public void enter(State next) {
         synchronized (this) {
             if (state == State.QUEUED) {
-                older = new Sample(clock.nanoTime(), moved);
+                older = new Sample(clock.nanoTime(), transferred);
                 newer = older;
             }
             state = next;
@@ -81,7 +81,7 @@ public final class SnapshotMeter {
     public void add(long more) {
         synchronized (this) {
             bytes += more;
-            moved += more;
+            transferred += more;
         }
         reportIfDue();
     }
@@ -115,9 +115,9 @@ public final class SnapshotMeter {
         long now = clock.nanoTime();
         if (now - newer.nanos >= SAMPLE_NANOS) {
             older = newer;
-            newer = new Sample(now, moved);
+            newer = new Sample(now, transferred);
         }
-        long rate = (long) (1e9 * (moved - older.moved) / Math.max(1, now - older.nanos));
+        long rate = (long) (1e9 * (transferred - older.transferred) / Math.max(1, now - older.nanos));
         return new SnapshotProgress(
                 outbound,
                 group,

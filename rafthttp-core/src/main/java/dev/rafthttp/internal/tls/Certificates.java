@@ -24,7 +24,7 @@ final class Certificates {
                 + (now.isBefore(begin)
                         ? " is not valid before " + begin
                         : " expired at " + certificate.getNotAfter().toInstant())
-                + ", and this machine's time is " + now;
+                + " (current time: " + now + ")";
     }
 
     /** Returns the certificates in file order; never empty. */
@@ -35,11 +35,11 @@ final class Certificates {
                 CertificateFactory x509 = CertificateFactory.getInstance("X.509");
                 certificates.add((X509Certificate) x509.generateCertificate(new ByteArrayInputStream(block.bytes())));
             } catch (CertificateException e) {
-                throw new InvalidPemException("holds a certificate that is damaged: " + e.getMessage(), e);
+                throw new InvalidPemException("contains a malformed certificate: " + e.getMessage(), e);
             }
         }
         if (certificates.isEmpty()) {
-            throw new InvalidPemException("holds no certificate");
+            throw new InvalidPemException("contains no certificate");
         }
         return certificates;
     }

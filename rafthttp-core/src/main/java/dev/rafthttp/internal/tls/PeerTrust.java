@@ -63,7 +63,7 @@ final class PeerTrust extends X509ExtendedTrustManager {
                     revoked,
                     any -> Optional.empty());
         } catch (GeneralSecurityException | IOException e) {
-            throw new IllegalStateException("this JVM has no trust manager", e);
+            throw new IllegalStateException("cannot create trust manager", e);
         }
     }
 
@@ -88,15 +88,15 @@ final class PeerTrust extends X509ExtendedTrustManager {
             context.init(own, new TrustManager[] {this}, null);
             return context;
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this JVM has no TLS", e);
+            throw new IllegalStateException("cannot create TLS context", e);
         }
     }
 
     /** Revalidates a certificate chain. Returns the reason for rejection, or empty if it is trusted. */
-    Optional<String> refusal(X509Certificate[] chain, boolean isDialled, boolean mayHaveExpired) {
+    Optional<String> refusal(X509Certificate[] chain, boolean isDialed, boolean mayHaveExpired) {
         try {
             try {
-                if (isDialled) {
+                if (isDialed) {
                     checkServerTrusted(chain, ANY_KEY_EXCHANGE);
                 } else {
                     checkClientTrusted(chain, ANY_KEY_EXCHANGE);
@@ -165,7 +165,7 @@ final class PeerTrust extends X509ExtendedTrustManager {
         try {
             certificate.verify(ca.getPublicKey());
             return true;
-        } catch (GeneralSecurityException anotherCaOfThisName) {
+        } catch (GeneralSecurityException differentKey) {
             return false;
         }
     }
@@ -180,8 +180,8 @@ final class PeerTrust extends X509ExtendedTrustManager {
             boolean isNameTrusted =
                     trusted.stream().anyMatch(ca -> ca.getSubjectX500Principal().equals(issuer));
             return new CertificateException(
-                    own + " comes from the CA \"" + CertificateNames.shortened(issuer.getName()) + "\", which "
-                            + (isNameTrusted ? "has another key than the trusted CA of this name" : "is not trusted"),
+                    own + " was issued by CA \"" + CertificateNames.shortened(issuer.getName()) + "\", which "
+                            + (isNameTrusted ? "has the name of a trusted CA but a different key" : "is not trusted"),
                     failure);
         }
         for (X509Certificate each : path) {
@@ -191,7 +191,7 @@ final class PeerTrust extends X509ExtendedTrustManager {
                 return new CertificateException(Certificates.validity(each), e);
             }
         }
-        return new CertificateException(own + " is refused: " + failure.getMessage(), failure);
+        return new CertificateException(own + " failed validation: " + failure.getMessage(), failure);
     }
 
     @Override

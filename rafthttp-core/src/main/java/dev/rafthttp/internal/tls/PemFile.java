@@ -24,7 +24,7 @@ record PemFile(List<Block> blocks) {
             try {
                 return Base64.getDecoder().decode(text.replaceAll("\\s", ""));
             } catch (IllegalArgumentException e) {
-                throw new InvalidPemException("holds a " + label + " that is not Base64: " + e.getMessage());
+                throw new InvalidPemException("contains invalid Base64 in a " + label + " block: " + e.getMessage());
             }
         }
     }
@@ -34,19 +34,19 @@ record PemFile(List<Block> blocks) {
         List<Block> blocks = new ArrayList<>();
         int begin = text.indexOf(BEGIN);
         if (begin < 0) {
-            throw new InvalidPemException("is not PEM: there is no \"-----BEGIN\" in it");
+            throw new InvalidPemException("is not PEM: missing \"-----BEGIN\" line");
         }
         while (begin >= 0) {
             int labelEnd = text.indexOf(DASHES, begin + BEGIN.length());
             int start = labelEnd + DASHES.length();
             int end = text.indexOf(END, start);
             if (labelEnd < 0 || end < 0) {
-                throw new InvalidPemException("is cut: its last block has no end");
+                throw new InvalidPemException("is truncated: missing END line");
             }
             String label = text.substring(begin + BEGIN.length(), labelEnd);
             // The next END must match this block. Searching further would take quadratic time.
             if (!text.startsWith(label + DASHES, end + END.length())) {
-                throw new InvalidPemException("is cut: a " + label + " has no end");
+                throw new InvalidPemException("is truncated: missing END line for " + label);
             }
             blocks.add(new Block(label, text.substring(start, end)));
             begin = text.indexOf(BEGIN, end + END.length() + label.length() + DASHES.length());

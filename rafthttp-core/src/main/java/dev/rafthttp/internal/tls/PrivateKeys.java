@@ -29,54 +29,54 @@ final class PrivateKeys {
 
     private PrivateKeys() {}
 
-    static PrivateKey read(PemFile file, PublicKey of) throws InvalidPemException {
+    static PrivateKey read(PemFile file, PublicKey publicKey) throws InvalidPemException {
         List<PemFile.Block> keys = file.labelled(LABEL);
         if (keys.size() != 1) {
-            throw new InvalidPemException("holds " + (keys.isEmpty() ? "no" : keys.size()) + " private keys");
+            throw new InvalidPemException("contains " + (keys.isEmpty() ? "no" : keys.size()) + " private keys");
         }
         PemFile.Block block = keys.get(0);
         if (block.isEncrypted()) {
             throw new InvalidPemException("is encrypted; decrypt it with: openssl pkey -in FILE -out FILE.plain");
         }
         byte[] bytes = block.bytes();
-        PrivateKey key = parse(block.label().equals(LABEL) ? bytes : pkcs8(of, bytes), of);
-        if (!belongTogether(key, of)) {
-            throw new InvalidPemException("holds a private key that does not belong to the certificate");
+        PrivateKey key = parse(block.label().equals(LABEL) ? bytes : pkcs8(publicKey, bytes), publicKey);
+        if (!isKeyPair(key, publicKey)) {
+            throw new InvalidPemException("does not match the certificate");
         }
         return key;
     }
 
-    private static PrivateKey parse(byte[] pkcs8, PublicKey of) throws InvalidPemException {
+    private static PrivateKey parse(byte[] pkcs8, PublicKey publicKey) throws InvalidPemException {
         try {
-            return KeyFactory.getInstance(of.getAlgorithm()).generatePrivate(new PKCS8EncodedKeySpec(pkcs8));
+            return KeyFactory.getInstance(publicKey.getAlgorithm()).generatePrivate(new PKCS8EncodedKeySpec(pkcs8));
         } catch (GeneralSecurityException e) {
             throw new InvalidPemException(
-                    "holds no private key for the certificate, whose key is " + of.getAlgorithm() + ": "
+                    "contains no valid " + publicKey.getAlgorithm() + " private key, which the certificate requires: "
                             + e.getMessage(),
                     e);
         }
     }
 
-    private static boolean belongTogether(PrivateKey key, PublicKey of) throws InvalidPemException {
-        if (key instanceof RSAKey one && of instanceof RSAKey other) {
+    private static boolean isKeyPair(PrivateKey key, PublicKey publicKey) throws InvalidPemException {
+        if (key instanceof RSAKey one && publicKey instanceof RSAKey other) {
             return one.getModulus().equals(other.getModulus());
         }
         try {
-            String algorithm = of.getAlgorithm();
+            String algorithm = publicKey.getAlgorithm();
             Signature signature = Signature.getInstance(algorithm.equals("EC") ? "SHA256withECDSA" : algorithm);
             signature.initSign(key);
-            signature.update(of.getEncoded());
+            signature.update(publicKey.getEncoded());
             byte[] signed = signature.sign();
-            signature.initVerify(of);
-            signature.update(of.getEncoded());
+            signature.initVerify(publicKey);
+            signature.update(publicKey.getEncoded());
             return signature.verify(signed);
         } catch (GeneralSecurityException e) {
             throw new InvalidPemException("cannot be used for signing: " + e.getMessage(), e);
         }
     }
 
-    private static byte[] pkcs8(PublicKey of, byte[] key) {
-        return der(SEQUENCE, der(INTEGER, new byte[] {0}), algorithm(of.getEncoded()), der(OCTET_STRING, key));
+    private static byte[] pkcs8(PublicKey publicKey, byte[] key) {
+        return der(SEQUENCE, der(INTEGER, new byte[] {0}), algorithm(publicKey.getEncoded()), der(OCTET_STRING, key));
     }
 
     /**

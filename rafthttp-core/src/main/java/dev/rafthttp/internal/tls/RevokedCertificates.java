@@ -41,7 +41,7 @@ final class RevokedCertificates {
             lists.addAll(parse(content));
         }
         if (lists.isEmpty()) {
-            throw new InvalidPemException("holds no CRL");
+            throw new InvalidPemException("contains no CRL");
         }
         for (X509CRL list : lists) {
             checkSignature(list, trusted);
@@ -55,7 +55,7 @@ final class RevokedCertificates {
                     CertificateFactory.getInstance("X.509").generateCRLs(new ByteArrayInputStream(der));
             return found.stream().map(X509CRL.class::cast).toList();
         } catch (GeneralSecurityException e) {
-            throw new InvalidPemException("holds a CRL that is damaged: " + e.getMessage(), e);
+            throw new InvalidPemException("contains a malformed CRL: " + e.getMessage(), e);
         }
     }
 
@@ -65,9 +65,9 @@ final class RevokedCertificates {
                 .filter(ca -> ca.getSubjectX500Principal().equals(list.getIssuerX500Principal()))
                 .toList();
         if (!issuers.isEmpty() && issuers.stream().noneMatch(ca -> isSigned(list, ca))) {
-            throw new InvalidPemException("holds a CRL of "
+            throw new InvalidPemException("contains a CRL from "
                     + CertificateNames.shortened(list.getIssuerX500Principal().getName())
-                    + " that the trusted CA of this name did not sign");
+                    + " with an invalid signature");
         }
     }
 
@@ -89,11 +89,10 @@ final class RevokedCertificates {
         for (X509CRL list : lists) {
             X509CRLEntry entry = list.getRevokedCertificate(certificate);
             if (entry != null) {
-                return Optional.of(
-                        "the certificate of " + CertificateNames.describe(certificate) + " has been revoked since "
-                                + entry.getRevocationDate().toInstant() + ", by the CRL of "
-                                + CertificateNames.shortened(
-                                        list.getIssuerX500Principal().getName()));
+                return Optional.of("the certificate of " + CertificateNames.describe(certificate) + " was revoked at "
+                        + entry.getRevocationDate().toInstant() + " by "
+                        + CertificateNames.shortened(
+                                list.getIssuerX500Principal().getName()));
             }
         }
         return Optional.empty();

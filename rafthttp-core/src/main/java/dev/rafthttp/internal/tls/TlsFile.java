@@ -3,10 +3,9 @@ package dev.rafthttp.internal.tls;
 /** The role of a TLS file. */
 public enum TlsFile {
     /** This member's certificate, followed by those of intermediate CAs. */
-    CERTIFICATE(
-            "certificate file", "a PEM file with this member's certificate, and after it those of intermediate CAs"),
+    CERTIFICATE("certificate file", "a PEM file with this member's certificate, followed by any intermediate CAs"),
     /** The private key of that certificate. */
-    KEY("key file", "a PEM file with the certificate's private key, not encrypted"),
+    KEY("key file", "a PEM file with the certificate's unencrypted private key"),
     /** The certificates of the CAs that may issue the peers' certificates. */
     TRUSTED_CA("trusted CA file", "a PEM file with the certificates of the CAs that issue the peers' certificates"),
     /** The revocation lists of those CAs. */

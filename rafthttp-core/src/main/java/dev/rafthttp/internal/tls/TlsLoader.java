@@ -53,7 +53,7 @@ final class TlsLoader {
 
     static byte[] content(Path path) throws IOException, InvalidPemException {
         return SafeFiles.read(path, MAX_FILE_BYTES)
-                .orElseThrow(() -> new InvalidPemException("has more than " + MAX_FILE_BYTES + " bytes"));
+                .orElseThrow(() -> new InvalidPemException("is larger than " + MAX_FILE_BYTES + " bytes"));
     }
 
     private interface Format<T> {
@@ -67,7 +67,7 @@ final class TlsLoader {
             contents.putIfAbsent(path, ByteString.copyFrom(content));
             return Optional.ofNullable(format.parse(content));
         } catch (NoSuchFileException e) {
-            error(file, path, "is not there");
+            error(file, path, "does not exist");
         } catch (IOException e) {
             error(file, path, "cannot be read: " + Failures.brief(e));
         } catch (InvalidPemException e) {

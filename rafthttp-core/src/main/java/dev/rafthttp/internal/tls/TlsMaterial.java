@@ -54,10 +54,10 @@ public final class TlsMaterial {
      * Expiry is ignored, because a cluster that missed a renewal would otherwise lose all its connections.
      *
      * @param chain the chain that the peer presented
-     * @param isDialled whether this member dialed the connection
+     * @param isDialed whether this member dialed the connection
      */
-    public Optional<String> refusal(X509Certificate[] chain, boolean isDialled) {
-        return trust.refusal(chain, isDialled, true);
+    public Optional<String> refusal(X509Certificate[] chain, boolean isDialed) {
+        return trust.refusal(chain, isDialed, true);
     }
 
     /** Returns why a client with this chain would fail a full handshake now, or empty if it would succeed. */
@@ -82,7 +82,7 @@ public final class TlsMaterial {
                 certificate().checkValidity();
             }
             return Optional.empty();
-        } catch (CertificateException notNow) {
+        } catch (CertificateException e) {
             return Optional.of(Certificates.validity(certificate()));
         }
     }
@@ -96,7 +96,7 @@ public final class TlsMaterial {
                 }
             }
             return true;
-        } catch (IOException | InvalidPemException reportedByTheNextLoad) {
+        } catch (IOException | InvalidPemException reportedByNextLoad) {
             return false;
         }
     }

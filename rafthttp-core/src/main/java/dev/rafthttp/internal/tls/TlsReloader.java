@@ -29,18 +29,18 @@ public final class TlsReloader {
     /** Maximum polling interval. Certificates are renewed days ahead, and reading a few cached files is cheap. */
     static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    private static final long SHORTEST_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final long MIN_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private final PeerTls tls;
     private final Scheduler scheduler;
     private final Executor executor;
-    private final List<Consumer<SSLContext>> users = new CopyOnWriteArrayList<>();
+    private final List<Consumer<SSLContext>> consumers = new CopyOnWriteArrayList<>();
     private final List<Consumer<TlsMaterial>> watchers = new CopyOnWriteArrayList<>();
     private volatile TlsMaterial material;
     private final AtomicBoolean checking = new AtomicBoolean();
     private volatile Cancellable checks = Cancellable.NONE;
     private volatile boolean closed;
-    private String lastComplaint = "";
+    private String lastError = "";
     private boolean wasInvalid;
 
     /**
@@ -65,11 +65,11 @@ public final class TlsReloader {
     /**
      * Provides a context now, and a new one on the executor whenever the files change.
      *
-     * @param user receives its own, unshared contexts
+     * @param consumer receives its own, unshared contexts
      */
-    public void follow(Consumer<SSLContext> user) {
-        users.add(user);
-        user.accept(material.newContext());
+    public void follow(Consumer<SSLContext> consumer) {
+        consumers.add(consumer);
+        consumer.accept(material.newContext());
     }
 
     /** Passes the current material to a watcher after every check. Calls run on the executor, one at a time. */
@@ -88,10 +88,9 @@ public final class TlsReloader {
 
     /** Starts polling. Call once, after all calls to {@link #follow}. */
     public void start() {
-        long pause = Math.max(
-                SHORTEST_INTERVAL_NANOS,
-                Math.min(INTERVAL_NANOS, tls.renewalStep().toNanos()));
-        checks = scheduler.repeat(() -> executor.execute(this::check), pause, pause);
+        long interval = Math.max(
+                MIN_INTERVAL_NANOS, Math.min(INTERVAL_NANOS, tls.renewalStep().toNanos()));
+        checks = scheduler.repeat(() -> executor.execute(this::check), interval, interval);
         if (closed) {
             checks.cancel();
         }
@@ -111,7 +110,7 @@ public final class TlsReloader {
         try {
             reloadIfChanged();
             warnIfInvalid();
-            watchers.forEach(this::tell);
+            watchers.forEach(this::notifyWatcher);
         } finally {
             checking.set(false);
         }
@@ -122,56 +121,55 @@ public final class TlsReloader {
             if (!material.isCurrent()) {
                 replace(TlsMaterial.load(tls));
             }
-            lastComplaint = "";
+            lastError = "";
         } catch (TlsFilesException e) {
-            complainOnce(e);
+            logOnce(e);
         }
     }
 
     private void warnIfInvalid() {
         Optional<String> invalidity = material.invalidity();
         if (invalidity.isPresent() && !wasInvalid) {
-            LOG.warn(
-                    "peers will refuse new connections, because {} is not valid: {}", tls.certFile(), invalidity.get());
+            LOG.warn("peers will reject new connections because {} is not valid: {}", tls.certFile(), invalidity.get());
         }
         wasInvalid = invalidity.isPresent();
     }
 
-    private void tell(Consumer<TlsMaterial> watcher) {
+    private void notifyWatcher(Consumer<TlsMaterial> watcher) {
         try {
             watcher.accept(material);
         } catch (RuntimeException e) {
-            LOG.error("what follows from a change of the files of TLS was not done completely", e);
+            LOG.error("failed to apply TLS changes to open connections", e);
         }
     }
 
-    private void replace(TlsMaterial found) {
-        users.forEach(user -> user.accept(found.newContext()));
+    private void replace(TlsMaterial loaded) {
+        consumers.forEach(consumer -> consumer.accept(loaded.newContext()));
         // Set last, so that a connection that uses the old files is never mistaken for an up-to-date one.
-        material = found;
-        if (!found.hasCertificate()) {
-            LOG.info("new connections use the changed CAs or CRLs");
+        material = loaded;
+        if (!loaded.hasCertificate()) {
+            LOG.info("reloaded TLS trusted CAs and CRLs");
             return;
         }
         LOG.info(
-                "new connections use the certificate of {}, serial number {}, valid until {}, from {}",
-                found.certificate().getSubjectX500Principal(),
-                found.certificate().getSerialNumber().toString(16),
-                found.certificate().getNotAfter().toInstant(),
+                "reloaded TLS certificate {} (serial number {}, valid until {}) from {}",
+                loaded.certificate().getSubjectX500Principal(),
+                loaded.certificate().getSerialNumber().toString(16),
+                loaded.certificate().getNotAfter().toInstant(),
                 tls.certFile());
     }
 
-    private void complainOnce(TlsFilesException problem) {
-        String complaint = String.valueOf(problem.getMessage());
-        if (!complaint.equals(lastComplaint)) {
-            lastComplaint = complaint;
+    private void logOnce(TlsFilesException problem) {
+        String error = String.valueOf(problem.getMessage());
+        if (!error.equals(lastError)) {
+            lastError = error;
             LOG.error(
-                    "the files of TLS have changed, but cannot be used: {}; {}",
-                    complaint,
+                    "cannot reload TLS files: {}; {}",
+                    error,
                     material.hasCertificate()
-                            ? "the certificate in use stays, valid until "
+                            ? "keeping the current certificate, valid until "
                                     + material.certificate().getNotAfter().toInstant()
-                            : "the CAs in use stay");
+                            : "keeping the current CAs");
         }
     }
 }

@@ -43,10 +43,10 @@ public final class CloseDeadline {
      * Stops a component on a dedicated thread, and waits for it with a timeout. Jetty waits indefinitely for its pool
      * threads, which Raft may be blocking.
      *
-     * @param what the component's name, for logging
+     * @param name the component's name, for logging
      */
-    public void stop(String threadName, String what, Part part) {
-        Thread stopper = new Thread(() -> run(what, part), threadName);
+    public void stop(String threadName, String name, Part part) {
+        Thread stopper = new Thread(() -> run(name, part), threadName);
         stopper.setDaemon(true);
         stopper.start();
         long millis = partMillis();
@@ -56,15 +56,15 @@ public final class CloseDeadline {
             Thread.currentThread().interrupt();
         }
         if (stopper.isAlive()) {
-            LOG.warn("{} is still closing after {} ms", what, millis);
+            LOG.warn("{} is still closing after {} ms", name, millis);
         }
     }
 
-    private static void run(String what, Part part) {
+    private static void run(String name, Part part) {
         try {
             part.stop();
         } catch (Exception e) {
-            LOG.warn("{} did not stop cleanly", what, e);
+            LOG.warn("{} did not stop cleanly", name, e);
         }
     }
 }

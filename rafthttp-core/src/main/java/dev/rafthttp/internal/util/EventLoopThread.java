@@ -34,7 +34,7 @@ public final class EventLoopThread {
     public static void defer(Runnable task) {
         Executor afterReads = AFTER_READS.get();
         if (afterReads == null) {
-            throw new IllegalStateException(Thread.currentThread().getName() + " is not the thread of an event loop");
+            throw new IllegalStateException(Thread.currentThread().getName() + " is not an event loop thread");
         }
         afterReads.execute(task);
     }

@@ -47,7 +47,7 @@ public final class LimitedExecutor implements Executor {
                 task.run();
             } catch (RuntimeException | Error e) {
                 FatalErrors.report(e);
-                LOG.error("a task failed", e);
+                LOG.error("unexpected error in a task", e);
             }
         }
     }

@@ -47,14 +47,16 @@ public final class LogLimiter {
      * @return whether the line was logged
      */
     public boolean log(Logger logger, Level level, String format, @Nullable Object... arguments) {
-        long before = acquire();
-        if (before >= 0) {
+        long count = acquire();
+        if (count >= 0) {
             FormattingTuple line = MessageFormatter.arrayFormat(format, arguments);
-            logger.atLevel(level)
-                    .setCause(line.getThrowable())
-                    .log("{}; {} more since the last such line", line.getMessage(), before);
+            logger.atLevel(level).setCause(line.getThrowable()).log("{}{}", line.getMessage(), suffix(count));
         }
-        return before >= 0;
+        return count >= 0;
+    }
+    /** Returns the note that ends a rate-limited line, or an empty string if no lines were suppressed. */
+    public static String suffix(long suppressed) {
+        return suppressed == 0 ? "" : " (" + suppressed + " similar messages suppressed)";
     }
 
     /** Returns -1 if the line must not be logged. Otherwise returns how many lines were suppressed before it. */

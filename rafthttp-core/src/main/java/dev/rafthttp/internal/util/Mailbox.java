@@ -86,7 +86,7 @@ public final class Mailbox implements Executor {
         } catch (Throwable e) {
             // This may be a sender's thread, which must not see the failure of another thread's event.
             FatalErrors.report(e);
-            LOG.error("an event of a peer failed with an unexpected error", e);
+            LOG.error("unexpected error in a peer event", e);
         }
     }
 }

@@ -24,7 +24,7 @@ public record ProxyUrl(UrlHost host, Optional<String> basicAuthorization) {
         URI address = userInfo.map(given -> URI.create(url.toString().replace("//" + given + "@", "//")))
                 .orElse(url);
         if (!"http".equalsIgnoreCase(url.getScheme())) {
-            throw invalid(url, "its scheme is not http");
+            throw invalid(url, "unsupported scheme");
         }
         if (address.toString().contains("@")) {
             throw invalid(url, "percent-encode '/', '?' and '#' in its user and password");

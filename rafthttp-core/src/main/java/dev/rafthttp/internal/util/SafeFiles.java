@@ -46,12 +46,12 @@ public final class SafeFiles {
     }
 
     /** Durably creates a directory and any missing parents. */
-    public static void createFolder(Path folder) throws IOException {
-        Path absolute = folder.toAbsolutePath();
+    public static void createDirectories(Path directory) throws IOException {
+        Path absolute = directory.toAbsolutePath();
         Path parent = absolute.getParent();
         // Checked first, because createDirectories fails for a symbolic link to a directory.
         if (parent != null && !Files.isDirectory(absolute)) {
-            createFolder(parent);
+            createDirectories(parent);
             Files.createDirectories(absolute);
             sync(parent);
         }
@@ -71,9 +71,9 @@ public final class SafeFiles {
     }
 
     /** Makes directory entries durable. Only POSIX systems need and support an explicit directory sync. */
-    private static void sync(Path folder) throws IOException {
-        if (folder.getFileSystem().supportedFileAttributeViews().contains("posix")) {
-            try (FileChannel opened = FileChannel.open(folder, StandardOpenOption.READ)) {
+    private static void sync(Path directory) throws IOException {
+        if (directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {
+            try (FileChannel opened = FileChannel.open(directory, StandardOpenOption.READ)) {
                 opened.force(true);
             }
         }

@@ -72,7 +72,7 @@ public final class SystemScheduler implements Scheduler, AutoCloseable {
             return () -> future.cancel(false);
         } catch (RejectedExecutionException shutDown) {
             if (!closed && rejections.acquire() >= 0) {
-                LOG.error("the scheduler has rejected a timer, so streams may stay closed", shutDown);
+                LOG.error("scheduler rejected a timer; streams may not reconnect", shutDown);
             }
             return Cancellable.NONE;
         }
@@ -86,7 +86,7 @@ public final class SystemScheduler implements Scheduler, AutoCloseable {
             }
         } catch (RuntimeException | Error e) {
             FatalErrors.report(e);
-            LOG.error("a scheduled task failed; other tasks are not affected", e);
+            LOG.error("unexpected error in a scheduled task", e);
         }
     }
 

@@ -42,10 +42,10 @@ class BadInputTest {
         for (boolean byteByByte : new boolean[] {false, true}) {
             assertThatThrownBy(() -> decode(new MessageDecoder(LIMITS), GOOD_MESSAGE + length, byteByByte))
                     .isInstanceOf(FrameTooLargeException.class)
-                    .hasMessage("message of %s bytes at offset 10 is above the limit of 1000 bytes".formatted(decimal));
+                    .hasMessage("message of %s bytes at offset 10 exceeds the limit of 1000 bytes".formatted(decimal));
             assertThatThrownBy(() -> decode(newMsgAppV2Decoder(), "0002" + length, byteByByte))
                     .isInstanceOf(FrameTooLargeException.class)
-                    .hasMessage("message of %s bytes at offset 2 is above the limit of 1000 bytes".formatted(decimal));
+                    .hasMessage("message of %s bytes at offset 2 exceeds the limit of 1000 bytes".formatted(decimal));
         }
     }
 
@@ -72,7 +72,7 @@ class BadInputTest {
         for (boolean byteByByte : new boolean[] {false, true}) {
             assertThatThrownBy(() -> decode(newMsgAppV2Decoder(), "0001" + count, byteByByte))
                     .isInstanceOf(FrameTooLargeException.class)
-                    .hasMessage("%s entries at offset 2 are above the limit of 1000 bytes".formatted(decimal));
+                    .hasMessage("%s entries at offset 2 exceed the limit of 1000 bytes".formatted(decimal));
         }
     }
 
@@ -87,7 +87,7 @@ class BadInputTest {
             assertThatThrownBy(() -> decode(newMsgAppV2Decoder(), "01" + "0000000000000001" + length, byteByByte))
                     .isInstanceOf(FrameTooLargeException.class)
                     .hasMessage(
-                            "entry of %s bytes at offset 9, after 8 bytes of the same frame, is above the limit of 1000 bytes",
+                            "entry of %s bytes at offset 9, after 8 bytes of the same frame, exceeds the limit of 1000 bytes",
                             decimal);
         }
     }
@@ -97,7 +97,7 @@ class BadInputTest {
         String entry = "0000000000000190" + "22" + "8d03" + "00".repeat(397);
         assertThatThrownBy(() -> decode(newMsgAppV2Decoder(), "01" + "0000000000000003" + entry.repeat(3), false))
                 .isInstanceOf(FrameTooLargeException.class)
-                .hasMessage("entry of 400 bytes at offset 825, after 824 bytes of the same frame, is above the limit of"
+                .hasMessage("entry of 400 bytes at offset 825, after 824 bytes of the same frame, exceeds the limit of"
                         + " 1000 bytes");
     }
 
@@ -136,7 +136,7 @@ class BadInputTest {
                     .isInstanceOfSatisfying(
                             CorruptFrameException.class,
                             e -> assertThat(e.offset()).isEqualTo(2))
-                    .hasMessage("corrupt frame at offset 2: frame type %d is none of 0, 1 and 2", type);
+                    .hasMessage("corrupt frame at offset 2: unknown frame type %d", type);
         }
     }
 

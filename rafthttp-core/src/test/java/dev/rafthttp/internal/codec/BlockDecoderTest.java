@@ -187,7 +187,7 @@ class BlockDecoderTest {
         "PLAIN, 0, expected 1 to 131072",
         "PLAIN, 131073, expected 1 to 131072",
         "COMPRESSED_SMALL, 16769, expected 1 to 16768",
-        "COMPRESSED_SMALL, 1, the stream has no compression"
+        "COMPRESSED_SMALL, 1, compressed block on an uncompressed stream"
     })
     void shouldRejectBlockWhenHeaderIsInvalid(BlockHeader.Kind kind, int length, String reason) {
         use(false, false);

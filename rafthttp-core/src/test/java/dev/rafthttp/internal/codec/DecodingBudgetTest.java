@@ -51,7 +51,7 @@ class DecodingBudgetTest {
 
         assertThatThrownBy(() -> decoder.decode(ByteBuffer.wrap(bytes("01%016x".formatted(1_000_000))), sink))
                 .isInstanceOf(FrameTooLargeException.class)
-                .hasMessage("1000000 entries at offset 1 are above the limit of 16842752 bytes for a decoded frame");
+                .hasMessage("1000000 entries at offset 1 exceed the limit of 16842752 bytes for a decoded frame");
     }
 
     @Test

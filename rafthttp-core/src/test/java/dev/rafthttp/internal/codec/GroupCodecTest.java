@@ -179,18 +179,18 @@ class GroupCodecTest {
 
     @ParameterizedTest
     @CsvSource({
-        "false, 1001, the slot to bind is 1: expected 0 to 0",
-        "false, 1000011001021002, the slot to bind is 2: expected 0 to 1",
+        "false, 1001, invalid bind slot 1: expected 0 to 0",
+        "false, 1000011001021002, invalid bind slot 2: expected 0 to 1",
         "false, 100000, bound to group 0",
         "false, 1000ffffffffffffffffff02, more than 64 bits",
-        "false, 1100, the slot of a message is 0",
-        "false, 100007120000000000000000020803, a MsgApp of 2 bytes is to be kept",
-        "false, 100007130100, has kept no heartbeat",
-        "false, 1000071302, the number of repeats is 2",
-        "false, 100007130102, the gap before a run is 1",
-        "false, 10000710010813020103, the length of a run is 3",
+        "false, 1100, invalid message slot 0",
+        "false, 100007120000000000000000020803, cannot cache MsgApp of 2 bytes",
+        "false, 100007130100, no cached heartbeat",
+        "false, 1000071302, invalid repeat count 2",
+        "false, 100007130102, invalid run gap 1",
+        "false, 10000710010813020103, invalid run length 3",
         "true, 1000071200, on the msgapp stream",
-        "true, 100007110000, a link heartbeat in a group"
+        "true, 100007110000, link heartbeat in a group"
     })
     void shouldReportCauseWhenFrameIsInvalid(boolean isMsgApp, String hex, String error) {
         assertThatThrownBy(() -> decoder(isMsgApp, 2)

@@ -212,8 +212,8 @@ class MessageSizeTest {
 
         assertThatThrownBy(() -> MessageSize.heapBytesToParse(Message.getDescriptor(), encoded, 0, 100_000))
                 .isInstanceOf(FrameTooLargeException.class)
-                .hasMessageMatching("decoded, the message would take more than the limit of 100000 bytes:"
-                        + " 1000\\d\\d with its first \\d{3,4} bytes");
+                .hasMessageMatching("decoded message would exceed the limit of 100000 bytes"
+                        + " \\(1000\\d\\d bytes after reading \\d{3,4}\\)");
     }
 
     @Test

@@ -34,26 +34,26 @@ class PeerUrlsTest {
 
     @ParameterizedTest
     @CsvSource({
-        "a:2380, its scheme is neither http nor https",
-        "//a:2380, its scheme is neither http nor https",
-        "ftp://a:2380, its scheme is neither http nor https",
-        "unix://a:2380, its scheme is neither http nor https",
-        "http://a, it has no port",
-        "http://a_b, it has no port",
-        "http://a:0, its port is 0",
-        "http://a_b:0, its port is 0",
-        "http://a:65536, 'its port is 65536, not in 1 to 65535'",
-        "http://a_b:65536, 'its port is 65536, not in 1 to 65535'",
-        "http://:2380, it has no host",
-        "http://a:2380/raft, it has a path",
-        "http://a_b:2380/raft, it has a path",
-        "http://a:2380?x=1, it has a query or a fragment",
-        "http://a:2380#x, it has a query or a fragment",
-        "http://user:secret@a:2380, it has a user",
-        "http://user:secret@a_b:2380, it has a user",
-        "http:a, it has no host",
-        "'http://a~b:1', '\"a~b:1\" is not a host and port: a name has only letters, digits, \"-\", \"_\" and \".\"'",
-        "'http://a_b:c', '\"a_b:c\" is not a host and port: a name has only letters, digits, \"-\", \"_\" and \".\"'"
+        "a:2380, unsupported scheme",
+        "//a:2380, unsupported scheme",
+        "ftp://a:2380, unsupported scheme",
+        "unix://a:2380, unsupported scheme",
+        "http://a, missing port",
+        "http://a_b, missing port",
+        "http://a:0, port 0 is not allowed",
+        "http://a_b:0, port 0 is not allowed",
+        "http://a:65536, 'port 65536 exceeds 65535'",
+        "http://a_b:65536, 'port 65536 exceeds 65535'",
+        "http://:2380, missing host",
+        "http://a:2380/raft, a path is not allowed",
+        "http://a_b:2380/raft, a path is not allowed",
+        "http://a:2380?x=1, a query or fragment is not allowed",
+        "http://a:2380#x, a query or fragment is not allowed",
+        "http://user:secret@a:2380, credentials are not allowed",
+        "http://user:secret@a_b:2380, credentials are not allowed",
+        "http:a, missing host",
+        "'http://a~b:1', 'invalid host or port \"a~b:1\": host names may contain only letters, digits, \"-\", \"_\" and \".\"'",
+        "'http://a_b:c', 'invalid host or port \"a_b:c\": host names may contain only letters, digits, \"-\", \"_\" and \".\"'"
     })
     void shouldReportReasonWhenUrlIsInvalid(String url, String reason) {
         assertThatThrownBy(() -> PeerUrls.check(List.of(URI.create("http://a:2380"), URI.create(url))))

@@ -145,8 +145,7 @@ class PeerReceiveTest {
             receiver.receive(frames(heartbeat(1), heartbeat(2), heartbeat(3)));
 
             assertThat(lines.warnings())
-                    .containsExactly("Raft failed to take MsgHeartbeat from peer 2 (message lane);"
-                            + " 0 more like it since the last such line");
+                    .containsExactly("Raft failed to process MsgHeartbeat from peer 2 (message lane)");
         }
         assertThat(bench.processed()).containsExactly("MsgHeartbeat 3");
         assertThat(receiver.delivered()).isEqualTo(3);
@@ -225,10 +224,10 @@ class PeerReceiveTest {
 
             assertThat(lines.warnings())
                     .containsExactly(
-                            "refused MsgVoteResp from member 2 to member 3, which came to member 1 on the message stream"
-                                    + " of peer 2: to_mismatch; 0 more since the last such line",
-                            "refused MsgVoteResp from member 3 to member 1, which came to member 1 on the message stream"
-                                    + " of peer 2: from_mismatch; 0 more since the last such line");
+                            "rejected MsgVoteResp from member 2 to member 3"
+                                    + " (local member 1, message stream from peer 2): to_mismatch",
+                            "rejected MsgVoteResp from member 3 to member 1"
+                                    + " (local member 1, message stream from peer 2): from_mismatch");
         }
         assertThat(bench.processed()).containsExactly("MsgHeartbeat 2");
         assertThat(bench.status(Lane.MESSAGE).dropped())
@@ -329,7 +328,7 @@ class PeerReceiveTest {
         StreamReceiver newer = bench.accept(StreamType.MESSAGE, cause -> closed.add("newer"));
         newer.receive(frames(heartbeat(1)));
 
-        assertThat(closed).containsExactly("older: replaced by a newer stream of the same kind");
+        assertThat(closed).containsExactly("older: replaced by a newer stream");
         assertThatThrownBy(() -> older.receive(frames(heartbeat(2)))).hasMessage("the stream has been closed");
         assertThat(bench.processed()).containsExactly("MsgHeartbeat 1");
         assertThat(other.type()).isEqualTo(StreamType.MSGAPP);

@@ -424,13 +424,13 @@ class PeerSendTest {
             assertThat(lines.warnings().get(0))
                     .startsWith("dropped MsgProp of ")
                     .endsWith(" bytes to peer 2 (message lane): too_large, the limit of member 1 is 1048576 bytes"
-                            + " (--max-message-bytes, or maxMessageBytes in Java); 0 more since the last such line");
+                            + " (--max-message-bytes, or maxMessageBytes in Java)");
 
             small.fixture.scheduler.advance(Duration.ofSeconds(5));
             small.peer.send(Envelope.of(proposal(1, 2 << 20)));
 
             assertThat(lines.warnings()).hasSize(2);
-            assertThat(lines.warnings().get(1)).endsWith("in Java); 999 more since the last such line");
+            assertThat(lines.warnings().get(1)).endsWith("in Java) (999 similar messages suppressed)");
         }
     }
 

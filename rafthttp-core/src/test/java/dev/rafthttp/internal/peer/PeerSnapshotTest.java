@@ -175,7 +175,7 @@ class PeerSnapshotTest {
     @Test
     void shouldCountInboundSnapshots() {
         bench.peer.inbox().acceptPost(SNAPSHOT);
-        new SnapshotReceipt(bench.peer, 0, 1, 1).taken(5000);
+        new SnapshotReceipt(bench.peer, 0, 1, 1).succeeded(5000);
         bench.peer.inbox().acceptPost(SNAPSHOT);
         new SnapshotReceipt(bench.peer, 0, 1, 1).failed(100);
 

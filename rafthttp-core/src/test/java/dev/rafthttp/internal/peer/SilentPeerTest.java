@@ -130,7 +130,7 @@ class SilentPeerTest {
         assertThat(bench.raft.unreachable()).isEmpty();
 
         bench.pass(1200);
-        assertThat(sink.closeCause()).hasMessageStartingWith("a write has been under way for 60");
+        assertThat(sink.closeCause()).hasMessageStartingWith("write stalled for 60");
     }
 
     @Test
@@ -142,6 +142,6 @@ class SilentPeerTest {
 
         bench.pass(5200);
 
-        assertThat(sink.closeCause()).hasMessageStartingWith("a write has been under way for 5");
+        assertThat(sink.closeCause()).hasMessageStartingWith("write stalled for 5");
     }
 }

@@ -303,7 +303,7 @@ class StreamReceiverTest {
 
         assertThatThrownBy(receiver::end)
                 .isInstanceOf(CorruptFrameException.class)
-                .hasMessageContaining("the stream ends within a frame");
+                .hasMessageContaining("stream ended in the middle of a frame");
 
         assertThat(bench.metrics.count("corrupt", Lane.MESSAGE)).isEqualTo(1);
         assertThat(bench.processed()).isEmpty();

@@ -95,7 +95,7 @@ class StreamWriterAccountTest {
         stream.acknowledged(new Acknowledgement(2, 0, 0));
 
         assertThat(sink.closeCause())
-                .hasMessage("impossible acknowledgement of 2 messages: 1 were sent, and 0 acknowledged before");
+                .hasMessage("invalid acknowledgement of 2 messages: 1 sent, 0 already acknowledged");
         assertCounts(1, 0, 1);
     }
 
@@ -109,7 +109,7 @@ class StreamWriterAccountTest {
         stream.acknowledged(new Acknowledgement(1, 0, 0));
 
         assertThat(sink.closeCause())
-                .hasMessage("impossible acknowledgement of 1 messages: 2 were sent, and 2 acknowledged before");
+                .hasMessage("invalid acknowledgement of 1 messages: 2 sent, 2 already acknowledged");
         assertCounts(2, 2, 0);
     }
 
@@ -121,9 +121,8 @@ class StreamWriterAccountTest {
         stream.acknowledged(new Acknowledgement(-1, 0, 0));
 
         assertThat(sink.closeCause())
-                .hasMessage(
-                        "impossible acknowledgement of 18446744073709551615 messages: 1 were sent, and 0 acknowledged"
-                                + " before");
+                .hasMessage("invalid acknowledgement of 18446744073709551615 messages: 1 were sent, and 0 acknowledged"
+                        + " before");
     }
 
     @Test
@@ -255,7 +254,7 @@ class StreamWriterAccountTest {
 
         stream.acknowledged(new Acknowledgement(delivered, refused, linkHeartbeats));
 
-        assertThat(sink.closeCause()).hasMessageStartingWith("impossible acknowledgement");
+        assertThat(sink.closeCause()).hasMessageStartingWith("invalid acknowledgement");
         assertThat(bench.account().delivered()).isEqualTo(1);
     }
 

@@ -136,7 +136,7 @@ class StreamWriterPhaseTest {
 
         bench.attach(newer);
 
-        assertThat(sink.closeCause()).hasMessage("replaced by a newer stream of the same kind");
+        assertThat(sink.closeCause()).hasMessage("replaced by a newer stream");
         assertThat(sink.isWriting()).isFalse();
         assertWritten(newer, heartbeat(2));
         assertThat(newer.closeCause()).isNull();
@@ -151,7 +151,7 @@ class StreamWriterPhaseTest {
         bench.writer.attach(newest, new MessageEncoder(), true);
         bench.fixture.executor.runAll();
 
-        assertThat(newer.closeCause()).hasMessage("replaced by a newer stream of the same kind");
+        assertThat(newer.closeCause()).hasMessage("replaced by a newer stream");
         assertThat(newer.writes()).isEmpty();
         assertThat(newest.closeCause()).isNull();
         assertThat(bench.writer.isAttached()).isTrue();

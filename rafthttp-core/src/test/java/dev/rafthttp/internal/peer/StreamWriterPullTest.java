@@ -91,7 +91,7 @@ class StreamWriterPullTest {
         assertThat(sink.closeCause()).isNull();
         tickFor(TICK);
 
-        assertThat(sink.closeCause()).hasMessage("a write has been under way for 6001 ms");
+        assertThat(sink.closeCause()).hasMessage("write stalled for 6001 ms");
         assertThat(bench.writer.isAttached()).isFalse();
     }
 

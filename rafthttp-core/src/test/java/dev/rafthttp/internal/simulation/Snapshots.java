@@ -97,7 +97,7 @@ final class Snapshots {
         boolean isSeekable = world.chance(2);
         send(link, content, isSeekable, isSeekable || world.chance(2), failure -> {
             ERRORS.stream().filter(failure::contains).forEach(error -> checker.saw("snapshot: " + error));
-            world.require(!failure.contains("cannot be sent"), () -> failure);
+            world.require(!failure.contains("cannot start snapshot transfer"), () -> failure);
         });
     }
 

@@ -181,7 +181,7 @@ final class Socket implements StreamSink, InboundStream {
             } catch (RaftTransportException e) {
                 world.require(
                         !(e instanceof CorruptFrameException)
-                                || (other.hasFlipped && e.toString().contains("altered on its way")),
+                                || (other.hasFlipped && e.toString().contains("corrupted in transit")),
                         () -> "unexpected corrupt frame: " + e);
                 close(e);
             }

@@ -34,9 +34,9 @@ class ListenersTest {
         Listeners listeners = after(id -> throwing);
         try (LogLines log = LogLines.of(Listeners.class)) {
             Listeners.OfPeer peer = listeners.forPeer(PEER);
-            peer.tell(PeerListener::unreachable);
-            peer.tellMessages(Direction.OUTBOUND, Lane.MSGAPP, MessageType.MsgApp, 2, 10);
-            peer.tellMessages(Direction.INBOUND, Lane.MSGAPP, MessageType.MsgApp, 3, 10);
+            peer.dispatch(PeerListener::unreachable);
+            peer.dispatchMessages(Direction.OUTBOUND, Lane.MSGAPP, MessageType.MsgApp, 2, 10);
+            peer.dispatchMessages(Direction.INBOUND, Lane.MSGAPP, MessageType.MsgApp, 3, 10);
             listeners.droppedForUnknown(PEER, 0, MessageType.MsgApp);
 
             assertThat(log.all()).hasSize(1);
@@ -54,7 +54,7 @@ class ListenersTest {
             throw new IllegalStateException("broken");
         });
         try (LogLines log = LogLines.of(Listeners.class)) {
-            listeners.forPeer(PEER).tell(PeerListener::unreachable);
+            listeners.forPeer(PEER).dispatch(PeerListener::unreachable);
 
             assertThat(log.all()).hasSize(1);
         }

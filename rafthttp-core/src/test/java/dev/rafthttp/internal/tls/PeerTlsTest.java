@@ -126,24 +126,21 @@ class PeerTlsTest {
         assertThat(TlsErrors.in(tls))
                 .extracting(TlsValidationError::file, TlsValidationError::path, TlsValidationError::problem)
                 .containsExactly(
-                        tuple(TlsFile.CERTIFICATE, tls.certFile(), "holds no certificate"),
-                        tuple(TlsFile.KEY, tls.keyFile(), "is not PEM: there is no \"-----BEGIN\" in it"),
-                        tuple(
-                                TlsFile.TRUSTED_CA,
-                                tls.trustedCaFile().orElseThrow(),
-                                "is cut: its last block has no end"));
+                        tuple(TlsFile.CERTIFICATE, tls.certFile(), "contains no certificate"),
+                        tuple(TlsFile.KEY, tls.keyFile(), "is not PEM: missing \"-----BEGIN\" line"),
+                        tuple(TlsFile.TRUSTED_CA, tls.trustedCaFile().orElseThrow(), "is truncated: missing END line"));
     }
 
     @Test
     void shouldReportCauseWhenKeyIsInvalidOrMismatched() throws Exception {
         assertProblem(
-                TestCa.pem(ca.issue("other", "127.0.0.1").key()), "holds a private key that does not belong to the");
+                TestCa.pem(ca.issue("other", "127.0.0.1").key()), "does not match the certificate");
         assertProblem(
                 TestCa.pem(keys("RSA", 2048).getPrivate()),
-                "holds no private key for the certificate, whose key is EC");
-        assertProblem(issued.certificatePem(), "holds no private keys");
-        assertProblem(issued.keyPem() + issued.keyPem(), "holds 2 private keys");
-        assertProblem(issued.keyPem().replaceFirst("M", "!"), "holds a PRIVATE KEY that is not Base64");
+                "contains no valid EC private key");
+        assertProblem(issued.certificatePem(), "contains no private keys");
+        assertProblem(issued.keyPem() + issued.keyPem(), "contains 2 private keys");
+        assertProblem(issued.keyPem().replaceFirst("M", "!"), "contains invalid Base64 in a PRIVATE KEY block");
     }
 
     @Test
@@ -182,7 +179,7 @@ class PeerTlsTest {
 
         assertThat(TlsErrors.in(files(damaged, issued.keyPem(), ca.pem())))
                 .singleElement()
-                .satisfies(error -> assertThat(error.problem()).startsWith("holds a certificate that is damaged: "));
+                .satisfies(error -> assertThat(error.problem()).startsWith("contains a malformed certificate: "));
     }
 
     @Test
@@ -193,7 +190,7 @@ class PeerTlsTest {
                 .extracting(TlsValidationError::problem)
                 .satisfiesExactly(
                         problem -> assertThat(problem).startsWith("cannot be read: "),
-                        problem -> assertThat(problem).isEqualTo("has more than 1048576 bytes"));
+                        problem -> assertThat(problem).isEqualTo("is larger than 1048576 bytes"));
     }
 
     @Test

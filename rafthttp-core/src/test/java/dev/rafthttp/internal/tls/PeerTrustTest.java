@@ -28,17 +28,17 @@ class PeerTrustTest {
         };
 
         assertThatThrownBy(() -> trust.checkClientTrusted(chain, "UNKNOWN"))
-                .hasMessageContainingAll("CN=peer", reason, "this machine's time is 2");
+                .hasMessageContainingAll("CN=peer", reason, "current time: 2");
     }
 
     @ParameterizedTest
-    @CsvSource({"other, is not trusted", "ca, has another key than the trusted CA of this name"})
+    @CsvSource({"other, is not trusted", "ca, has the name of a trusted CA but a different key"})
     void shouldReportIssuerWhenUntrusted(String name, String reason) {
         X509Certificate[] chain = {new TestCa(name).issue("peer", "127.0.0.1").certificate()};
 
         assertThatThrownBy(() -> trust.checkServerTrusted(chain, "UNKNOWN"))
                 .hasMessageContaining("CN=peer")
-                .hasMessageEndingWith("comes from the CA \"CN=" + name + "\", which " + reason);
+                .hasMessageEndingWith("was issued by CA \"CN=" + name + "\", which " + reason);
     }
 
     /** An open connection survives the expiry of its certificate, but not the removal of its CA. */

@@ -73,7 +73,7 @@ class RevokedCertificatesTest {
         assertThat(read(pem(ca.revoke(one))).refusal(one))
                 .hasValueSatisfying(text -> assertThat(text)
                         .startsWith(
-                                "the certificate of \"CN=one\" (serial number 2, SANs IP:127.0.0.1) has been revoked since ")
+                                "the certificate of \"CN=one\" (serial number 2, SANs IP:127.0.0.1) was revoked at ")
                         .endsWith(", by the CRL of CN=ca"));
     }
 
@@ -82,11 +82,11 @@ class RevokedCertificatesTest {
         byte[] der = ca.revoke(one).getEncoded();
         X509CRL forged = new TestCa("ca").revoke();
 
-        assertProblem(new byte[0], "holds no CRL");
-        assertProblem(ca.pem().getBytes(StandardCharsets.US_ASCII), "holds no CRL");
-        assertProblem(Arrays.copyOf(der, der.length - 1), "holds a CRL that is damaged: ");
-        assertProblem(Arrays.copyOf(pem(ca.revoke(one)), 200), "is cut: its last block has no end");
-        assertProblem(pem(forged), "holds a CRL of CN=ca that the trusted CA of this name did not sign");
+        assertProblem(new byte[0], "contains no CRL");
+        assertProblem(ca.pem().getBytes(StandardCharsets.US_ASCII), "contains no CRL");
+        assertProblem(Arrays.copyOf(der, der.length - 1), "contains a malformed CRL: ");
+        assertProblem(Arrays.copyOf(pem(ca.revoke(one)), 200), "is truncated: missing END line");
+        assertProblem(pem(forged), "contains a CRL from CN=ca with an invalid signature");
     }
 
     private void assertProblem(byte[] content, String problem) {
@@ -108,7 +108,7 @@ class RevokedCertificatesTest {
         assertThat(TlsErrors.in(tls))
                 .singleElement()
                 .satisfies(error -> assertThat(error.toString())
-                        .startsWith("CRL file " + file + " is not there; expected a PEM or DER file"));
+                        .startsWith("CRL file " + file + " does not exist; expected a PEM or DER file"));
     }
 
     /** Connections stay open when certificates expire, so that a cluster survives a forgotten renewal. */
@@ -123,7 +123,7 @@ class RevokedCertificatesTest {
 
         assertThat(material.refusal(new X509Certificate[] {expired}, false)).isEmpty();
         assertThat(material.refusal(new X509Certificate[] {revoked}, false))
-                .hasValueSatisfying(reason -> assertThat(reason).contains("has been revoked since"));
+                .hasValueSatisfying(reason -> assertThat(reason).contains("was revoked at"));
     }
 
     @ParameterizedTest

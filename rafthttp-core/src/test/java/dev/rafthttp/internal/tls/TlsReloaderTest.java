@@ -87,8 +87,8 @@ class TlsReloaderTest {
         assertThat(contexts).hasSize(2).doesNotHaveDuplicates();
         assertThat(log.all())
                 .singleElement()
-                .satisfies(event -> assertThat(event.getFormattedMessage())
-                        .startsWith("new connections use the certificate of CN=member"));
+                .satisfies(event ->
+                        assertThat(event.getFormattedMessage()).startsWith("reloaded TLS certificate CN=member"));
     }
 
     @Test
@@ -128,9 +128,8 @@ class TlsReloaderTest {
         assertThat(errors())
                 .singleElement()
                 .asString()
-                .contains(
-                        "key file " + files.keyFile() + " holds a private key that does not belong to the certificate")
-                .contains("the certificate in use stays");
+                .contains("key file " + files.keyFile() + " does not match the certificate")
+                .contains("keeping the current certificate");
 
         write(files.keyFile(), renewed.keyPem());
         pass();
@@ -156,9 +155,9 @@ class TlsReloaderTest {
         assertThat(contexts).hasSize(1);
         assertThat(errors())
                 .satisfiesExactly(
-                        line -> assertThat(line).contains("is cut"),
-                        line -> assertThat(line).contains("is not there"),
-                        line -> assertThat(line).contains("is not there"));
+                        line -> assertThat(line).contains("is truncated"),
+                        line -> assertThat(line).contains("does not exist"),
+                        line -> assertThat(line).contains("does not exist"));
     }
 
     @Test
@@ -178,7 +177,7 @@ class TlsReloaderTest {
 
         assertThatThrownBy(() -> new TlsReloader(files, scheduler, executor))
                 .isInstanceOf(TlsFilesException.class)
-                .hasMessageContaining("key file " + files.keyFile() + " is not there");
+                .hasMessageContaining("key file " + files.keyFile() + " does not exist");
     }
 
     @Test

@@ -37,8 +37,8 @@ class SafeFilesTest {
         Path link =
                 Files.createSymbolicLink(directory.resolve("link"), Files.createDirectory(directory.resolve("real")));
 
-        SafeFiles.createFolder(link);
-        SafeFiles.createFolder(link.resolve("a/b"));
+        SafeFiles.createDirectories(link);
+        SafeFiles.createDirectories(link.resolve("a/b"));
 
         assertThat(directory.resolve("real/a/b")).isDirectory();
     }

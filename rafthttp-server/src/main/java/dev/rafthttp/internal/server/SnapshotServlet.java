@@ -135,7 +135,7 @@ final class SnapshotServlet extends HttpServlet {
         }
         return delivery.whenComplete((done, failure) -> {
             if (failure == null) {
-                receipt.taken(body.bytes());
+                receipt.succeeded(body.bytes());
             } else {
                 FatalErrors.report(Failures.cause(failure));
                 receipt.failed(body.bytes());

@@ -171,7 +171,7 @@ class TlsReloadTest {
         await().untilAsserted(() -> assertThat(handshakes.warnings())
                 .singleElement()
                 .asString()
-                .contains("client certificate is not trusted", "comes from the CA \"CN=ca\", which is not trusted"));
+                .contains("client certificate is not trusted", "was issued by CA \"CN=ca\", which is not trusted"));
     }
 
     @Test

@@ -238,6 +238,6 @@ class TrustChangesIT {
         await().untilAsserted(() -> assertThat(handshakes.warnings())
                 .singleElement()
                 .asString()
-                .contains(reason, "CN=client", date, "this machine's time is "));
+                .contains(reason, "CN=client", date, "current time: "));
     }
 }

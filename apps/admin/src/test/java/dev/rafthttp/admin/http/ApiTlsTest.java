@@ -95,7 +95,7 @@ class ApiTlsTest {
     void shouldFailHandshakeWhenServerCaIsUntrusted() {
         assertThatThrownBy(() -> getStatus(SECRET, new TestCa("other"), Map.of()))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("comes from the CA \"CN=ca\", which is not trusted");
+                .hasMessageContaining("was issued by CA \"CN=ca\", which is not trusted");
     }
 
     @Test

@@ -151,7 +151,7 @@ class SidecarArgumentsTest {
         $LAB --member-id=1                      | --name cannot be combined with --member-id, --cluster-id or --peer
         --member-id=1 --peer=1=http://a:1       | missing --cluster-id
         --member-id=x                           | --member-id "x": expected 1 to 16 hexadecimal digits
-        --peer=a=http://127.0.0.1               | --peer "a=http://127.0.0.1": expected http(s)://HOST:PORT; it has no port
+        --peer=a=http://127.0.0.1               | --peer "a=http://127.0.0.1": expected http(s)://HOST:PORT; missing port
         --member-id=a --cluster-id=1 --peer=z=http://a:1 | --peer "z": expected 1 to 16 hexadecimal digits
         --member-id=3 --cluster-id=1 --peer=1=http://a:1 --peer=2=http://a:2 | --member-id "3": not among the --peer IDs [1, 2]
         --member-id=b --cluster-id=1 --peer=0B=http://a:1 --peer=b=http://a:2 | --peer "b": duplicate of ID 0B
@@ -206,7 +206,7 @@ class SidecarArgumentsTest {
         Path otherKey = new TestCa("ca").mutual(directory, "other", "127.0.0.1").keyFile();
 
         assertThat(error("$LAB_TLS --peer-cert-file=" + files.certFile() + " --peer-key-file=" + otherKey))
-                .startsWith("--peer-key-file: key file " + otherKey + " holds a private key that does not belong");
+                .startsWith("--peer-key-file: key file " + otherKey + " does not match the certificate");
     }
 
     @Test

@@ -33,8 +33,8 @@ class HandshakeFailureLogTest {
             value = {
                 "Empty client certificate chain | no client certificate from a trusted CA",
                 "(certificate_required) Empty client certificate chain | no client certificate from a trusted CA",
-                "the certificate of CN=a comes from the CA CN=b, which is not trusted | client certificate is not trusted",
-                "(certificate_unknown) the certificate of CN=a is refused: no path | client certificate is not trusted",
+                "the certificate of CN=a was issued by CA CN=b, which is not trusted | client certificate is not trusted",
+                "(certificate_unknown) the certificate of CN=a failed validation: no path | client certificate is not trusted",
                 "Received fatal alert: certificate_unknown | client rejected the server certificate",
                 "Unrecognized SSL message, plaintext connection? | client sent plaintext",
                 "Broken pipe | client closed the connection",
@@ -47,7 +47,7 @@ class HandshakeFailureLogTest {
                 .singleElement()
                 .asString()
                 .startsWith("rejected TLS connection from /192.0.2.7:4711: " + reason)
-                .endsWith(" (" + message + "); 0 more since the last such line");
+                .endsWith(" (" + message + ")");
     }
 
     @Test
