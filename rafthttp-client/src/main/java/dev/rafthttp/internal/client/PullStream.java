@@ -69,8 +69,8 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
     private volatile boolean responseComplete;
 
     /**
-     * @param previousClosed completes when the previous stream has closed; reading starts only then. The peer closes the previous
-     *     stream once it has accepted this one
+     * @param previousClosed completes when the previous stream has closed; reading starts only then. The peer closes
+     *     the previous stream once it has accepted this one
      */
     PullStream(
             HttpClient http,

@@ -613,7 +613,7 @@ class SnapshotSenderIT {
                 .hasMessageContaining("cannot send a MsgHeartbeat as a snapshot");
         assertThatThrownBy(() -> send(snapshot(1), snapshotData, -2))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("size is -2");
+                .hasMessageContaining("invalid snapshot size -2");
 
         assertThat(snapshotData.isClosed()).isFalse();
         assertThat(reports.snapshots()).isEmpty();
