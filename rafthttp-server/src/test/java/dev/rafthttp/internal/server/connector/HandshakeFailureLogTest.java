@@ -61,9 +61,13 @@ class HandshakeFailureLogTest {
 
         assertThat(log.warnings())
                 .satisfiesExactly(
-                        line -> assertThat(line).contains("no certificate").contains("; 0 more"),
+                        line -> assertThat(line)
+                                .contains("no client certificate")
+                                .contains("; 0 more"),
                         line -> assertThat(line).contains("not trusted").contains("; 0 more"),
-                        line -> assertThat(line).contains("no certificate").contains("; 2 more"));
+                        line -> assertThat(line)
+                                .contains("no client certificate")
+                                .contains("; 2 more"));
     }
 
     @Test
