@@ -135,10 +135,13 @@ class ApiDocumentTest extends SidecarFixture {
             assertThat(contentType).as(at).isEmpty();
             return httpResponse.statusCode();
         }
-        assertThat(response.get("content").has(contentType)).as(at + " " + contentType).isTrue();
+        assertThat(response.get("content").has(contentType))
+                .as(at + " " + contentType)
+                .isTrue();
         if (contentType.equals("application/json")) {
             JsonNode json = mapper.readTree(whole(httpResponse.body()));
-            assertThat(schema(response.get("content").get(contentType).get("schema")).validate(json))
+            assertThat(schema(response.get("content").get(contentType).get("schema"))
+                            .validate(json))
                     .as(at + " " + json)
                     .isEmpty();
         }
@@ -346,7 +349,8 @@ class ApiDocumentTest extends SidecarFixture {
                 .isEqualTo(404);
         // Simulate a snapshot received from a peer.
         Files.write(
-                directory.resolve("snapshots-a").resolve("0000000000000001-0000000000000009.snap.db"), new byte[100_000]);
+                directory.resolve("snapshots-a").resolve("0000000000000001-0000000000000009.snap.db"),
+                new byte[100_000]);
         assertThat(exercise("get /v1/snapshots", "/v1/snapshots")).isEqualTo(200);
         assertThat(exercise("head /v1/snapshots", "/v1/snapshots")).isEqualTo(200);
         for (String method : List.of("get", "head", "delete")) {

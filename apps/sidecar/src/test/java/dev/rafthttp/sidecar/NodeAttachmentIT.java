@@ -95,7 +95,8 @@ class NodeAttachmentIT extends SidecarFixture {
         BufferedReader events = lines(nodeA.resolve("/v1/events"));
 
         old.close();
-        await().atMost(AWAIT_TIMEOUT).until(() -> !nodeStatus(nodeB).get("attached").getAsBoolean());
+        await().atMost(AWAIT_TIMEOUT)
+                .until(() -> !nodeStatus(nodeB).get("attached").getAsBoolean());
         await().atMost(AWAIT_TIMEOUT).until(() -> {
             post(frame(MessageType.MsgProp, 0, 1, 0));
             return lane("pipeline").toString().contains("no Raft node is attached");
@@ -126,8 +127,7 @@ class NodeAttachmentIT extends SidecarFixture {
     /** The backlog fills the inbox, the receiver's transport, the sockets and, without groups, the sender's queue. */
     @ParameterizedTest
     @CsvSource({"PUSH, MsgApp, 0", "PUSH, MsgProp, 0", "PUSH, MsgApp, 7", "ETCD, MsgApp, 0", "ETCD, MsgProp, 0"})
-    void shouldDiscardBacklogWhenStalledNodeIsReplaced(Dialect dialect, MessageType type, long group)
-            throws Exception {
+    void shouldDiscardBacklogWhenStalledNodeIsReplaced(Dialect dialect, MessageType type, long group) throws Exception {
         startBoth(dialect);
         attach(nodeB);
         awaitStreams();

@@ -60,8 +60,8 @@ class PeersIT extends SidecarFixture {
     void shouldRejectEtcdDialectWhenChecksumsAreOn() throws Exception {
         SidecarOptions defaults = Sidecars.options(
                 Sidecars.A, peerA, Sidecars.B, peerB, nodeA, directory, Optional.empty(), Optional.empty());
-        SidecarOptions strict =
-                defaults.withTransport(defaults.transport().withEncoding(new PeerEncoding(Checksums.ON, Optional.empty())));
+        SidecarOptions strict = defaults.withTransport(
+                defaults.transport().withEncoding(new PeerEncoding(Checksums.ON, Optional.empty())));
         String etcd = "{\"urls\":[\"" + peerB + "\"],\"dialect\":\"etcd\"}";
         String error = "--peer-checksums is on";
         Sidecar first = start(strict);

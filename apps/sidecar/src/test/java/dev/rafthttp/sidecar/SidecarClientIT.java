@@ -95,7 +95,8 @@ class SidecarClientIT extends SidecarFixture {
 
     @Test
     void shouldSendSnapshotFileAndReportProgress() throws Exception {
-        Path file = Files.write(Files.createDirectory(directory.resolve("sources")).resolve("7.db"), snapshotData);
+        Path file =
+                Files.write(Files.createDirectory(directory.resolve("sources")).resolve("7.db"), snapshotData);
         a.setSnapshotRate(1L << 30);
 
         a.sendSnapshotFile(Envelope.of(snapshot(Sidecars.B)), "7.db");

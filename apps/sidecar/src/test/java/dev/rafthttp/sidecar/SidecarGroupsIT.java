@@ -158,7 +158,8 @@ class SidecarGroupsIT extends SidecarFixture {
 
         assertThat(json(post(round)).get("accepted").getAsInt()).isEqualTo(10_000);
 
-        await().atMost(AWAIT_TIMEOUT).until(() -> firstPeerOf(nodeB).get("received").getAsLong() == 10_000);
+        await().atMost(AWAIT_TIMEOUT)
+                .until(() -> firstPeerOf(nodeB).get("received").getAsLong() == 10_000);
         Set<Long> groups = new HashSet<>();
         for (int i = 0; i < 10_000; i++) {
             Envelope envelope = nextInGroup(atB);
@@ -199,7 +200,8 @@ class SidecarGroupsIT extends SidecarFixture {
                         .get("accepted")
                         .getAsInt())
                 .isEqualTo(2);
-        await().atMost(AWAIT_TIMEOUT).until(() -> firstPeerOf(nodeB).get("received").getAsLong() >= before + 2);
+        await().atMost(AWAIT_TIMEOUT)
+                .until(() -> firstPeerOf(nodeB).get("received").getAsLong() >= before + 2);
         Set<Long> groups = new HashSet<>();
         while (groups.size() < 3) {
             groups.add(nextInGroup(atB).group());

@@ -149,7 +149,7 @@ class SidecarIT extends SidecarFixture {
         await().atMost(AWAIT_TIMEOUT)
                 .until(() -> nodeStatus(nodeB).get("backpressured").getAsInt() == 1);
         // The 4 MiB window of the flow fills before its limit of 4,096 messages.
-assertThat(nodeStatus(nodeB).get("waitingMessages").getAsInt()).isBetween(1, 4095);
+        assertThat(nodeStatus(nodeB).get("waitingMessages").getAsInt()).isBetween(1, 4095);
         assertThat(response.get("dropped").getAsLong()).isPositive();
         DataInputStream in = read();
         long before = 0;

@@ -207,7 +207,8 @@ class SidecarTlsIT extends SidecarFixture {
         Files.writeString(filesA.certFile(), renewed.certificatePem());
         Files.writeString(filesA.keyFile(), renewed.keyPem());
         await().atMost(AWAIT_TIMEOUT)
-                .until(() -> certificateOfA().getSubjectX500Principal().getName().equals(subject));
+                .until(() ->
+                        certificateOfA().getSubjectX500Principal().getName().equals(subject));
 
         post(frames(2, 2));
         assertThat(next(in)).isEqualTo(Sidecars.message(2));

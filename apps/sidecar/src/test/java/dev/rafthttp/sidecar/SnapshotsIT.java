@@ -104,7 +104,8 @@ class SnapshotsIT extends SidecarFixture {
         DataInputStream in = read();
         URI url = nodeA.resolve("/v1/snapshots");
 
-        HttpResponse<String> response = request("POST", url, "application/octet-stream", body(snapshot(20), snapshotData));
+        HttpResponse<String> response =
+                request("POST", url, "application/octet-stream", body(snapshot(20), snapshotData));
 
         assertThat(response.statusCode()).isEqualTo(202);
         assertThat(nextWithData(in)).isEqualTo(snapshot(20));
@@ -153,10 +154,7 @@ class SnapshotsIT extends SidecarFixture {
                 "POST /v1/snapshots HTTP/1.1\r\nHost: localhost\r\nContent-Length: 11\r\n\r\n",
                 Arrays.copyOf(body, 11));
 
-        assertThat(response)
-                .startsWith("HTTP/1.1 400")
-                .contains("offset 11")
-                .contains("big-endian u64 length");
+        assertThat(response).startsWith("HTTP/1.1 400").contains("offset 11").contains("big-endian u64 length");
     }
 
     @Test
@@ -461,7 +459,8 @@ class SnapshotsIT extends SidecarFixture {
                 .isEqualTo(202);
         assertThat(nextWithData(in)).isEqualTo(snapshot(4));
         assertThat(fetch("GET", "1-4").body()).isEqualTo(snapshotData);
-        HttpResponse<String> rejected = request("POST", url, "application/octet-stream", body(snapshot(5), new byte[10]));
+        HttpResponse<String> rejected =
+                request("POST", url, "application/octet-stream", body(snapshot(5), new byte[10]));
 
         assertThat(rejected.statusCode()).isEqualTo(502);
         assertThat(nextEvent(events, "\"failed\"").get("error").getAsString())
@@ -470,7 +469,8 @@ class SnapshotsIT extends SidecarFixture {
     }
 
     private Path fileOfB(FileSnapshotStore store, long index) {
-        return directory.resolve("snapshots-b")
+        return directory
+                .resolve("snapshots-b")
                 .resolve(store.path(new Key(0, 1, index)).getFileName());
     }
 

@@ -23,7 +23,8 @@ class TapTest extends SidecarFixture {
         b(Optional.empty());
         awaitStreams();
         BufferedReader sent = lines(nodeA.resolve("/v1/tap"));
-        BufferedReader received = lines(nodeB.resolve("/v1/tap?type=MsgAppResp&from=a&to=b"), "Accept", "application/json");
+        BufferedReader received =
+                lines(nodeB.resolve("/v1/tap?type=MsgAppResp&from=a&to=b"), "Accept", "application/json");
 
         post(frames(7, 7));
 

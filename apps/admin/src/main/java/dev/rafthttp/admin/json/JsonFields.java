@@ -46,7 +46,8 @@ public final class JsonFields {
         List<String> known = List.of(names);
         json.keySet().stream()
                 .filter(name -> !known.contains(name))
-                .forEach(name -> errors.add("unknown field " + prefix + name + " (supported: " + String.join(", ", known) + ")"));
+                .forEach(name -> errors.add(
+                        "unknown field " + prefix + name + " (supported: " + String.join(", ", known) + ")"));
         return this;
     }
 
@@ -111,7 +112,10 @@ public final class JsonFields {
 
     /** Records an error for a field, including its value. */
     public void reject(String name, String expected) {
-        String problem = json.has(name) ? "invalid " + prefix + name + " " + redacted(json.get(name)) : "missing field " + prefix + name; errors.add(problem + ": expected " + expected);
+        String problem = json.has(name)
+                ? "invalid " + prefix + name + " " + redacted(json.get(name))
+                : "missing field " + prefix + name;
+        errors.add(problem + ": expected " + expected);
     }
 
     /** Redacts URL passwords, because errors are also logged. */

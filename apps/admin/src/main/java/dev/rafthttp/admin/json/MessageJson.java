@@ -93,9 +93,7 @@ public final class MessageJson {
             Matcher hex = HEX_ID.matcher(text);
             String hint = name.equals("member") && hex.matches() ? "; " + decimalHint(hex.group(1)) : "";
             throw new IllegalArgumentException(
-                    "invalid " + name + " " + abbreviated(text)
-                            + ": expected a decimal number below 2^64" + hint,
-                    e);
+                    "invalid " + name + " " + abbreviated(text) + ": expected a decimal number below 2^64" + hint, e);
         }
     }
 

@@ -106,8 +106,7 @@ final class UnnamedFields {
             return UnknownFieldSet.parseFrom(Base64.getDecoder().decode(value.getAsString()));
         } catch (InvalidProtocolBufferException | RuntimeException e) {
             throw new IllegalArgumentException(
-                    "invalid " + NAME + " " + value + ": expected base64-encoded protobuf fields",
-                    e);
+                    "invalid " + NAME + " " + value + ": expected base64-encoded protobuf fields", e);
         }
     }
 

@@ -19,7 +19,10 @@ public interface LargeSnapshot extends AutoCloseable {
         LargeSnapshot create(long bytes);
     }
 
-    /** Appends the next part of the encoded message. May block, except on an event loop. {@link #parse} reports failures. */
+    /**
+     * Appends the next part of the encoded message. May block, except on an event loop. {@link #parse} reports
+     * failures.
+     */
     void append(ByteBuffer bytes);
 
     /**

@@ -83,7 +83,12 @@ public final class NodeEvents {
         MemberId peer = snapshot.peer();
         long group = snapshot.group();
         long replica = snapshot.message().getTo();
-        LOG.atLevel(group == Envelope.NO_GROUP ? Level.INFO : Level.DEBUG).log("snapshot{} to peer {} completed with status {}", MessageText.ofGroup(group), names.displayName(peer), status);
+        LOG.atLevel(group == Envelope.NO_GROUP ? Level.INFO : Level.DEBUG)
+                .log(
+                        "snapshot{} to peer {} completed with status {}",
+                        MessageText.ofGroup(group),
+                        names.displayName(peer),
+                        status);
         Optional<String> inGroup = Documents.group(group);
         snapshots.add(
                 "snapshot-status",

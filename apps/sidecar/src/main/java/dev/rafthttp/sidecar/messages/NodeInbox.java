@@ -80,7 +80,9 @@ public final class NodeInbox {
             onLoss.accept(envelope);
         } else {
             counters.discarded.increment();
-            dropLog.warn("dropped a proposal from peer {}: the node is slow and the memory budget is exhausted", envelope.peer());
+            dropLog.warn(
+                    "dropped a proposal from peer {}: the node is slow and the memory budget is exhausted",
+                    envelope.peer());
         }
     }
 

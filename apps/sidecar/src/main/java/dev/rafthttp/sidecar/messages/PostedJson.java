@@ -65,7 +65,9 @@ final class PostedJson implements RequestBody.Sink, ObjectSplitter.Handler {
             checkType(routed.message());
         } catch (IllegalArgumentException e) {
             posted.unreadable(
-                    DropReason.MALFORMED, route(outline), "cannot parse the object at offset " + start + ": " + e.getMessage());
+                    DropReason.MALFORMED,
+                    route(outline),
+                    "cannot parse the object at offset " + start + ": " + e.getMessage());
             return;
         }
         // The send queue charges the message from here on.
@@ -117,11 +119,10 @@ final class PostedJson implements RequestBody.Sink, ObjectSplitter.Handler {
         if (!objects.isBetweenObjects()) {
             posted.reject(
                     HttpStatus.BAD_REQUEST_400,
-                    "truncated JSON object at offset " + objects.objectStart() + ": body ends at offset " + objects.offset());
+                    "truncated JSON object at offset " + objects.objectStart() + ": body ends at offset "
+                            + objects.offset());
         } else if (!hasObjects) {
-            posted.reject(
-                    HttpStatus.BAD_REQUEST_400,
-                    "request body contains no JSON object");
+            posted.reject(HttpStatus.BAD_REQUEST_400, "request body contains no JSON object");
         } else {
             posted.respond();
         }

@@ -28,7 +28,8 @@ record PeerSet(List<NodePeer> peers, Set<MemberId> removed) {
         List<NodePeer> peers = new ArrayList<>();
         byId.asMap()
                 .forEach((key, value) -> fields.parse("peers", new JsonPrimitive(key), "IDs", PathId::parse)
-                        .flatMap(id -> fields.nested("peers." + key, value).map(peer -> NodePeer.read(id, peer, defaultDialect)))
+                        .flatMap(id -> fields.nested("peers." + key, value)
+                                .map(peer -> NodePeer.read(id, peer, defaultDialect)))
                         .ifPresent(peers::add));
         Set<MemberId> removed = new LinkedHashSet<>(fields.list("removed", "IDs", PathId::parse));
         fields.validate();

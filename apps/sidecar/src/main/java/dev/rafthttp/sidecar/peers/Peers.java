@@ -114,7 +114,8 @@ public final class Peers {
         checkDialect(peer);
         if (isRemoved(peer.id())) {
             throw RejectedRequestException.conflict(
-                    "cannot add peer " + peer.id() + ": it has been removed from the cluster; use a new ID, or undo an" + " accidental removal with PUT " + PeersApi.PATH);
+                    "cannot add peer " + peer.id() + ": it has been removed from the cluster; use a new ID, or undo an"
+                            + " accidental removal with PUT " + PeersApi.PATH);
         }
         if (!peers.containsKey(peer.id().value())) {
             checkPeerCount(peers.size() + 1);
@@ -154,8 +155,7 @@ public final class Peers {
             checkDialect(peer);
             byId.put(peer.id(), peer);
             if (allRemoved.contains(peer.id())) {
-                throw RejectedRequestException.conflict(
-                        "member " + peer.id() + " is listed in both peers and removed");
+                throw RejectedRequestException.conflict("member " + peer.id() + " is listed in both peers and removed");
             }
         }
 
@@ -179,8 +179,9 @@ public final class Peers {
     }
 
     private void checkPeerCount(int count) {
-if (count > ApiSettings.MAX_PEERS) {
-            throw RejectedRequestException.conflict("too many peers: " + count + " (limit " + ApiSettings.MAX_PEERS + ")");
+        if (count > ApiSettings.MAX_PEERS) {
+            throw RejectedRequestException.conflict(
+                    "too many peers: " + count + " (limit " + ApiSettings.MAX_PEERS + ")");
         }
     }
 
@@ -193,8 +194,8 @@ if (count > ApiSettings.MAX_PEERS) {
     /** The transport would reject such a peer too, but only after the change has been persisted. */
     private NodePeer checkDialect(NodePeer peer) {
         if (checksums == Checksums.ON && peer.dialect() == Dialect.ETCD) {
-            throw RejectedRequestException.conflict(
-                    "cannot add peer " + peer.id() + ": --peer-checksums is on, but the etcd dialect does not support checksums");
+            throw RejectedRequestException.conflict("cannot add peer " + peer.id()
+                    + ": --peer-checksums is on, but the etcd dialect does not support checksums");
         }
         return peer;
     }

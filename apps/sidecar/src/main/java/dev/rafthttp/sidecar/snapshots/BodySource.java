@@ -60,7 +60,8 @@ final class BodySource implements SnapshotSource {
         }
         if (next != null && Content.Chunk.isFailure(next)) {
             throw new IOException(
-                    "failed to read snapshot data from the node: " + Failures.brief(next.getFailure()), next.getFailure());
+                    "failed to read snapshot data from the node: " + Failures.brief(next.getFailure()),
+                    next.getFailure());
         }
         return count == 0 && next != null ? -1 : count;
     }

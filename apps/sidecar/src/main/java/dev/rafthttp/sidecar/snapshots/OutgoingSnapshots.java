@@ -94,14 +94,18 @@ public final class OutgoingSnapshots implements LargeSnapshot.Factory {
         if (message.getType() != MessageType.MsgSnap || !message.hasSnapshot()) {
             post.reject(
                     HttpStatus.BAD_REQUEST_400,
-                    message.getType() == MessageType.MsgSnap ? "cannot send snapshot: the MsgSnap has no snapshot field" : "cannot send snapshot: message is " + MessageText.type(message) + ", not MsgSnap");
+                    message.getType() == MessageType.MsgSnap
+                            ? "cannot send snapshot: the MsgSnap has no snapshot field"
+                            : "cannot send snapshot: message is " + MessageText.type(message) + ", not MsgSnap");
             return false;
         }
         DropReason reason = outgoing.check(routed);
         if (reason != null) {
             post.reject(
                     reason == DropReason.UNKNOWN_PEER ? HttpStatus.NOT_FOUND_404 : HttpStatus.BAD_REQUEST_400,
-                    "cannot send snapshot from " + Long.toHexString(routed.from()) + " to " + Long.toHexString(routed.to()) + " (" + reason.label() + "): " + outgoing.explain(reason, routed));
+                    "cannot send snapshot from " + Long.toHexString(routed.from()) + " to "
+                            + Long.toHexString(routed.to()) + " (" + reason.label() + "): "
+                            + outgoing.explain(reason, routed));
         }
         return reason == null;
     }
@@ -193,7 +197,8 @@ public final class OutgoingSnapshots implements LargeSnapshot.Factory {
                                     DropReason.TOO_LARGE,
                                     routed,
                                     "MsgSnap of " + spooled.bytes() + " bytes exceeds the limit of " + maxPostBytes
-                                            + " bytes for a peer that is not a sidecar; send the data separately with POST /v1/snapshots");
+                                            + " bytes for a peer that is not a sidecar;"
+                                            + " send the data separately with POST /v1/snapshots");
                 } else {
                     Message.Builder message = routed.message().toBuilder();
                     message.getSnapshotBuilder().setData(spooled.readData());

@@ -1,9 +1,9 @@
 package dev.rafthttp.sidecar.snapshots;
 
-import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.FileSnapshotStore.Stored;
 import dev.rafthttp.spi.SnapshotReceiver;
@@ -40,7 +40,7 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
     private static final Duration MIN_AGE = Duration.ofMinutes(5);
 
     private final FileSnapshotStore store;
-private final RateLimitedLogger deletionLog = new RateLimitedLogger(ReceivedSnapshots.class);
+    private final RateLimitedLogger deletionLog = new RateLimitedLogger(ReceivedSnapshots.class);
 
     /** A file without an entry has one reference, from an unknown member. */
     private final Map<FileSnapshotStore.Key, References> references = new HashMap<>();
@@ -184,7 +184,8 @@ private final RateLimitedLogger deletionLog = new RateLimitedLogger(ReceivedSnap
     private void discard(Stored file, String reason) throws IOException {
         references.remove(file.key());
         if (store.delete(file.key())) {
-            deletionLog.warn("deleted snapshot data {} (stored at {}): {}",
+            deletionLog.warn(
+                    "deleted snapshot data {} (stored at {}): {}",
                     SnapshotIds.of(file.key()),
                     file.lastModified(),
                     reason);

@@ -97,7 +97,8 @@ final class SnapshotDownload {
                         response,
                         callback,
                         HttpStatus.RANGE_NOT_SATISFIABLE_416,
-                        "range " + requested.get() + " is not satisfiable: the snapshot data has " + version.size + " bytes");
+                        "range " + requested.get() + " is not satisfiable: the snapshot data has " + version.size
+                                + " bytes");
                 return;
             }
             ByteRange range = satisfiable.get(0);

@@ -94,7 +94,8 @@ final class SnapshotPost implements RequestBody.Sink, NodeFrameDecoder.Sink {
         List<String> names = fields.getValuesOrEmpty("file");
         // Reject unknown parameters, because a typo would send a snapshot without data.
         if (names.size() > 1 || fields.getSize() != names.size()) {
-            throw new IllegalArgumentException("invalid query " + query + ": only a single file parameter is supported");
+            throw new IllegalArgumentException(
+                    "invalid query " + query + ": only a single file parameter is supported");
         }
         return names.stream().findFirst();
     }
@@ -133,7 +134,8 @@ final class SnapshotPost implements RequestBody.Sink, NodeFrameDecoder.Sink {
             decoder.decode(arrived, this);
         }
         if (file.isPresent() && arrived.hasRemaining()) {
-            throw new IllegalArgumentException("unexpected data at offset " + decoder.offset() + ": with ?file, the body must contain only the message frame");
+            throw new IllegalArgumentException("unexpected data at offset " + decoder.offset()
+                    + ": with ?file, the body must contain only the message frame");
         }
         if (message == null || file.isPresent()) {
             return true;
@@ -146,7 +148,8 @@ final class SnapshotPost implements RequestBody.Sink, NodeFrameDecoder.Sink {
     public void end() {
         try {
             if (message == null) {
-                throw new IllegalArgumentException("truncated first frame: body ends at offset " + decoder.offset() + FORMAT);
+                throw new IllegalArgumentException(
+                        "truncated first frame: body ends at offset " + decoder.offset() + FORMAT);
             }
             send(message, BufferUtil.EMPTY_BUFFER);
         } catch (IllegalArgumentException e) {

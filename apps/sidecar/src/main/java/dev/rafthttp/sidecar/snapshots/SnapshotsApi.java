@@ -93,7 +93,8 @@ public final class SnapshotsApi extends Handler.Abstract {
                     response,
                     callback,
                     HttpStatus.BAD_REQUEST_400,
-                    "invalid snapshot path " + path + ": expected " + PATH + "/[GROUP-]TERM-INDEX with unpadded 64-bit decimal numbers");
+                    "invalid snapshot path " + path + ": expected " + PATH
+                            + "/[GROUP-]TERM-INDEX with unpadded 64-bit decimal numbers");
         } else if (!HttpMethod.DELETE.is(request.getMethod())) {
             try {
                 SnapshotDownload.open(received.path(key.get())).respond(request, response, callback);
@@ -109,10 +110,6 @@ public final class SnapshotsApi extends Handler.Abstract {
     }
 
     private static void notFound(String path, Response response, Callback callback) {
-        Json.error(
-                response,
-                callback,
-                HttpStatus.NOT_FOUND_404,
-                "snapshot data not found: " + path);
+        Json.error(response, callback, HttpStatus.NOT_FOUND_404, "snapshot data not found: " + path);
     }
 }

@@ -36,18 +36,21 @@ public final class SourceDirectory {
     SnapshotSource open(String name) {
         Path from = directory.orElseThrow(
                 () -> RejectedRequestException.forbidden("cannot send a snapshot file: " + OPTION + " is not set"));
-        if (name.equalsIgnoreCase(LOCK)) { throw new IllegalArgumentException("invalid file name \"" + name + "\": it is reserved for the lock file"); } if (!NAME.matcher(name).matches()) { throw new IllegalArgumentException("invalid file name \"" + name + "\": expected letters, digits, '_', '.' and '-', not starting with '.' or '-'");
+        if (name.equalsIgnoreCase(LOCK)) {
+            throw new IllegalArgumentException("invalid file name \"" + name + "\": it is reserved for the lock file");
+        }
+        if (!NAME.matcher(name).matches()) {
+            throw new IllegalArgumentException("invalid file name \"" + name
+                    + "\": expected letters, digits, '_', '.' and '-', not starting with '.' or '-'");
         }
         Path file = from.resolve(name);
         if (!Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
-            throw new IllegalArgumentException(
-                    "cannot send file " + file + ": it is missing or not a regular file");
+            throw new IllegalArgumentException("cannot send file " + file + ": it is missing or not a regular file");
         }
         try {
             return SnapshotSource.of(FileChannel.open(file, StandardOpenOption.READ, LinkOption.NOFOLLOW_LINKS));
         } catch (IOException e) {
-            throw new IllegalArgumentException(
-                    "cannot read file " + file + ": " + Failures.brief(e), e);
+            throw new IllegalArgumentException("cannot read file " + file + ": " + Failures.brief(e), e);
         }
     }
 }

@@ -118,7 +118,8 @@ final class Spool implements SnapshotSource {
             }
             return file;
         } catch (IOException e) {
-            LOG.debug("cannot spool snapshot data from offset {}; streaming without retries: {}",
+            LOG.debug(
+                    "cannot spool snapshot data from offset {}; streaming without retries: {}",
                     written,
                     Failures.brief(e));
             return null;

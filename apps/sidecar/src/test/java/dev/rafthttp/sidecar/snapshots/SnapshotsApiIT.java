@@ -118,7 +118,8 @@ class SnapshotsApiIT {
     }
 
     private Path dataFile(long term, long index) {
-        return new FileSnapshotStore(directory.resolve("snapshot-data")).path(new FileSnapshotStore.Key(0, term, index));
+        return new FileSnapshotStore(directory.resolve("snapshot-data"))
+                .path(new FileSnapshotStore.Key(0, term, index));
     }
 
     @Test

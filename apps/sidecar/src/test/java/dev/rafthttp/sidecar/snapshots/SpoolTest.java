@@ -62,7 +62,8 @@ class SpoolTest {
 
     @ParameterizedTest
     @CsvSource({"0, true, true", "5, true, true", "3, false, true", "6, true, false", "6, false, false"})
-    void shouldReturnAllDataAndRewindOnlyWhenFullySpooled(int mebibytes, boolean isSizeKnown, boolean fits) throws IOException {
+    void shouldReturnAllDataAndRewindOnlyWhenFullySpooled(int mebibytes, boolean isSizeKnown, boolean fits)
+            throws IOException {
         byte[] bytes = new byte[mebibytes * MIB];
         new Random(1).nextBytes(bytes);
 
