@@ -124,7 +124,7 @@ final class HttpBatches implements BatchSender.Transport {
                 Optional<RaftTransportException> checksumError =
                         ResponseErrors.ofExtensions(checksums, peer.id(), url, agreed);
                 if (checksumError.isPresent()) {
-                    outcome.refused(checksumError.get());
+                    outcome.rejected(checksumError.get());
                     return;
                 }
                 ResponseErrors.announcedVersion(response).ifPresent(peer.stats()::versionAnnounced);
@@ -136,14 +136,14 @@ final class HttpBatches implements BatchSender.Transport {
             try {
                 onAccepted(response, Acknowledgement.decodeGroups(body), outcome);
             } catch (PeerUnreachableException e) {
-                outcome.refused(e);
+                outcome.rejected(e);
             }
         } else if (response.getStatus() == HttpStatus.PAYLOAD_TOO_LARGE_413) {
             outcome.failed(new FrameTooLargeException(
                     url + " rejected a batch of " + batch.body().remaining() + " bytes as too large (413)"));
         } else if (response.getStatus() >= HttpStatus.BAD_REQUEST_400
                 && response.getHeaders().contains(Protocol.CLUSTER_ID)) {
-            outcome.refused(ResponseErrors.ofStream(headers.cluster(), peer.id(), url, result, text));
+            outcome.rejected(ResponseErrors.ofStream(headers.cluster(), peer.id(), url, result, text));
         } else {
             outcome.failed(ResponseErrors.ofStream(headers.cluster(), peer.id(), url, result, text));
         }
@@ -161,8 +161,8 @@ final class HttpBatches implements BatchSender.Transport {
                             groups),
                     response.getStatus() != HttpStatus.ACCEPTED_202));
         } else {
-            outcome.refused(new PeerUnreachableException("invalid " + Protocol.ACK + " header " + LogText.quoted(header)
-                    + " from peer " + peer.id() + " at " + url + ": expected three numbers"));
+            outcome.rejected(new PeerUnreachableException("invalid " + Protocol.ACK + " header "
+                    + LogText.quoted(header) + " from peer " + peer.id() + " at " + url + ": expected three numbers"));
         }
     }
 }

@@ -7,7 +7,7 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.client.connector.ClientTls;
 import dev.rafthttp.internal.peer.BatchSender;
 import dev.rafthttp.internal.peer.Connector;
-import dev.rafthttp.internal.peer.DialledStream;
+import dev.rafthttp.internal.peer.DialedStream;
 import dev.rafthttp.internal.peer.Extensions;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
@@ -27,15 +27,15 @@ record HttpConnector(PeerEnvironment environment, HttpClient http, RequestHeader
         implements Connector {
 
     @Override
-    public DialledStream newStream(
-            StreamType type, URI url, DialledStream.Listener listener, CompletionStage<Void> previousClosed) {
+    public DialedStream newStream(
+            StreamType type, URI url, DialedStream.Listener listener, CompletionStage<Void> previousClosed) {
         return peer.dialect() == Dialect.PUSH
                 ? new PushStream(environment, http, headers, peer, type, url, offer(url), listener)
                 : new PullStream(http, headers, environment, peer, type, url, listener, previousClosed);
     }
 
     @Override
-    public DialledStream newBatches(StreamType type, URI url, DialledStream.Listener listener) {
+    public DialedStream newBatches(StreamType type, URI url, DialedStream.Listener listener) {
         Checksums checksums = environment.config().checksums();
         HttpBatches batches = new HttpBatches(http, headers, peer, type, url, offer(url), checksums);
         return new BatchSender(environment, peer, type, batches, listener);

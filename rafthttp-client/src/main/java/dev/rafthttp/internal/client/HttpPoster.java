@@ -80,7 +80,7 @@ final class HttpPoster implements Poster {
                         } else if (accepted) {
                             outcome.delivered();
                         } else {
-                            outcome.refused(ResponseErrors.ofPost(
+                            outcome.rejected(ResponseErrors.ofPost(
                                     headers.cluster(),
                                     peer.id(),
                                     base,

@@ -9,7 +9,7 @@ import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.snapshot.SnapshotClient;
 import dev.rafthttp.internal.snapshot.SnapshotScheduler;
 import dev.rafthttp.internal.snapshot.SnapshotTransfer;
@@ -155,14 +155,15 @@ final class HttpSnapshots implements SnapshotClient {
             return;
         }
         RaftTransportException cause = ResponseErrors.ofPost(headers.cluster(), peerId, url, response, text.toString());
-        Optional<Refusal> rejection = Refusal.statedBy(status, text.toString().strip())
+        Optional<RejectionReason> rejection = RejectionReason.statedBy(
+                        status, text.toString().strip())
                 .filter(refusal -> response.getHeaders().contains(Protocol.CLUSTER_ID)
-                        && refusal != Refusal.NOT_FOUND
-                        && refusal != Refusal.METHOD_NOT_ALLOWED);
+                        && refusal != RejectionReason.NOT_FOUND
+                        && refusal != RejectionReason.METHOD_NOT_ALLOWED);
         if (status == HttpStatus.PAYLOAD_TOO_LARGE_413) {
             outcome.failed(new FrameTooLargeException(url + " rejected the request body as too large (413)"));
         } else if (rejection.isPresent()) {
-            outcome.refused(rejection.get(), cause);
+            outcome.rejected(rejection.get(), cause);
         } else if (UNSUPPORTED.contains(status)) {
             outcome.unsupported(cause);
         } else {

@@ -172,7 +172,7 @@ final class OutboundSnapshot extends BufferingResponseListener implements Snapsh
             outcome.complete(null);
         } else {
             if (isRejection(result.getResponse())) {
-                delivery.refused(failure);
+                delivery.rejected(failure);
             } else {
                 delivery.failed(failure);
             }

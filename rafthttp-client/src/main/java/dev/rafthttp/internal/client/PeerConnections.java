@@ -114,7 +114,7 @@ final class PeerConnections {
             }
 
             @Override
-            public void refused(RaftTransportException cause) {
+            public void rejected(RaftTransportException cause) {
                 result.completeExceptionally(cause);
             }
 

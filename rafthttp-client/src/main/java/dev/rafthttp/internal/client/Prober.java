@@ -5,7 +5,7 @@ import dev.rafthttp.internal.client.connector.AnyHostClient;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.util.Backoff;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import java.net.URI;
@@ -169,7 +169,7 @@ final class Prober {
         return member == null
                 ? !isMisdirected.getAsBoolean()
                 : member.equals(peer.id().toString())
-                        && Refusal.isFromMember(environment.config().clusterId(), headers::get);
+                        && RejectionReason.isFromMember(environment.config().clusterId(), headers::get);
     }
 
     /** @param peerTime the peer's time, or empty if the probe failed */

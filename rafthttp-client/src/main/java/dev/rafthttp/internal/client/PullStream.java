@@ -9,7 +9,7 @@ import dev.rafthttp.internal.error.IncompatibleVersionException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.error.Reopening;
 import dev.rafthttp.internal.jetty.ContentReader;
-import dev.rafthttp.internal.peer.DialledStream;
+import dev.rafthttp.internal.peer.DialedStream;
 import dev.rafthttp.internal.peer.Extensions;
 import dev.rafthttp.internal.peer.InboundStream;
 import dev.rafthttp.internal.peer.Peer;
@@ -42,7 +42,7 @@ import org.slf4j.LoggerFactory;
  * <p>Jetty invokes the response callbacks serially, and they never block. Reading pauses until Raft has accepted the
  * current message.
  */
-final class PullStream implements DialledStream, InboundStream, ContentReader.Sink {
+final class PullStream implements DialedStream, InboundStream, ContentReader.Sink {
     private static final Logger LOG = LoggerFactory.getLogger(PullStream.class);
 
     private final PeerEnvironment environment;
@@ -105,7 +105,7 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
         // This stream carries inbound messages, so it needs the same authentication as requests to our server.
         if (environment.config().requiresCertificates() && !HttpScheme.HTTPS.is(url.getScheme())) {
             ended.set(true);
-            listener.refused(new PeerUnreachableException(
+            listener.rejected(new PeerUnreachableException(
                     "peer " + peer.id() + " at " + url + " cannot present a certificate: an https URL is required"));
             return;
         }
@@ -263,7 +263,7 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
         Throwable cause = closeCause.get();
         StreamReceiver receiver = accepted;
         if (receiver == null) {
-            listener.refused(
+            listener.rejected(
                     cause instanceof RaftTransportException transportError
                             ? transportError
                             : ResponseErrors.ofStream(

@@ -7,7 +7,7 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.AcknowledgementReader;
 import dev.rafthttp.internal.peer.Connector.Passage;
-import dev.rafthttp.internal.peer.DialledStream;
+import dev.rafthttp.internal.peer.DialedStream;
 import dev.rafthttp.internal.peer.Extensions;
 import dev.rafthttp.internal.peer.OutboundStream;
 import dev.rafthttp.internal.peer.Peer;
@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Jetty invokes the response callbacks serially. The lane's writer uses this object as its sink. The stream
  * terminates exactly once.
  */
-final class PushStream implements DialledStream, StreamSink {
+final class PushStream implements DialedStream, StreamSink {
 
     private final ClusterId cluster;
     private final Peer peer;
@@ -235,7 +235,7 @@ final class PushStream implements DialledStream, StreamSink {
             }
             return;
         }
-        listener.refused(
+        listener.rejected(
                 closeCause.get() instanceof RaftTransportException transportError
                         ? transportError
                         : ResponseErrors.ofStream(cluster, peer.id(), url, result, errorBody));

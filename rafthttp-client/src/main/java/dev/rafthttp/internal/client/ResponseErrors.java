@@ -13,9 +13,9 @@ import dev.rafthttp.internal.error.IncompatibleVersionException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Extensions;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.protocol.Refusal;
-import dev.rafthttp.internal.protocol.Refusal.Asked;
-import dev.rafthttp.internal.relay.RefusalResponse;
+import dev.rafthttp.internal.protocol.RejectionReason;
+import dev.rafthttp.internal.protocol.RejectionReason.RequestKind;
+import dev.rafthttp.internal.relay.RejectionResponse;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LogText;
 import java.net.URI;
@@ -54,10 +54,10 @@ final class ResponseErrors {
      * @param body the response body, possibly empty
      */
     static RaftTransportException of(
-            Asked asked, ClusterId cluster, MemberId peer, URI url, int status, HttpFields headers, String body) {
+            RequestKind asked, ClusterId cluster, MemberId peer, URI url, int status, HttpFields headers, String body) {
         String subject = "peer " + peer + " at " + url;
         String text = body.strip();
-        return switch (Refusal.meaning(asked, cluster, headers::get, status, text)) {
+        return switch (RejectionReason.meaning(asked, cluster, headers::get, status, text)) {
             case REMOVED ->
                 new RemovedMemberException(
                         peer, subject + " reports that this member was removed from the cluster (" + status + ")");
@@ -73,24 +73,24 @@ final class ResponseErrors {
             case UNREACHABLE ->
                 new PeerUnreachableException(subject + " responded with " + status + " \""
                         + LogText.shortened(text, MAX_QUOTED_CHARACTERS) + "\""
-                        + (Refusal.isFromMember(cluster, headers::get)
+                        + (RejectionReason.isFromMember(cluster, headers::get)
                                 ? ""
                                 : " (response is not from cluster " + cluster + ")"));
         };
     }
 
     static RaftTransportException ofPost(ClusterId cluster, MemberId peer, URI url, Response response, String body) {
-        return of(Asked.POST, cluster, peer, url, response, body);
+        return of(RequestKind.POST, cluster, peer, url, response, body);
     }
 
     static RaftTransportException ofStream(ClusterId cluster, MemberId peer, URI url, Response response, String body) {
-        return of(Asked.STREAM, cluster, peer, url, response, body);
+        return of(RequestKind.STREAM, cluster, peer, url, response, body);
     }
 
     private static RaftTransportException of(
-            Asked asked, ClusterId cluster, MemberId peer, URI url, Response response, String body) {
+            RequestKind asked, ClusterId cluster, MemberId peer, URI url, Response response, String body) {
         RaftTransportException error = of(asked, cluster, peer, url, response.getStatus(), response.getHeaders(), body);
-        error.initCause(new RefusalResponse(response.getStatus(), headers(response), body));
+        error.initCause(new RejectionResponse(response.getStatus(), headers(response), body));
         return error;
     }
 
@@ -106,7 +106,7 @@ final class ResponseErrors {
 
     /** Returns whether the response has the given status and comes from a member of the local cluster. */
     static boolean isSuccess(ClusterId cluster, Response response, int success) {
-        return response.getStatus() == success && Refusal.isFromMember(cluster, response.getHeaders()::get);
+        return response.getStatus() == success && RejectionReason.isFromMember(cluster, response.getHeaders()::get);
     }
 
     /** Prevents connection reuse unless the response is successful. Must be called from the headers callback. */

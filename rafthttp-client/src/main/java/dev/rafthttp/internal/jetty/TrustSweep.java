@@ -68,7 +68,7 @@ public final class TrustSweep implements Consumer<TlsMaterial> {
 
     private void closeUnlessTrusted(EndPoint connection, TlsMaterial material) {
         Optional<String> reason = connection.getConnection() instanceof SslConnection tls
-                ? chainOf(tls).flatMap(chain -> material.refusal(chain, outbound))
+                ? chainOf(tls).flatMap(chain -> material.rejection(chain, outbound))
                 : Optional.empty();
         if (reason.isPresent()) {
             LOG.warn(

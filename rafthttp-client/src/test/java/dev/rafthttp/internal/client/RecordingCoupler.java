@@ -21,7 +21,7 @@ final class RecordingCoupler implements StreamCoupler, PeerListener {
     }
 
     @Override
-    public boolean dialsByItself(MemberId peer, StreamType type) {
+    public boolean isAutoDial(MemberId peer, StreamType type) {
         return false;
     }
 

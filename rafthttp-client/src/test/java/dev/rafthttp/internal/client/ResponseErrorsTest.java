@@ -10,7 +10,7 @@ import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.IncompatibleVersionException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.protocol.Refusal.Asked;
+import dev.rafthttp.internal.protocol.RejectionReason.RequestKind;
 import java.net.URI;
 import java.util.List;
 import org.eclipse.jetty.http.HttpFields;
@@ -24,50 +24,60 @@ class ResponseErrorsTest {
     private static final URI URL = URI.create("http://10.0.0.2:2380");
 
     static final List<Arguments> RESPONSES = List.of(
-            Arguments.of(Asked.POST, 400, "error unmarshalling raft message\n", PeerUnreachableException.class, false),
             Arguments.of(
-                    Asked.POST,
+                    RequestKind.POST, 400, "error unmarshalling raft message\n", PeerUnreachableException.class, false),
+            Arguments.of(
+                    RequestKind.POST,
                     403,
                     "cannot process message from removed member\n",
                     RemovedMemberException.class,
                     true),
             Arguments.of(
-                    Asked.POST, 403, "cannot process message from removed member", RemovedMemberException.class, true),
-            Arguments.of(Asked.POST, 403, "RBAC: access denied", PeerUnreachableException.class, false),
+                    RequestKind.POST,
+                    403,
+                    "cannot process message from removed member",
+                    RemovedMemberException.class,
+                    true),
+            Arguments.of(RequestKind.POST, 403, "RBAC: access denied", PeerUnreachableException.class, false),
             Arguments.of(
-                    Asked.POST,
+                    RequestKind.POST,
                     403,
                     "cannot process message to mismatch member\n",
                     PeerUnreachableException.class,
                     false),
-            Arguments.of(Asked.POST, 403, "", PeerUnreachableException.class, false),
+            Arguments.of(RequestKind.POST, 403, "", PeerUnreachableException.class, false),
             Arguments.of(
-                    Asked.STREAM,
+                    RequestKind.STREAM,
                     403,
                     "cannot process message from removed member\n",
                     PeerUnreachableException.class,
                     false),
-            Arguments.of(Asked.STREAM, 403, "RBAC: access denied", PeerUnreachableException.class, false),
-            Arguments.of(Asked.POST, 404, "invalid path\n", PeerUnreachableException.class, false),
-            Arguments.of(Asked.POST, 404, "invalid from\n", PeerUnreachableException.class, false),
-            Arguments.of(Asked.POST, 404, "error sender not found\n", PeerUnreachableException.class, false),
-            Arguments.of(Asked.POST, 405, "Method Not Allowed\n", PeerUnreachableException.class, false),
-            Arguments.of(Asked.POST, 410, "removed member\n", PeerUnreachableException.class, false),
-            Arguments.of(Asked.STREAM, 410, "removed member\n", RemovedMemberException.class, true),
-            Arguments.of(Asked.STREAM, 410, "", RemovedMemberException.class, true),
-            Arguments.of(Asked.POST, 412, "incompatible version\n", IncompatibleVersionException.class, true),
-            Arguments.of(Asked.POST, 412, "cluster ID mismatch\n", ClusterMismatchException.class, true),
-            Arguments.of(Asked.POST, 412, "to field mismatch\n", ClusterMismatchException.class, true),
-            Arguments.of(Asked.POST, 412, "something newer\n", PeerUnreachableException.class, false),
-            Arguments.of(Asked.POST, 412, "", PeerUnreachableException.class, false),
-            Arguments.of(Asked.POST, 413, "", FrameTooLargeException.class, false),
-            Arguments.of(Asked.POST, 500, "error processing raft message\n", PeerUnreachableException.class, false),
-            Arguments.of(Asked.POST, 503, "", PeerUnreachableException.class, false));
+            Arguments.of(RequestKind.STREAM, 403, "RBAC: access denied", PeerUnreachableException.class, false),
+            Arguments.of(RequestKind.POST, 404, "invalid path\n", PeerUnreachableException.class, false),
+            Arguments.of(RequestKind.POST, 404, "invalid from\n", PeerUnreachableException.class, false),
+            Arguments.of(RequestKind.POST, 404, "error sender not found\n", PeerUnreachableException.class, false),
+            Arguments.of(RequestKind.POST, 405, "Method Not Allowed\n", PeerUnreachableException.class, false),
+            Arguments.of(RequestKind.POST, 410, "removed member\n", PeerUnreachableException.class, false),
+            Arguments.of(RequestKind.STREAM, 410, "removed member\n", RemovedMemberException.class, true),
+            Arguments.of(RequestKind.STREAM, 410, "", RemovedMemberException.class, true),
+            Arguments.of(RequestKind.POST, 412, "incompatible version\n", IncompatibleVersionException.class, true),
+            Arguments.of(RequestKind.POST, 412, "cluster ID mismatch\n", ClusterMismatchException.class, true),
+            Arguments.of(RequestKind.POST, 412, "to field mismatch\n", ClusterMismatchException.class, true),
+            Arguments.of(RequestKind.POST, 412, "something newer\n", PeerUnreachableException.class, false),
+            Arguments.of(RequestKind.POST, 412, "", PeerUnreachableException.class, false),
+            Arguments.of(RequestKind.POST, 413, "", FrameTooLargeException.class, false),
+            Arguments.of(
+                    RequestKind.POST, 500, "error processing raft message\n", PeerUnreachableException.class, false),
+            Arguments.of(RequestKind.POST, 503, "", PeerUnreachableException.class, false));
 
     @ParameterizedTest
     @FieldSource("RESPONSES")
     void shouldMapErrorResponseToException(
-            Asked asked, int status, String body, Class<? extends RaftTransportException> cause, boolean permanent) {
+            RequestKind asked,
+            int status,
+            String body,
+            Class<? extends RaftTransportException> cause,
+            boolean permanent) {
         RaftTransportException error = ofMember(asked, status, body);
 
         assertThat(error).isExactlyInstanceOf(cause).hasMessageContaining("peer b2 at http://10.0.0.2:2380");
@@ -76,25 +86,25 @@ class ResponseErrorsTest {
 
     @Test
     void shouldIncludeStatusAndBodyForGenericError() {
-        assertThat(ofMember(Asked.POST, 404, "error sender not found\n"))
+        assertThat(ofMember(RequestKind.POST, 404, "error sender not found\n"))
                 .hasMessageEndingWith("responded with 404 \"error sender not found\"");
     }
 
     @Test
     void shouldIncludeRemoteClusterIdOnMismatch() {
-        assertThat(of(Asked.POST, 412, "cluster ID mismatch\n", headers("dead")))
+        assertThat(of(RequestKind.POST, 412, "cluster ID mismatch\n", headers("dead")))
                 .hasMessageEndingWith("belongs to another cluster (ID dead)");
     }
 
     @Test
     void shouldIncludeStatusAndBodyWhenProxyReturns403() {
-        assertThat(ofMember(Asked.STREAM, 403, "RBAC: access denied"))
+        assertThat(ofMember(RequestKind.STREAM, 403, "RBAC: access denied"))
                 .hasMessage("peer b2 at http://10.0.0.2:2380 responded with 403 \"RBAC: access denied\"");
     }
 
     @Test
     void shouldIdentifyReportingPeerOnRemoval() {
-        assertThat(ofMember(Asked.STREAM, 410, "removed member\n"))
+        assertThat(ofMember(RequestKind.STREAM, 410, "removed member\n"))
                 .isInstanceOfSatisfying(
                         RemovedMemberException.class,
                         removed -> assertThat(removed.reportedBy()).isEqualTo(PEER));
@@ -102,15 +112,15 @@ class ResponseErrorsTest {
 
     @Test
     void shouldTruncateLongBody() {
-        String message =
-                String.valueOf(ofMember(Asked.POST, 503, "x".repeat(10_000)).getMessage());
+        String message = String.valueOf(
+                ofMember(RequestKind.POST, 503, "x".repeat(10_000)).getMessage());
 
         assertThat(message).contains("x".repeat(200) + "…").doesNotContain("x".repeat(201));
     }
 
     @ParameterizedTest
     @FieldSource("RESPONSES")
-    void shouldMapToUnreachableWhenResponseLacksLocalClusterId(Asked asked, int status, String body) {
+    void shouldMapToUnreachableWhenResponseLacksLocalClusterId(RequestKind asked, int status, String body) {
         assertThat(of(asked, status, body, HttpFields.build().put(Protocol.SERVER_VERSION, "3.6.0")))
                 .isExactlyInstanceOf(PeerUnreachableException.class)
                 .hasMessageEndingWith("(response is not from cluster c1)");
@@ -125,16 +135,16 @@ class ResponseErrorsTest {
     void shouldAcceptRemovalWithoutVersionHeaderOnlyForPosts() {
         HttpFields headers = HttpFields.build().put(Protocol.CLUSTER_ID, "c1");
 
-        assertThat(of(Asked.STREAM, 410, "removed member", headers)).isInstanceOf(PeerUnreachableException.class);
-        assertThat(of(Asked.POST, 403, "cannot process message from removed member", headers))
+        assertThat(of(RequestKind.STREAM, 410, "removed member", headers)).isInstanceOf(PeerUnreachableException.class);
+        assertThat(of(RequestKind.POST, 403, "cannot process message from removed member", headers))
                 .isInstanceOf(RemovedMemberException.class);
     }
 
-    private static RaftTransportException ofMember(Asked asked, int status, String body) {
+    private static RaftTransportException ofMember(RequestKind asked, int status, String body) {
         return of(asked, status, body, headers("c1"));
     }
 
-    private static RaftTransportException of(Asked asked, int status, String body, HttpFields headers) {
+    private static RaftTransportException of(RequestKind asked, int status, String body, HttpFields headers) {
         return ResponseErrors.of(asked, Transports.CLUSTER, PEER, URL, status, headers, body);
     }
 

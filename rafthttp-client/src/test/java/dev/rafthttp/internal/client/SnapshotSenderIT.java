@@ -158,7 +158,7 @@ class SnapshotSenderIT {
     void shouldReportFailureWhenStartRunsOutOfMemory() throws Exception {
         StreamCoupler coupler = new StreamCoupler() {
             @Override
-            public boolean dialsByItself(MemberId id, StreamType type) {
+            public boolean isAutoDial(MemberId id, StreamType type) {
                 return false;
             }
 

@@ -151,7 +151,7 @@ public final class AckWriter {
         long delivered = now.delivered();
         acks.clear();
         if (isFull) {
-            acks.putLong(delivered).putLong(now.refused()).putLong(heartbeats);
+            acks.putLong(delivered).putLong(now.rejected()).putLong(heartbeats);
         } else {
             long count = Math.max(1, Math.min(heartbeats - ackedHeartbeats, MAX_ACKS));
             for (int i = 0; i < count; i++) {

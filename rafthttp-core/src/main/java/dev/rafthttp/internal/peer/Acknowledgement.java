@@ -9,16 +9,16 @@ import java.util.stream.LongStream;
  * The cumulative counters that the receiver of a push stream reports to the sender.
  *
  * @param delivered messages accepted by Raft or by a backlog
- * @param refused messages rejected; 0 if not reported
+ * @param rejected messages rejected; 0 if not reported
  * @param linkHeartbeats link heartbeats read; 0 if not reported
  * @param droppedGroups groups whose backlogs have dropped messages since the previous acknowledgement
  */
-public record Acknowledgement(long delivered, long refused, long linkHeartbeats, List<Long> droppedGroups) {
+public record Acknowledgement(long delivered, long rejected, long linkHeartbeats, List<Long> droppedGroups) {
     /** Maximum number of groups in one acknowledgement. */
     public static final int MAX_DROPPED_GROUPS = 4096;
 
-    public Acknowledgement(long delivered, long refused, long linkHeartbeats) {
-        this(delivered, refused, linkHeartbeats, List.of());
+    public Acknowledgement(long delivered, long rejected, long linkHeartbeats) {
+        this(delivered, rejected, linkHeartbeats, List.of());
     }
 
     /** Encodes the group list without its length prefix. */

@@ -52,9 +52,9 @@ public final class AcknowledgementReader {
             return new Acknowledgement(whole.getLong(), 0, 0);
         }
         long delivered = whole.getLong();
-        long refused = whole.getLong();
+        long rejected = whole.getLong();
         long linkHeartbeats = whole.getLong();
         return new Acknowledgement(
-                delivered, refused, linkHeartbeats, Acknowledgement.decodeGroups(whole.position(headerBytes)));
+                delivered, rejected, linkHeartbeats, Acknowledgement.decodeGroups(whole.position(headerBytes)));
     }
 }

@@ -3,7 +3,7 @@ package dev.rafthttp.internal.peer;
 import dev.rafthttp.internal.error.CorruptFrameException;
 import dev.rafthttp.internal.error.Reopening;
 import dev.rafthttp.internal.memory.MemoryBudget;
-import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.internal.util.Scheduler;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
@@ -29,7 +29,7 @@ public final class BatchReceiver {
 
         void respond(Batch.Response response);
 
-        void refuse(Refusal refusal, String reason);
+        void reject(RejectionReason rejection, String reason);
     }
 
     private final Scheduler scheduler;
@@ -93,10 +93,10 @@ public final class BatchReceiver {
         long end = batch.offset() + batch.body().remaining();
         boolean isLast = batch.position() == Batch.Position.LAST;
         if (closeCause != null && !(isLast && closeCause instanceof Reopening)) {
-            responder.refuse(Refusal.UNKNOWN_STREAM, "stream closed: " + closeCause.getMessage());
+            responder.reject(RejectionReason.UNKNOWN_STREAM, "stream closed: " + closeCause.getMessage());
         } else if (batch.offset() > offset || (paused && (end > offset || isLast)) || (isLast && end != offset)) {
-            responder.refuse(
-                    Refusal.OFFSET_MISMATCH,
+            responder.reject(
+                    RejectionReason.OFFSET_MISMATCH,
                     "received bytes " + batch.offset() + " to " + end + ", but the stream is "
                             + (paused ? "paused " : "") + "at offset " + offset);
         } else {
@@ -183,7 +183,7 @@ public final class BatchReceiver {
         setUnread(NO_BYTES);
         Responder responder = removeWaiting();
         if (responder != null) {
-            responder.refuse(Refusal.UNKNOWN_STREAM, "stream closed: " + cause.getMessage());
+            responder.reject(RejectionReason.UNKNOWN_STREAM, "stream closed: " + cause.getMessage());
         }
     }
 }

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread-safe. A dedicated mailbox owns the state.
  */
-public final class BatchSender implements DialledStream, StreamSink {
+public final class BatchSender implements DialedStream, StreamSink {
 
     /** The batch size adapts to the link, so that even a slow link yields one acknowledgement per second. */
     private static final int MIN_BYTES = 8 << 10;
@@ -68,7 +68,7 @@ public final class BatchSender implements DialledStream, StreamSink {
         void responded(Batch.Response response);
 
         /** Called if the peer, rather than a proxy, rejected the batch. */
-        void refused(RaftTransportException cause);
+        void rejected(RaftTransportException cause);
 
         /** Called if the peer did not respond. A {@link FrameTooLargeException} indicates a proxy's body size limit. */
         void failed(RaftTransportException cause);
@@ -251,7 +251,7 @@ public final class BatchSender implements DialledStream, StreamSink {
         }
 
         @Override
-        public void refused(RaftTransportException cause) {
+        public void rejected(RaftTransportException cause) {
             ended(() -> end(cause));
         }
 
@@ -332,7 +332,7 @@ public final class BatchSender implements DialledStream, StreamSink {
             post.abort.cancel();
         }
         if (stream == null) {
-            listener.refused(
+            listener.rejected(
                     cause instanceof RaftTransportException transportError
                             ? transportError
                             : new PeerUnreachableException(

@@ -19,10 +19,10 @@ public interface Connector {
      *
      * @param turn in etcd's dialect, completes when the previous stream has ended. Reading does not start until then
      */
-    DialledStream newStream(StreamType type, URI url, DialledStream.Listener listener, CompletionStage<Void> turn);
+    DialedStream newStream(StreamType type, URI url, DialedStream.Listener listener, CompletionStage<Void> turn);
 
     /** Creates a push stream that is sent as a series of finite posts. */
-    DialledStream newBatches(StreamType type, URI url, DialledStream.Listener listener);
+    DialedStream newBatches(StreamType type, URI url, DialedStream.Listener listener);
 
     /** How the network path to the peer treats a streaming request. */
     enum Passage {

@@ -45,7 +45,7 @@ final class Dial {
 
     @Nullable Certificates certificates;
 
-    @Nullable DialledStream stream;
+    @Nullable DialedStream stream;
 
     /** In etcd's dialect, the dial that replaces this one. Also read by the stream's reader. */
     volatile @Nullable Dial successor;

@@ -191,7 +191,7 @@ public final class Inbox {
      * @return the result of {@link RaftCallback#process}
      * @throws Exception if the callback throws, or the peer is paused
      */
-    public CompletionStage<Void> takePost(Message m) throws Exception {
+    public CompletionStage<Void> deliverPost(Message m) throws Exception {
         acceptPost(m);
         try {
             CompletionStage<Void> accepted = callRaft(new Envelope(peer, Envelope.NO_GROUP, m));

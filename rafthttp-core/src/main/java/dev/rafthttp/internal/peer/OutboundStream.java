@@ -382,12 +382,12 @@ public final class OutboundStream {
 
     /** An acknowledgement does not say which messages were rejected, so any snapshot that it covers may be one. */
     private void reportAcknowledged(Acknowledgement ack) {
-        boolean hasRejections = ack.refused() > rejected;
-        rejected = ack.refused();
+        boolean hasRejections = ack.rejected() > rejected;
+        rejected = ack.rejected();
         if (hasRejections) {
             stats.rejectedByPeer();
         }
-        while (!snapshots.isEmpty() && snapshots.element().number <= ack.delivered() + ack.refused()) {
+        while (!snapshots.isEmpty() && snapshots.element().number <= ack.delivered() + ack.rejected()) {
             Envelope snapshot = snapshots.remove().envelope;
             if (hasRejections) {
                 stats.snapshotFailed(snapshot.group(), snapshot.message(), "the peer rejected messages on its stream");

@@ -6,10 +6,10 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.queue.MessageQueue;
 import dev.rafthttp.internal.queue.QueuedMessage;
-import dev.rafthttp.internal.relay.RefusalResponse;
+import dev.rafthttp.internal.relay.RejectionResponse;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.EventLoopThread;
@@ -158,12 +158,12 @@ final class Pipeline {
         }
 
         @Override
-        public void refused(RaftTransportException cause) {
+        public void rejected(RaftTransportException cause) {
             end(() -> {
                 urls.unreachable(url);
-                stats.postRefused(message, cause);
-                if (cause.getCause() instanceof RefusalResponse response
-                        && Refusal.meansUnavailable(response.status())) {
+                stats.postRejected(message, cause);
+                if (cause.getCause() instanceof RejectionResponse response
+                        && RejectionReason.meansUnavailable(response.status())) {
                     queue.clear(DropReason.STREAM_LOST);
                 }
             });

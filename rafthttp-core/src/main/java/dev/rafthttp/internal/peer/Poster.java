@@ -29,7 +29,7 @@ public interface Poster {
         void delivered();
 
         /** Called when the peer or a proxy responds with an error. */
-        void refused(RaftTransportException cause);
+        void rejected(RaftTransportException cause);
 
         /** Called when no response was received. Nothing was written unless the post had {@linkplain #begun begun}. */
         void failed(Throwable cause);

@@ -5,8 +5,8 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.peer.Connector.Passage;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.protocol.Refusal;
-import dev.rafthttp.internal.relay.RefusalResponse;
+import dev.rafthttp.internal.protocol.RejectionReason;
+import dev.rafthttp.internal.relay.RejectionResponse;
 import java.net.URI;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -83,21 +83,21 @@ final class ProxyDetector {
 
     /** Returns to streams if the response suggests that the peer no longer supports batches. */
     void rejected(RaftTransportException cause) {
-        if (cause.getCause() instanceof RefusalResponse response
+        if (cause.getCause() instanceof RejectionResponse response
                 && !isRejectedByMember(cause)
-                && !Refusal.meansUnavailable(response.status())) {
+                && !RejectionReason.meansUnavailable(response.status())) {
             usesBatches = false;
         }
     }
 
     /** Returns whether a member rejected a dial for a reason other than an unknown path. */
     static boolean isRejectedByMember(RaftTransportException cause) {
-        if (!(cause.getCause() instanceof RefusalResponse response)) {
+        if (!(cause.getCause() instanceof RejectionResponse response)) {
             return false;
         }
-        boolean isUnknownPath = response.status() == Refusal.METHOD_NOT_ALLOWED.status()
-                || (response.status() == Refusal.NOT_FOUND.status()
-                        && !response.body().startsWith(Refusal.SENDER_NOT_FOUND.words()));
+        boolean isUnknownPath = response.status() == RejectionReason.METHOD_NOT_ALLOWED.status()
+                || (response.status() == RejectionReason.NOT_FOUND.status()
+                        && !response.body().startsWith(RejectionReason.SENDER_NOT_FOUND.text()));
         return response.header(Protocol.CLUSTER_ID) != null && !isUnknownPath;
     }
 

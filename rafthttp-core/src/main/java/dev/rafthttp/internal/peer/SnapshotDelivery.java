@@ -123,7 +123,7 @@ public final class SnapshotDelivery {
         return isFirst;
     }
 
-    /** Goes on at the URL that the peer is dialled at now. */
+    /** Switches to the peer's current URL. */
     public void pickUrl() {
         url = urls.pick();
     }
@@ -172,10 +172,10 @@ public final class SnapshotDelivery {
     }
 
     /** Records an error response from the peer or a proxy. */
-    public void refused(RaftTransportException cause) {
+    public void rejected(RaftTransportException cause) {
         if (end(false)) {
             urls.unreachable(url);
-            stats.postRefused(group, message, cause);
+            stats.postRejected(group, message, cause);
         }
     }
 

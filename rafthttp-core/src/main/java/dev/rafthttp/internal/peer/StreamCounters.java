@@ -15,7 +15,7 @@ final class StreamCounters {
     private long sent;
     private long written;
     private long delivered;
-    private long refused;
+    private long rejected;
     private long heartbeatsSent;
     private long heartbeatsAcked;
 
@@ -71,8 +71,8 @@ final class StreamCounters {
             throw new PeerUnreachableException("invalid acknowledgement of " + Long.toUnsignedString(total)
                     + " messages: " + sent + " sent, " + delivered + " already acknowledged");
         }
-        if (ack.refused() < refused
-                || ack.refused() > sent - total
+        if (ack.rejected() < rejected
+                || ack.rejected() > sent - total
                 || ack.linkHeartbeats() < heartbeatsAcked
                 || ack.linkHeartbeats() > heartbeatsSent) {
             throw new PeerUnreachableException("invalid acknowledgement " + ack + ": " + sent + " messages and "
@@ -80,7 +80,7 @@ final class StreamCounters {
         }
         stats.delivered(lane, total - delivered);
         delivered = total;
-        refused = ack.refused();
+        rejected = ack.rejected();
         long oldest = Math.max(heartbeatsAcked, heartbeatsSent - TIMED_HEARTBEATS);
         heartbeatsAcked = ack.linkHeartbeats();
         return oldest < heartbeatsAcked ? Math.max(1, nowNanos - heartbeatNanos[(int) (oldest % TIMED_HEARTBEATS)]) : 0;
@@ -98,6 +98,6 @@ final class StreamCounters {
      * until the stream has been idle between two link heartbeats.
      */
     long inFlight() {
-        return sent - (acknowledged ? Math.max(delivered + refused, sentAtSilence) : written);
+        return sent - (acknowledged ? Math.max(delivered + rejected, sentAtSilence) : written);
     }
 }

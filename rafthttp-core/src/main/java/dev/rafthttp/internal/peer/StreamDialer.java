@@ -10,8 +10,8 @@ import dev.rafthttp.internal.error.IncompatibleVersionException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.peer.Dial.State;
-import dev.rafthttp.internal.protocol.Refusal;
-import dev.rafthttp.internal.relay.RefusalResponse;
+import dev.rafthttp.internal.protocol.RejectionReason;
+import dev.rafthttp.internal.relay.RejectionResponse;
 import dev.rafthttp.internal.util.Backoff;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.FatalErrors;
@@ -75,7 +75,7 @@ final class StreamDialer {
         this.connector = connector;
         this.peer = peer;
         this.type = type;
-        this.mode = environment.coupler().dialsByItself(peer.id(), type) ? Mode.REDIAL : Mode.ON_REQUEST;
+        this.mode = environment.coupler().isAutoDial(peer.id(), type) ? Mode.REDIAL : Mode.ON_REQUEST;
         // Jitter halves a delay at most, so etcd's dialect never redials faster than etcd does.
         long min = peer.dialect() == Dialect.PUSH
                 ? timers.redial().min().toNanos()
@@ -128,7 +128,7 @@ final class StreamDialer {
     }
 
     private void open(Dial dial, RejectionHandler handler) {
-        DialledStream.Listener listener = new DialledStream.Listener() {
+        DialedStream.Listener listener = new DialedStream.Listener() {
             @Override
             public void opened() {
                 dial.post(() -> onOpened(dial));
@@ -140,7 +140,7 @@ final class StreamDialer {
             }
 
             @Override
-            public void refused(RaftTransportException cause) {
+            public void rejected(RaftTransportException cause) {
                 dial.end(last -> {
                     if (mode != Mode.CLOSED) {
                         handler.rejected(dial, last, cause);
@@ -162,7 +162,7 @@ final class StreamDialer {
             dial.peerNames = expectedNames(dial.url);
             dial.certificates = connector.certificates(dial.url);
             renewer.dialing(dial);
-            DialledStream stream = dial.isBatched
+            DialedStream stream = dial.isBatched
                     ? connector.newBatches(type, dial.url, listener)
                     : connector.newStream(type, dial.url, listener, dial.turn);
             dial.stream = stream;
@@ -177,7 +177,7 @@ final class StreamDialer {
         } catch (RuntimeException | Error e) {
             FatalErrors.report(e);
             LOG.error("unexpected error while dialing the {} stream to peer {}", type.label(), peer.id(), e);
-            listener.refused(
+            listener.rejected(
                     new PeerUnreachableException("cannot dial peer " + peer.id() + ": " + Failures.brief(e), e));
         }
     }
@@ -250,10 +250,10 @@ final class StreamDialer {
     }
 
     private void onFailed(URI url, State last, RaftTransportException cause, long elapsedNanos) {
-        RefusalResponse response = cause.getCause() instanceof RefusalResponse refusal ? refusal : null;
+        RejectionResponse response = cause.getCause() instanceof RejectionResponse rejection ? rejection : null;
         isMisdirected = cause instanceof ClusterMismatchException
                 || (response != null
-                        && !Refusal.isFromMember(environment.config().clusterId(), response::header));
+                        && !RejectionReason.isFromMember(environment.config().clusterId(), response::header));
         timeoutMultiplier = elapsedNanos < timers.dialTimeout().toNanos()
                 ? 1
                 : Math.min(2 * timeoutMultiplier, MAX_TIMEOUT_MULTIPLIER);
@@ -263,7 +263,7 @@ final class StreamDialer {
         if (cause instanceof RemovedMemberException removed) {
             environment.reports().removed(removed);
         }
-        if (response == null || response.status() == Refusal.TO_FIELD_MISMATCH.status()) {
+        if (response == null || response.status() == RejectionReason.TO_FIELD_MISMATCH.status()) {
             peer.urls().missed(url);
         }
         peer.dialFailed(type, url, cause);

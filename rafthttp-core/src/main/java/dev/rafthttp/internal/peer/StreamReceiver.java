@@ -85,7 +85,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     private volatile State state = State.AWAITING_INPUT;
     private volatile long lastInputNanos;
     private final AtomicLong inputBytes = new AtomicLong();
-    private final AtomicLong refused = new AtomicLong();
+    private final AtomicLong rejected = new AtomicLong();
     private final AtomicLong linkHeartbeats = new AtomicLong();
 
     /** Also written by the thread that ends {@link State#AWAITING_RAFT}, while the reading thread is paused. */
@@ -241,7 +241,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         memory.beginDelivery();
         CompletionStage<Void> stage = inbox.take(type().lane(), envelope);
         if (stage == null) {
-            increment(refused);
+            increment(rejected);
         } else {
             received.add(envelope.message().getType(), encodedBytes);
             if (!Stages.isDone(stage)) {
@@ -386,7 +386,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         // Read first, so that the acknowledgement of a link heartbeat covers all messages before it.
         long heartbeats = linkHeartbeats();
         List<Long> dropped = extensions.hasGroups() ? lane.takeDroppedGroups() : List.of();
-        return new Acknowledgement(delivered(), refused(), heartbeats, dropped);
+        return new Acknowledgement(delivered(), rejected(), heartbeats, dropped);
     }
 
     boolean hasDroppedGroups() {
@@ -399,8 +399,8 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     }
 
     /** Returns the number of rejected messages. */
-    public long refused() {
-        return refused.get();
+    public long rejected() {
+        return rejected.get();
     }
 
     public long linkHeartbeats() {

@@ -128,7 +128,7 @@ final class StreamRenewer {
         served = dialed;
         // etcd never renews a stream. Other readers do, but a relay cannot wait for that, because it would close both
         // halves.
-        if (peer.duplicates().isDialedByEtcd(type) || !environment.coupler().dialsByItself(peer.id(), type)) {
+        if (peer.duplicates().isDialedByEtcd(type) || !environment.coupler().isAutoDial(peer.id(), type)) {
             LOG.info("closing the {} stream to peer {} so that it redials using {}", type.label(), peer.id(), dialed);
             peer.writer(type).finish();
         }

@@ -161,7 +161,7 @@ final class StreamWriter {
     }
 
     private boolean shouldWriteInline(long now) {
-        return now - lastWriteNanos >= WriteScheduler.BUSY_WITHIN_NANOS && writes.letSenderWrite(now);
+        return now - lastWriteNanos >= WriteScheduler.BUSY_WITHIN_NANOS && writes.tryWriteInline(now);
     }
 
     /** Writes the next piece. Returns true if a write is now in flight. */

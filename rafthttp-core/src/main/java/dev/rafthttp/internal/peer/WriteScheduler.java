@@ -21,10 +21,10 @@ public final class WriteScheduler {
     static final long BUSY_WITHIN_NANOS = 50_000;
 
     /** Maximum consecutive writes on sender threads: both lanes of each peer in a five-member cluster. */
-    static final int SENDERS_WRITES = 8;
+    static final int MAX_SENDER_WRITES = 8;
 
     /** Maximum consecutive urgent turns while a bulk turn is waiting. */
-    static final int URGENT_IN_A_ROW = 16;
+    static final int MAX_CONSECUTIVE_URGENT = 16;
 
     private final Executor threads;
     private final Runnable runNext = () -> next().run();
@@ -51,9 +51,9 @@ public final class WriteScheduler {
      * Returns whether a sender may write an idle lane on its own thread. While many lanes are waiting, a gap between
      * writes indicates CPU starvation rather than low load.
      */
-    synchronized boolean letSenderWrite(long nowNanos) {
+    synchronized boolean tryWriteInline(long nowNanos) {
         int before = nowNanos - lastWriteNanos < BUSY_WITHIN_NANOS ? senderWrites : 0;
-        if (before >= SENDERS_WRITES || urgent.size() + bulk.size() > SENDERS_WRITES) {
+        if (before >= MAX_SENDER_WRITES || urgent.size() + bulk.size() > MAX_SENDER_WRITES) {
             return false;
         }
         senderWrites = before + 1;
@@ -84,7 +84,7 @@ public final class WriteScheduler {
     }
 
     private synchronized Runnable next() {
-        boolean isUrgent = bulk.isEmpty() || (!urgent.isEmpty() && consecutiveUrgent < URGENT_IN_A_ROW);
+        boolean isUrgent = bulk.isEmpty() || (!urgent.isEmpty() && consecutiveUrgent < MAX_CONSECUTIVE_URGENT);
         consecutiveUrgent = isUrgent && !bulk.isEmpty() ? consecutiveUrgent + 1 : 0;
         return (isUrgent ? urgent : bulk).remove();
     }

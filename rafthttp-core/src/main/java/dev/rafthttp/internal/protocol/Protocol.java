@@ -3,7 +3,7 @@ package dev.rafthttp.internal.protocol;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.StreamType;
 
-/** Paths, headers and tokens of the wire protocol. See {@link Refusal} for error statuses and bodies. */
+/** Paths, headers and tokens of the wire protocol. See {@link RejectionReason} for error statuses and bodies. */
 public final class Protocol {
     // WIRE: etcd members or their tests compare these values byte for byte.
 

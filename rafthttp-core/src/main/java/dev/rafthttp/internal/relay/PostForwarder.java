@@ -9,7 +9,7 @@ import java.util.concurrent.CompletionStage;
  * request and its message.
  *
  * <p>The returned stage determines the response. Normal completion yields 204. A failure caused by a {@link
- * RefusalResponse} yields that response. Any other failure closes the connection, as if the member behind the relay
+ * RejectionResponse} yields that response. Any other failure closes the connection, as if the member behind the relay
  * were down.
  *
  * <p>Called concurrently. Must not block.

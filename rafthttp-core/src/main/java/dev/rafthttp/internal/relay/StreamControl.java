@@ -30,7 +30,7 @@ public interface StreamControl {
      *
      * @param writing runs once connected. If the post fails after that, the peer may have received the message
      * @return a stage that completes when the peer's Raft node has accepted the message. On rejection, the exception's
-     *     cause is the {@link RefusalResponse}
+     *     cause is the {@link RejectionResponse}
      */
     CompletionStage<Void> post(Envelope envelope, Runnable writing);
 

@@ -18,7 +18,7 @@ import java.util.concurrent.CompletionStage;
  * <p>Called concurrently from any thread. Must not block.
  */
 public interface StreamCoupler extends TransportListener {
-    /** The coupler for a Raft node. Every stream is dialled and accepted as soon as possible. */
+    /** The coupler for a Raft node. Every stream is dialed and accepted as soon as possible. */
     StreamCoupler NONE = new StreamCoupler() {};
 
     /** A peer's request for a stream. Any thread may respond; later responses are ignored. */
@@ -27,17 +27,17 @@ public interface StreamCoupler extends TransportListener {
         void accept();
 
         /**
-         * Rejects the stream with etcd's status and text for the exception. If its cause is a {@link RefusalResponse},
+         * Rejects the stream with etcd's status and text for the exception. If its cause is a {@link RejectionResponse},
          * that response is forwarded instead.
          */
-        void refuse(RaftTransportException cause);
+        void reject(RaftTransportException cause);
     }
 
     /**
      * Returns whether the transport dials and redials the stream automatically. If false, it dials only when {@link
      * StreamControl#dial} is called.
      */
-    default boolean dialsByItself(MemberId peer, StreamType type) {
+    default boolean isAutoDial(MemberId peer, StreamType type) {
         return true;
     }
 

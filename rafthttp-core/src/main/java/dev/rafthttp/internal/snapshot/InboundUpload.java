@@ -13,12 +13,12 @@ import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.SnapshotReceipt;
-import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.snapshot.UploadRequest.Complete;
 import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
 import dev.rafthttp.internal.snapshot.UploadRequest.Part;
 import dev.rafthttp.internal.snapshot.UploadResponse.Accepted;
-import dev.rafthttp.internal.snapshot.UploadResponse.Refused;
+import dev.rafthttp.internal.snapshot.UploadResponse.Rejected;
 import dev.rafthttp.internal.snapshot.UploadResponse.Status;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.FatalErrors;
@@ -188,8 +188,8 @@ final class InboundUpload {
         }
     }
 
-    private static Refused lost() {
-        return new Refused(Refusal.UNKNOWN_UPLOAD, "upload has ended or was superseded by a new offer");
+    private static Rejected lost() {
+        return new Rejected(RejectionReason.UNKNOWN_UPLOAD, "upload has ended or was superseded by a new offer");
     }
 
     private Accepted accept(Offer offer) throws IOException {
@@ -226,15 +226,17 @@ final class InboundUpload {
         if (!part.isIntact()) {
             sender.stats().checksumMismatch(Lane.PIPELINE);
             receipt.meter().retried(RetryReason.DAMAGED, "checksum mismatch in " + range);
-            responder.accept(new Refused(Refusal.CHECKSUM_MISMATCH, range));
+            responder.accept(new Rejected(RejectionReason.CHECKSUM_MISMATCH, range));
         } else if (announced >= 0 && end > announced && !part.isCompressed()) {
-            responder.accept(new Refused(Refusal.INVALID_UPLOAD, range + " exceed its length of " + announced));
+            responder.accept(
+                    new Rejected(RejectionReason.INVALID_UPLOAD, range + " exceed its length of " + announced));
         } else if (phase != Phase.OPEN
                 || part.offset() < file.length()
                 || early.containsKey(part.offset())
                 || (part.offset() > file.length() && early.size() >= UploadRequest.MAX_PARTS)) {
-            responder.accept(new Refused(
-                    Refusal.OFFSET_MISMATCH, "received " + range + ", but the upload is at offset " + file.length()));
+            responder.accept(new Rejected(
+                    RejectionReason.OFFSET_MISMATCH,
+                    "received " + range + ", but the upload is at offset " + file.length()));
         } else {
             early.put(part.offset(), new EarlyPart(part, responder));
             appendDue();
@@ -260,7 +262,7 @@ final class InboundUpload {
         int bytes = content.stream().mapToInt(ByteBuffer::remaining).sum();
         if (announced >= 0 && file.length() + bytes > announced) {
             throw new SnapshotRejectedException(
-                    Refusal.INVALID_UPLOAD,
+                    RejectionReason.INVALID_UPLOAD,
                     "part at offset " + part.offset() + " exceeds the upload length of " + announced);
         }
         if (bytes > allowance) {
@@ -290,15 +292,15 @@ final class InboundUpload {
 
     private void complete(Complete request, HeldRequest waiting) throws IOException {
         if (request.length() != file.length()) {
-            waiting.responder.accept(new Refused(
-                    Refusal.OFFSET_MISMATCH,
+            waiting.responder.accept(new Rejected(
+                    RejectionReason.OFFSET_MISMATCH,
                     "final length is " + request.length() + " bytes, but " + file.length() + " are stored"));
             return;
         }
         if (!request.sha256().equals(file.digest())) {
             String reason = "SHA-256 verification failed; discarded " + file.length() + " bytes";
             receipt.meter().retried(RetryReason.DAMAGED, reason);
-            throw new SnapshotRejectedException(Refusal.DIGEST_MISMATCH, reason);
+            throw new SnapshotRejectedException(RejectionReason.DIGEST_MISMATCH, reason);
         }
         rejectEarlyParts(lost());
         enter(Phase.COMPLETING);
@@ -343,7 +345,7 @@ final class InboundUpload {
         int limit = environment.config().maxMessageBytes();
         if (bytes < 0 || bytes > Math.min(limit, end)) {
             throw new SnapshotRejectedException(
-                    Refusal.SNAPSHOT_NO_MESSAGE,
+                    RejectionReason.SNAPSHOT_NO_MESSAGE,
                     "invalid message length " + Long.toUnsignedString(bytes) + " in an upload of " + file.length()
                             + " bytes (limit " + limit + ")");
         }
@@ -354,7 +356,7 @@ final class InboundUpload {
             file.sync();
             if (sender.isClosed()) {
                 throw new SnapshotRejectedException(
-                        Refusal.UNKNOWN_UPLOAD, "peer " + sender.id() + " has been removed or closed");
+                        RejectionReason.UNKNOWN_UPLOAD, "peer " + sender.id() + " has been removed or closed");
             }
             // Renaming prevents any resume from this file, because Raft may now receive it.
             SafeFiles.rename(path, target);
@@ -372,17 +374,17 @@ final class InboundUpload {
         try {
             message = SnapshotMessages.parse(encoded, environment.config().maxMessageBytes(), charge);
         } catch (IOException | FrameTooLargeException e) {
-            throw new SnapshotRejectedException(Refusal.SNAPSHOT_NO_MESSAGE, String.valueOf(e.getMessage()));
+            throw new SnapshotRejectedException(RejectionReason.SNAPSHOT_NO_MESSAGE, String.valueOf(e.getMessage()));
         }
         Optional<DropReason> violation = sender.inbox().checkSnapshot(group, message);
         if (violation.isPresent()) {
             throw new SnapshotRejectedException(
-                    Refusal.of(violation.get()), violation.get().label());
+                    RejectionReason.of(violation.get()), violation.get().label());
         }
         SnapshotMetadata metadata = message.getSnapshot().getMetadata();
         if (metadata.getTerm() != term || metadata.getIndex() != index) {
             throw new SnapshotRejectedException(
-                    Refusal.INVALID_UPLOAD, "snapshot term or index does not match the offer");
+                    RejectionReason.INVALID_UPLOAD, "snapshot term or index does not match the offer");
         }
         return message;
     }
@@ -402,27 +404,30 @@ final class InboundUpload {
     }
 
     private static SnapshotRejectedException nodeDetached() {
-        return new SnapshotRejectedException(Refusal.NODE_DETACHED, "the snapshot was sent to its previous process");
+        return new SnapshotRejectedException(
+                RejectionReason.NODE_DETACHED, "the snapshot was sent to its previous process");
     }
 
     private void fail(Throwable cause) {
-        Refused refused = rejectionFor(cause);
+        Rejected rejected = rejectionFor(cause);
         // Keep the file if a retry with the same bytes can succeed.
         end(
-                refused,
-                refused.refusal() != Refusal.UNKNOWN_UPLOAD && refused.refusal() != Refusal.SNAPSHOT_OUT_OF_MEMORY);
+                rejected,
+                rejected.rejection() != RejectionReason.UNKNOWN_UPLOAD
+                        && rejected.rejection() != RejectionReason.SNAPSHOT_OUT_OF_MEMORY);
     }
 
     private void failOnDisk(Throwable cause) {
         fail(cause instanceof IOException io ? SnapshotRejectedException.notSaved(io) : cause);
     }
 
-    private static Refused rejectionFor(Throwable cause) {
+    private static Rejected rejectionFor(Throwable cause) {
         FatalErrors.report(cause);
-        Refusal refusal =
-                cause instanceof MemoryLimitException ? Refusal.SNAPSHOT_OUT_OF_MEMORY : Refusal.ofSnapshot(cause);
-        return new Refused(
-                cause instanceof SnapshotRejectedException refused ? refused.refusal() : refusal,
+        RejectionReason rejection = cause instanceof MemoryLimitException
+                ? RejectionReason.SNAPSHOT_OUT_OF_MEMORY
+                : RejectionReason.ofSnapshot(cause);
+        return new Rejected(
+                cause instanceof SnapshotRejectedException rejected ? rejected.rejection() : rejection,
                 String.valueOf(cause.getMessage()));
     }
 
@@ -458,10 +463,10 @@ final class InboundUpload {
 
     // Deferred requests.
 
-    private void rejectEarlyParts(UploadResponse refusal) {
+    private void rejectEarlyParts(UploadResponse rejection) {
         List<EarlyPart> waiting = List.copyOf(early.values());
         early.clear();
-        waiting.forEach(each -> each.responder.accept(refusal));
+        waiting.forEach(each -> each.responder.accept(rejection));
     }
 
     private void hold(HeldRequest request) {

@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.snapshot;
 
 import dev.rafthttp.internal.codec.CompressionPolicy;
-import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.snapshot.UploadRequest.Part;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.spi.Compression;
@@ -85,7 +85,7 @@ final class PartCompressor implements AutoCloseable {
             }
         } catch (IOException e) {
             throw new SnapshotRejectedException(
-                    Refusal.INVALID_UPLOAD,
+                    RejectionReason.INVALID_UPLOAD,
                     "cannot decompress part at offset " + part.offset() + ": " + e.getMessage());
         }
         return List.of(output.flip());

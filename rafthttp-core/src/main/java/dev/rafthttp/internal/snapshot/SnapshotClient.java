@@ -3,7 +3,7 @@ package dev.rafthttp.internal.snapshot;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
-import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import dev.rafthttp.raftpb.Message;
 import java.net.URI;
@@ -27,11 +27,11 @@ public interface SnapshotClient {
 
     /** Receives the outcome of a request. */
     interface Outcome {
-        /** Called with any response other than {@link UploadResponse.Refused}. */
+        /** Called with any response other than {@link UploadResponse.Rejected}. */
         void responded(UploadResponse response);
 
         /** Called if the peer, rather than a proxy, rejected the request. */
-        void refused(Refusal refusal, RaftTransportException cause);
+        void rejected(RejectionReason rejection, RaftTransportException cause);
 
         /** Called if the server does not support the path or method. */
         void unsupported(RaftTransportException cause);

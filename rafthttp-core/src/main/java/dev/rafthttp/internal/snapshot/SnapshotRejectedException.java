@@ -1,17 +1,17 @@
 package dev.rafthttp.internal.snapshot;
 
-import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import java.io.IOException;
 
 /** Thrown to reject a snapshot. The message is included in the response to the sender. */
 public final class SnapshotRejectedException extends IOException {
     private static final long serialVersionUID = 1;
 
-    private final Refusal refusal;
+    private final RejectionReason rejection;
 
-    public SnapshotRejectedException(Refusal refusal, String reason) {
+    public SnapshotRejectedException(RejectionReason rejection, String reason) {
         super(reason);
-        this.refusal = refusal;
+        this.rejection = rejection;
     }
 
     /** Wraps a storage failure, unless it already is a rejection. */
@@ -20,12 +20,12 @@ public final class SnapshotRejectedException extends IOException {
             return rejected;
         }
         SnapshotRejectedException rejected =
-                new SnapshotRejectedException(Refusal.SNAPSHOT_NOT_SAVED, String.valueOf(cause.getMessage()));
+                new SnapshotRejectedException(RejectionReason.SNAPSHOT_NOT_SAVED, String.valueOf(cause.getMessage()));
         rejected.initCause(cause);
         return rejected;
     }
 
-    public Refusal refusal() {
-        return refusal;
+    public RejectionReason rejection() {
+        return rejection;
     }
 }

@@ -9,7 +9,7 @@ import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
-import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.snapshot.UploadRequest.Cancel;
 import dev.rafthttp.internal.snapshot.UploadRequest.Complete;
 import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
@@ -260,8 +260,8 @@ final class SnapshotUpload implements SnapshotTransfer, UploadRequests.Listener 
     // Failures.
 
     @Override
-    public void refused(Refusal refusal, RaftTransportException cause) {
-        switch (refusal) {
+    public void rejected(RejectionReason rejection, RaftTransportException cause) {
+        switch (rejection) {
             case CHECKSUM_MISMATCH -> retry(RetryReason.DAMAGED, cause);
             case DIGEST_MISMATCH -> {
                 completion = Completion.NOT_REQUESTED;
@@ -279,7 +279,7 @@ final class SnapshotUpload implements SnapshotTransfer, UploadRequests.Listener 
                 delivery.begun();
                 // A rejected retry says nothing about the request whose response was lost.
                 if (completion != Completion.RESPONSE_LOST) {
-                    delivery.refused(cause);
+                    delivery.rejected(cause);
                 }
                 fail(cause);
             }

@@ -2,7 +2,7 @@ package dev.rafthttp.internal.snapshot;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
-import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
 import dev.rafthttp.internal.util.SafeFiles;
 import dev.rafthttp.spi.SnapshotReceiver;
@@ -135,7 +135,7 @@ final class StagingDirectory {
         try {
             receiver.admit(sender, Files.exists(file) ? Files.size(file) : 0);
         } catch (IOException e) {
-            throw new SnapshotRejectedException(Refusal.INSUFFICIENT_STORAGE, String.valueOf(e.getMessage()));
+            throw new SnapshotRejectedException(RejectionReason.INSUFFICIENT_STORAGE, String.valueOf(e.getMessage()));
         }
     }
 
@@ -161,7 +161,7 @@ final class StagingDirectory {
             }
             if (free < bytes) {
                 throw new SnapshotRejectedException(
-                        Refusal.INSUFFICIENT_STORAGE,
+                        RejectionReason.INSUFFICIENT_STORAGE,
                         bytes + " more bytes are needed, but the disk and quota allow "
                                 + (isEnough ? free : free + reclaimable));
             }

@@ -2,7 +2,7 @@ package dev.rafthttp.internal.snapshot;
 
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.peer.PeerEnvironment;
-import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.snapshot.UploadRequest.Part;
 import dev.rafthttp.internal.snapshot.UploadResponse.Status;
 import dev.rafthttp.internal.util.Backoff;
@@ -28,7 +28,7 @@ final class UploadRequests {
         /** The receiver is still working. The request will be repeated. */
         void pending();
 
-        void refused(Refusal refusal, RaftTransportException cause);
+        void rejected(RejectionReason rejection, RaftTransportException cause);
 
         void unsupported(RaftTransportException cause);
 
@@ -85,8 +85,8 @@ final class UploadRequests {
             }
 
             @Override
-            public void refused(Refusal refusal, RaftTransportException cause) {
-                ended(() -> listener.refused(refusal, cause));
+            public void rejected(RejectionReason rejection, RaftTransportException cause) {
+                ended(() -> listener.rejected(rejection, cause));
             }
 
             @Override

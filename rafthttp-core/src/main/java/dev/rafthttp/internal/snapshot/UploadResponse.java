@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.snapshot;
 
 import com.google.protobuf.ByteString;
-import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import java.util.List;
 
 /** The response to an {@link UploadRequest}. */
@@ -25,5 +25,5 @@ public sealed interface UploadResponse {
     }
 
     /** A rejection with a human-readable explanation. */
-    record Refused(Refusal refusal, String why) implements UploadResponse {}
+    record Rejected(RejectionReason rejection, String reason) implements UploadResponse {}
 }

@@ -4,11 +4,11 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
-import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
 import dev.rafthttp.internal.snapshot.UploadRequest.ToUpload;
 import dev.rafthttp.internal.snapshot.UploadResponse.Accepted;
-import dev.rafthttp.internal.snapshot.UploadResponse.Refused;
+import dev.rafthttp.internal.snapshot.UploadResponse.Rejected;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LimitedExecutor;
 import dev.rafthttp.internal.util.LogText;
@@ -106,8 +106,9 @@ public final class Uploads {
     }
 
     /** Returns the rejection for an upload that is not {@linkplain #knows known}. */
-    public static Refused unknown() {
-        return new Refused(Refusal.UNKNOWN_UPLOAD, "upload has expired, was superseded, or was lost in a restart");
+    public static Rejected unknown() {
+        return new Rejected(
+                RejectionReason.UNKNOWN_UPLOAD, "upload has expired, was superseded, or was lost in a restart");
     }
 
     /**
@@ -124,10 +125,10 @@ public final class Uploads {
         try {
             upload = find(sender, request);
         } catch (SnapshotRejectedException e) {
-            responder.accept(new Refused(e.refusal(), String.valueOf(e.getMessage())));
+            responder.accept(new Rejected(e.rejection(), String.valueOf(e.getMessage())));
             return;
         } catch (IOException | RuntimeException e) {
-            responder.accept(new Refused(Refusal.SNAPSHOT_NOT_SAVED, Failures.brief(e)));
+            responder.accept(new Rejected(RejectionReason.SNAPSHOT_NOT_SAVED, Failures.brief(e)));
             return;
         }
         upload.handle(
@@ -144,7 +145,7 @@ public final class Uploads {
 
     private InboundUpload find(Peer sender, UploadRequest request) throws IOException {
         if (closed) {
-            throw new SnapshotRejectedException(Refusal.NOT_RUNNING, "closed");
+            throw new SnapshotRejectedException(RejectionReason.NOT_RUNNING, "closed");
         }
         // Suspend the uploads of removed peers, which may have been added again since.
         uploads.stream().filter(upload -> upload.sender().isClosed()).forEach(InboundUpload::suspend);
@@ -152,24 +153,24 @@ public final class Uploads {
         if (request instanceof ToUpload named) {
             if (!knows(sender, named.id())) {
                 throw new SnapshotRejectedException(
-                        Refusal.UNKNOWN_UPLOAD, unknown().why());
+                        RejectionReason.UNKNOWN_UPLOAD, unknown().reason());
             }
             return Objects.requireNonNull(byId.get(named.id()));
         }
         if (sender.isPaused() || sender.isClosed()) {
             throw new SnapshotRejectedException(
-                    Refusal.SNAPSHOT_NOT_PROCESSED,
+                    RejectionReason.SNAPSHOT_NOT_PROCESSED,
                     "peer " + sender.id() + (sender.isClosed() ? " has been removed" : " is paused"));
         }
         Offer offer = (Offer) request;
         if (offer.group() != Envelope.NO_GROUP && !environment.config().groups()) {
             throw new SnapshotRejectedException(
-                    Refusal.INVALID_UPLOAD,
+                    RejectionReason.INVALID_UPLOAD,
                     "cannot accept snapshot" + LogText.ofGroup(offer.group()) + ": groups are disabled");
         }
         if (offer.inline() && !(receiver instanceof InlineSnapshotReceiver)) {
             throw new SnapshotRejectedException(
-                    Refusal.NOT_FOUND, "this member does not accept uploads of inline data");
+                    RejectionReason.NOT_FOUND, "this member does not accept uploads of inline data");
         }
         Path path = directory.pathOf(sender.id(), offer);
         Optional<InboundUpload> active =
@@ -187,7 +188,7 @@ public final class Uploads {
                 small.stream().filter(upload -> upload.group() == offer.group()).count();
         if (smallOfGroup >= MAX_SMALL || small.size() >= MAX_SMALL_OF_GROUPS) {
             throw new SnapshotRejectedException(
-                    Refusal.SNAPSHOTS_TOO_MANY,
+                    RejectionReason.SNAPSHOTS_TOO_MANY,
                     (smallOfGroup >= MAX_SMALL ? MAX_SMALL : MAX_SMALL_OF_GROUPS) + " small uploads from peer "
                             + sender.id() + " within " + TimeUnit.NANOSECONDS.toMillis(timeoutNanos()) + " ms");
         }
@@ -217,7 +218,7 @@ public final class Uploads {
                     .filter(upload -> upload.idleNanos() >= 0)
                     .max(Comparator.comparingLong(InboundUpload::idleNanos))
                     .orElseThrow(() -> new SnapshotRejectedException(
-                            Refusal.SNAPSHOTS_TOO_MANY,
+                            RejectionReason.SNAPSHOTS_TOO_MANY,
                             active.size() + " snapshots from peer " + sender.id() + " are waiting for Raft"))
                     .suspend();
         }

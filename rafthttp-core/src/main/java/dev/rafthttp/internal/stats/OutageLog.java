@@ -3,8 +3,8 @@ package dev.rafthttp.internal.stats;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.protocol.Refusal;
-import dev.rafthttp.internal.relay.RefusalResponse;
+import dev.rafthttp.internal.protocol.RejectionReason;
+import dev.rafthttp.internal.relay.RejectionResponse;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.Scheduler;
@@ -123,8 +123,8 @@ final class OutageLog {
 
     private static boolean isRejection(RaftTransportException failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-            if (cause instanceof RefusalResponse response) {
-                return !Refusal.meansUnavailable(response.status());
+            if (cause instanceof RejectionResponse response) {
+                return !RejectionReason.meansUnavailable(response.status());
             }
             // Other TLS errors also occur when a peer stops during the handshake.
             if (cause instanceof SSLException

@@ -20,7 +20,7 @@ import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.error.Reopening;
-import dev.rafthttp.internal.relay.RefusalResponse;
+import dev.rafthttp.internal.relay.RejectionResponse;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LogLimiter;
@@ -323,13 +323,13 @@ public class PeerStats {
     }
 
     /** Records an error response to a post. The message counts as dropped only if the peer itself rejected it. */
-    public void postRefused(Message m, RaftTransportException cause) {
-        postRefused(Envelope.NO_GROUP, m, cause);
+    public void postRejected(Message m, RaftTransportException cause) {
+        postRejected(Envelope.NO_GROUP, m, cause);
     }
 
     /** Overload for a post or upload in any group. */
-    public void postRefused(long group, Message m, RaftTransportException cause) {
-        if (cause.getCause() instanceof RefusalResponse response && !response.isDefinite()) {
+    public void postRejected(long group, Message m, RaftTransportException cause) {
+        if (cause.getCause() instanceof RejectionResponse response && !response.isDefinite()) {
             inDoubt(Lane.PIPELINE, 1);
         } else if (cause instanceof FrameTooLargeException) {
             dropped(Lane.PIPELINE, group, m, DropReason.TOO_LARGE, DropReason.TOO_LARGE.label(), true);

@@ -7,5 +7,5 @@ import java.util.Optional;
 @FunctionalInterface
 public interface CertificateCheck {
     /** Returns the reason for rejecting the certificate, or empty to accept it. */
-    Optional<String> refusal(X509Certificate certificate);
+    Optional<String> rejection(X509Certificate certificate);
 }

@@ -93,7 +93,7 @@ final class PeerTrust extends X509ExtendedTrustManager {
     }
 
     /** Revalidates a certificate chain. Returns the reason for rejection, or empty if it is trusted. */
-    Optional<String> refusal(X509Certificate[] chain, boolean isDialed, boolean mayHaveExpired) {
+    Optional<String> rejection(X509Certificate[] chain, boolean isDialed, boolean mayHaveExpired) {
         try {
             try {
                 if (isDialed) {
@@ -125,18 +125,18 @@ final class PeerTrust extends X509ExtendedTrustManager {
 
     private void checkValidated(X509Certificate[] chain) throws CertificateException {
         for (X509Certificate each : revoked.isEmpty() ? List.<X509Certificate>of() : pathOf(chain)) {
-            String revocation = revoked.refusal(each).orElse(null);
+            String revocation = revoked.rejection(each).orElse(null);
             if (revocation != null) {
                 // On outbound connections, this cause makes the JDK send the certificate_revoked alert.
                 throw new CertificateException(
                         revocation, new CertPathValidatorException(revocation, null, null, -1, BasicReason.REVOKED));
             }
         }
-        String refusal = allowed.rejectionReason(chain[0])
-                .or(() -> identity.refusal(chain[0]))
+        String rejection = allowed.rejectionReason(chain[0])
+                .or(() -> identity.rejection(chain[0]))
                 .orElse(null);
-        if (refusal != null) {
-            throw new PeerNotAllowedException(refusal);
+        if (rejection != null) {
+            throw new PeerNotAllowedException(rejection);
         }
     }
 

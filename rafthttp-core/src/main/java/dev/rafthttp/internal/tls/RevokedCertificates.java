@@ -85,7 +85,7 @@ final class RevokedCertificates {
     }
 
     /** Describes the certificate's revocation, or returns empty if it is not revoked. */
-    Optional<String> refusal(X509Certificate certificate) {
+    Optional<String> rejection(X509Certificate certificate) {
         for (X509CRL list : lists) {
             X509CRLEntry entry = list.getRevokedCertificate(certificate);
             if (entry != null) {

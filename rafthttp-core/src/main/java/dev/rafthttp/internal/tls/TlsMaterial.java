@@ -56,13 +56,13 @@ public final class TlsMaterial {
      * @param chain the chain that the peer presented
      * @param isDialed whether this member dialed the connection
      */
-    public Optional<String> refusal(X509Certificate[] chain, boolean isDialed) {
-        return trust.refusal(chain, isDialed, true);
+    public Optional<String> rejection(X509Certificate[] chain, boolean isDialed) {
+        return trust.rejection(chain, isDialed, true);
     }
 
     /** Returns why a client with this chain would fail a full handshake now, or empty if it would succeed. */
-    public Optional<String> refusalOfNewClient(X509Certificate[] chain) {
-        return trust.refusal(chain, false, false);
+    public Optional<String> handshakeRejectionReason(X509Certificate[] chain) {
+        return trust.rejection(chain, false, false);
     }
 
     /** Returns this member's certificate, which {@linkplain #hasCertificate must exist}. */

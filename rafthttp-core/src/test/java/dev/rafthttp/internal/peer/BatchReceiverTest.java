@@ -7,7 +7,7 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.ScriptedInbound;
 import dev.rafthttp.internal.peer.Batch.Position;
-import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,7 +32,7 @@ class BatchReceiverTest {
             }
 
             @Override
-            public void refuse(Refusal refusal, String why) {
+            public void reject(RejectionReason refusal, String why) {
                 outcomes.add(refusal.name());
             }
         });

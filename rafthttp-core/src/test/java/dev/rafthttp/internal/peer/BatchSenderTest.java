@@ -41,7 +41,7 @@ class BatchSenderTest {
                 inFlight.add(new Post(batch, outcome));
                 return () -> events.add("aborted");
             },
-            new DialledStream.Listener() {
+            new DialedStream.Listener() {
                 @Override
                 public void opened() {
                     events.add("opened");
@@ -53,7 +53,7 @@ class BatchSenderTest {
                 }
 
                 @Override
-                public void refused(RaftTransportException cause) {
+                public void rejected(RaftTransportException cause) {
                     events.add("refused: " + cause.getMessage());
                 }
 
@@ -194,7 +194,7 @@ class BatchSenderTest {
         open();
         bench.send(heartbeat(1));
 
-        inFlight.remove().outcome.refused(RESET);
+        inFlight.remove().outcome.rejected(RESET);
         bench.pass(100);
 
         assertThat(events).containsExactly("opened", "lost");

@@ -9,7 +9,7 @@ import dev.rafthttp.fixture.CountedDeflate;
 import dev.rafthttp.fixture.ScriptedInbound;
 import dev.rafthttp.fixture.ScriptedSink;
 import dev.rafthttp.fixture.TestMessages;
-import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.raftpb.Message;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -145,7 +145,7 @@ class BlockStreamTest {
                     }
 
                     @Override
-                    public void refuse(Refusal refusal, String why) {
+                    public void reject(RejectionReason refusal, String why) {
                         responses.add(why);
                     }
                 });

@@ -421,7 +421,7 @@ class FailureTest {
     void shouldReportSnapshotWhenRemovalCallbackThrows(Throwable failure) {
         List<String> calls = new ArrayList<>();
         Peer peer = peerWithThrowingRaft(calls, failure);
-        poster.endAtOnce(outcome -> outcome.refused(new RemovedMemberException(PeerBench.ID, "removed")));
+        poster.endAtOnce(outcome -> outcome.rejected(new RemovedMemberException(PeerBench.ID, "removed")));
 
         for (int i = 1; i <= 2; i++) {
             assertThat(send(peer, TestMessages.snapshot(i))).isTrue();

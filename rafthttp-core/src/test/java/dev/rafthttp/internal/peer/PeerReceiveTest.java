@@ -78,7 +78,7 @@ class PeerReceiveTest {
         assertThat(bench.processed()).containsExactly("MsgHeartbeat 1");
         assertThat(bench.status(Lane.MESSAGE).dropped()).containsExactly(entry(DropReason.PROPOSALS_FULL, 903L));
         assertThat(receiver.delivered()).isEqualTo(4098);
-        assertThat(receiver.refused()).isEqualTo(903);
+        assertThat(receiver.rejected()).isEqualTo(903);
     }
 
     @Test
@@ -281,7 +281,7 @@ class PeerReceiveTest {
 
     @Test
     void shouldDeliverPostOnCallerThread() throws Exception {
-        bench.peer.inbox().takePost(heartbeat(1));
+        bench.peer.inbox().deliverPost(heartbeat(1));
 
         assertThat(bench.processed()).containsExactly("MsgHeartbeat 1");
         assertThat(bench.peer.status().received()).isEqualTo(1);
@@ -296,7 +296,7 @@ class PeerReceiveTest {
             throw full;
         });
 
-        assertThatThrownBy(() -> bench.peer.inbox().takePost(heartbeat(1))).isSameAs(full);
+        assertThatThrownBy(() -> bench.peer.inbox().deliverPost(heartbeat(1))).isSameAs(full);
         assertThat(bench.metrics.count("processFailed", Lane.PIPELINE, MessageType.MsgHeartbeat))
                 .isEqualTo(1);
     }
@@ -305,7 +305,7 @@ class PeerReceiveTest {
     void shouldRejectPostWhilePaused() {
         bench.peer.setPaused(true);
 
-        assertThatThrownBy(() -> bench.peer.inbox().takePost(heartbeat(1))).hasMessage("peer 2 is paused");
+        assertThatThrownBy(() -> bench.peer.inbox().deliverPost(heartbeat(1))).hasMessage("peer 2 is paused");
         assertThat(bench.status(Lane.PIPELINE).dropped()).containsExactly(entry(DropReason.PAUSED, 1L));
     }
 
@@ -313,7 +313,7 @@ class PeerReceiveTest {
     void shouldNotReportStatusWhenInboundSnapshotIsDropped() {
         bench.peer.setPaused(true);
 
-        assertThatThrownBy(() -> bench.peer.inbox().takePost(snapshot(1))).hasMessage("peer 2 is paused");
+        assertThatThrownBy(() -> bench.peer.inbox().deliverPost(snapshot(1))).hasMessage("peer 2 is paused");
         bench.settle();
 
         assertThat(bench.raft.snapshots()).isEmpty();
@@ -405,7 +405,7 @@ class PeerReceiveTest {
 
         assertThat(bench.raft.processed()).hasSize(enabled ? 2 : 1).endsWith(fromPeer(heartbeat(1)));
         assertThat(receiver.delivered()).isEqualTo(enabled ? 2 : 1);
-        assertThat(receiver.refused()).isEqualTo(enabled ? 0 : 1);
+        assertThat(receiver.rejected()).isEqualTo(enabled ? 0 : 1);
         assertThat(Objects.requireNonNull(peer.status().lanes().get(Lane.MESSAGE))
                         .dropped())
                 .isEqualTo(enabled ? Map.of() : Map.of(DropReason.UNKNOWN_TYPE, 1L));

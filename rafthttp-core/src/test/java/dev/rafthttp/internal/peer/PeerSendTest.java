@@ -345,7 +345,7 @@ class PeerSendTest {
     @Test
     void shouldReportSnapshotFailureWhenRejected() {
         bench.send(snapshot(1));
-        bench.poster.outcome(0).refused(new PeerUnreachableException("500"));
+        bench.poster.outcome(0).rejected(new PeerUnreachableException("500"));
 
         assertSnapshots(SnapshotStatus.FAILURE);
     }
@@ -489,7 +489,7 @@ class PeerSendTest {
         bench.send(heartbeat(1), heartbeat(2));
         bench.peer.close();
 
-        bench.poster.outcome(0).refused(new PeerUnreachableException("500"));
+        bench.poster.outcome(0).rejected(new PeerUnreachableException("500"));
         bench.poster.outcome(1).failed(new IOException("closed"));
         bench.settle();
 
@@ -502,7 +502,7 @@ class PeerSendTest {
         bench.failDials();
         RemovedMemberException removed =
                 new RemovedMemberException(MemberId.parse("2"), "member 1 has been removed, says peer 2");
-        bench.poster.endAtOnce(outcome -> outcome.refused(removed));
+        bench.poster.endAtOnce(outcome -> outcome.rejected(removed));
 
         bench.send(heartbeat(1));
         bench.settle();

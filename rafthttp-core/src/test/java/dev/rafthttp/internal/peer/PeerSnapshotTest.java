@@ -59,7 +59,7 @@ class PeerSnapshotTest {
         taken.delivered();
         SnapshotDelivery refused = SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, 0, 0);
         refused.begun();
-        refused.refused(rejection);
+        refused.rejected(rejection);
         SnapshotDelivery broken = SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, 0, 0);
         broken.begun();
         broken.failed(RESET);
@@ -97,7 +97,7 @@ class PeerSnapshotTest {
     void shouldReportRemovalWhenRejectedAsRemoved() {
         RemovedMemberException removed = new RemovedMemberException(MemberId.parse("2"), "removed");
 
-        SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, 0, 0).refused(removed);
+        SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, 0, 0).rejected(removed);
         bench.settle();
 
         assertThat(bench.raft.removals()).containsExactly(removed);

@@ -17,7 +17,7 @@ import dev.rafthttp.fixture.ScriptedPoster;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.queue.QueuedMessage;
-import dev.rafthttp.internal.relay.RefusalResponse;
+import dev.rafthttp.internal.relay.RejectionResponse;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -78,7 +78,7 @@ class PipelineTest {
 
         poster.outcome(2).delivered();
         poster.outcome(0).delivered();
-        poster.outcome(1).refused(new PeerUnreachableException("500"));
+        poster.outcome(1).rejected(new PeerUnreachableException("500"));
 
         assertThat(poster.posts().stream().map(post -> TestMessages.label(post.message())))
                 .containsExactlyElementsOf(List.of(
@@ -101,7 +101,7 @@ class PipelineTest {
         }
 
         if (responds) {
-            poster.outcome(0).refused(new PeerUnreachableException("503", new RefusalResponse(503, Map.of(), "")));
+            poster.outcome(0).rejected(new PeerUnreachableException("503", new RejectionResponse(503, Map.of(), "")));
         } else {
             poster.outcome(0).failed(new IOException("connection reset"));
         }
@@ -160,7 +160,7 @@ class PipelineTest {
     void shouldCountRejectedPostAsDropped() {
         offer(heartbeat(1));
 
-        poster.outcome(0).refused(new PeerUnreachableException("500"));
+        poster.outcome(0).rejected(new PeerUnreachableException("500"));
 
         assertCounts(1, 0, 0);
         assertThat(drops()).containsExactly(DropReason.REFUSED);
@@ -202,7 +202,7 @@ class PipelineTest {
         RemovedMemberException removed =
                 new RemovedMemberException(MemberId.parse("2"), "member 1 has been removed, says peer 2");
 
-        poster.outcome(0).refused(removed);
+        poster.outcome(0).rejected(removed);
 
         fixture.executor.runAll();
         assertThat(fixture.raft.removals()).containsExactly(removed);
@@ -214,7 +214,7 @@ class PipelineTest {
         offer(heartbeat(1));
         poster.outcome(0).failed(new IOException("connection refused"));
         offer(heartbeat(2));
-        poster.outcome(1).refused(new PeerUnreachableException("503"));
+        poster.outcome(1).rejected(new PeerUnreachableException("503"));
         offer(heartbeat(3));
         poster.outcome(2).delivered();
         offer(heartbeat(4));

@@ -10,7 +10,7 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Connector.Passage;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.relay.RefusalResponse;
+import dev.rafthttp.internal.relay.RejectionResponse;
 import dev.rafthttp.testkit.LogLines;
 import java.net.URI;
 import java.time.Duration;
@@ -43,13 +43,13 @@ class StreamDialerTest {
     private int verifications;
     private final Connector connector = new Connector() {
         @Override
-        public DialledStream newStream(
-                StreamType type, URI url, DialledStream.Listener listener, CompletionStage<Void> turn) {
+        public DialedStream newStream(
+                StreamType type, URI url, DialedStream.Listener listener, CompletionStage<Void> turn) {
             return new Dial(false, listener);
         }
 
         @Override
-        public DialledStream newBatches(StreamType type, URI url, DialledStream.Listener listener) {
+        public DialedStream newBatches(StreamType type, URI url, DialedStream.Listener listener) {
             return new Dial(true, listener);
         }
 
@@ -73,7 +73,7 @@ class StreamDialerTest {
             new StreamDialer(bench.fixture.environment(), connector, bench.peer, StreamType.MESSAGE);
 
     /** A dial that remains pending until the test completes it. */
-    private final class Dial implements DialledStream {
+    private final class Dial implements DialedStream {
         final boolean isBatched;
         final Listener listener;
         boolean isProxied;
@@ -92,7 +92,7 @@ class StreamDialerTest {
 
         @Override
         public void dialTimedOut(long timeoutMillis) {
-            listener.refused(new PeerUnreachableException("timed out"));
+            listener.rejected(new PeerUnreachableException("timed out"));
         }
 
         @Override
@@ -113,7 +113,7 @@ class StreamDialerTest {
 
         @Override
         public void close(Throwable cause) {
-            listener.refused(RESET);
+            listener.rejected(RESET);
         }
     }
 
@@ -150,10 +150,10 @@ class StreamDialerTest {
         bench.pass(1);
     }
 
-    private void refuse(int status, Map<String, List<String>> headers) {
+    private void reject(int status, Map<String, List<String>> headers) {
         PeerUnreachableException cause = new PeerUnreachableException("responded with " + status);
-        cause.initCause(new RefusalResponse(status, headers, ""));
-        last().listener.refused(cause);
+        cause.initCause(new RejectionResponse(status, headers, ""));
+        last().listener.rejected(cause);
         bench.settle();
     }
 
@@ -179,7 +179,7 @@ class StreamDialerTest {
     void shouldReportStreamFailureOnceWhenBatchesAreUnsupported() {
         bench.pass(1000);
 
-        refuse(404, Map.of(Protocol.CLUSTER_ID, List.of("c1")));
+        reject(404, Map.of(Protocol.CLUSTER_ID, List.of("c1")));
         awaitRedial();
 
         assertThat(log.warnings()).containsExactly("timed out; retrying");
@@ -251,7 +251,7 @@ class StreamDialerTest {
         awaitRedial();
         assertThat(last().isBatched).isTrue();
 
-        refuse(status, isFromMember ? Map.of(Protocol.CLUSTER_ID, List.of("c1")) : Map.of());
+        reject(status, isFromMember ? Map.of(Protocol.CLUSTER_ID, List.of("c1")) : Map.of());
         awaitRedial();
 
         assertThat(last().isBatched).isEqualTo(staysBatched);
@@ -385,7 +385,7 @@ class StreamDialerTest {
 
         for (int millis = 0; millis < 10_000; millis += 10) {
             last().isBlockable = false;
-            last().listener.refused(RESET);
+            last().listener.rejected(RESET);
             other.pass(10);
         }
 

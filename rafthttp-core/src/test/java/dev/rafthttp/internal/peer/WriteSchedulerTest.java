@@ -35,11 +35,11 @@ class WriteSchedulerTest {
 
     @Test
     void shouldAllowLimitedInlineWritesWhenIdle() {
-        for (int lane = 0; lane < WriteScheduler.SENDERS_WRITES; lane++) {
-            assertThat(writeScheduler.letSenderWrite(NOW + lane)).isTrue();
+        for (int lane = 0; lane < WriteScheduler.MAX_SENDER_WRITES; lane++) {
+            assertThat(writeScheduler.tryWriteInline(NOW + lane)).isTrue();
         }
 
-        assertThat(writeScheduler.letSenderWrite(NOW + WriteScheduler.SENDERS_WRITES))
+        assertThat(writeScheduler.tryWriteInline(NOW + WriteScheduler.MAX_SENDER_WRITES))
                 .isFalse();
     }
 
@@ -50,7 +50,7 @@ class WriteSchedulerTest {
         long later = NOW;
         for (int i = 0; i < 10; i++) {
             later += WriteScheduler.BUSY_WITHIN_NANOS - 1;
-            assertThat(writeScheduler.letSenderWrite(later)).isFalse();
+            assertThat(writeScheduler.tryWriteInline(later)).isFalse();
             writeScheduler.wrote(later);
         }
     }
@@ -60,9 +60,9 @@ class WriteSchedulerTest {
         exhaust();
         writeScheduler.wrote(NOW + 7);
 
-        assertThat(writeScheduler.letSenderWrite(NOW + 7 + WriteScheduler.BUSY_WITHIN_NANOS - 1))
+        assertThat(writeScheduler.tryWriteInline(NOW + 7 + WriteScheduler.BUSY_WITHIN_NANOS - 1))
                 .isFalse();
-        assertThat(writeScheduler.letSenderWrite(NOW + 7 + WriteScheduler.BUSY_WITHIN_NANOS))
+        assertThat(writeScheduler.tryWriteInline(NOW + 7 + WriteScheduler.BUSY_WITHIN_NANOS))
                 .isTrue();
     }
 
@@ -72,7 +72,7 @@ class WriteSchedulerTest {
         PeerEnvironment environment = fixture.environment();
         List<Peer> peers = new ArrayList<>();
         List<ScriptedSink> sinks = new ArrayList<>();
-        for (int i = 0; i < WriteScheduler.SENDERS_WRITES + 2; i++) {
+        for (int i = 0; i < WriteScheduler.MAX_SENDER_WRITES + 2; i++) {
             Peer peer = new Peer(
                     environment,
                     new MemberId(100 + i),
@@ -94,7 +94,7 @@ class WriteSchedulerTest {
         fixture.executor.runAll();
 
         assertThat(bySender).containsExactly(1, 1, 1, 1, 1, 1, 1, 1, 0, 0);
-        assertThat(sinks.get(WriteScheduler.SENDERS_WRITES).writes()).hasSize(1);
+        assertThat(sinks.get(WriteScheduler.MAX_SENDER_WRITES).writes()).hasSize(1);
         sinks.forEach(sink -> assertWritten(sink, heartbeat(1), heartbeat(2)));
     }
 
@@ -114,17 +114,17 @@ class WriteSchedulerTest {
     void shouldPrioritizeMessageLanesWithoutStarvingMsgAppLanes() {
         int msgAppLane = -1;
         writeScheduler.executeBulk(() -> drained.add(msgAppLane));
-        for (int i = 0; i <= WriteScheduler.URGENT_IN_A_ROW; i++) {
+        for (int i = 0; i <= WriteScheduler.MAX_CONSECUTIVE_URGENT; i++) {
             int lane = i;
             writeScheduler.executeUrgent(() -> drained.add(lane));
         }
 
         executor.runAll();
 
-        assertThat(drained.subList(0, WriteScheduler.URGENT_IN_A_ROW))
+        assertThat(drained.subList(0, WriteScheduler.MAX_CONSECUTIVE_URGENT))
                 .containsExactly(0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15);
-        assertThat(drained.subList(WriteScheduler.URGENT_IN_A_ROW, drained.size()))
-                .containsExactly(msgAppLane, WriteScheduler.URGENT_IN_A_ROW);
+        assertThat(drained.subList(WriteScheduler.MAX_CONSECUTIVE_URGENT, drained.size()))
+                .containsExactly(msgAppLane, WriteScheduler.MAX_CONSECUTIVE_URGENT);
     }
 
     @Test
@@ -164,20 +164,20 @@ class WriteSchedulerTest {
     }
 
     private void exhaust() {
-        for (int lane = 0; lane < WriteScheduler.SENDERS_WRITES; lane++) {
-            writeScheduler.letSenderWrite(NOW);
+        for (int lane = 0; lane < WriteScheduler.MAX_SENDER_WRITES; lane++) {
+            writeScheduler.tryWriteInline(NOW);
         }
     }
 
     @Test
     void shouldDenyInlineWritesWhileManyDrainsAreQueued() {
-        for (int lane = 0; lane <= WriteScheduler.SENDERS_WRITES; lane++) {
-            assertThat(writeScheduler.letSenderWrite(NOW + lane * SECOND)).isTrue();
+        for (int lane = 0; lane <= WriteScheduler.MAX_SENDER_WRITES; lane++) {
+            assertThat(writeScheduler.tryWriteInline(NOW + lane * SECOND)).isTrue();
             writeScheduler.executeBulk(() -> {});
         }
 
-        assertThat(writeScheduler.letSenderWrite(NOW + 100 * SECOND)).isFalse();
+        assertThat(writeScheduler.tryWriteInline(NOW + 100 * SECOND)).isFalse();
         executor.runAll();
-        assertThat(writeScheduler.letSenderWrite(NOW + 100 * SECOND)).isTrue();
+        assertThat(writeScheduler.tryWriteInline(NOW + 100 * SECOND)).isTrue();
     }
 }

@@ -193,13 +193,13 @@ final class Member implements RaftCallback {
         }
     }
 
-    CompletionStage<Void> takePost(Member sender, Message message) {
+    CompletionStage<Void> deliverPost(Member sender, Message message) {
         Peer peer = peer(sender.id);
 
         try {
             return peer == null
                     ? CompletableFuture.failedStage(new IOException("sender not found"))
-                    : peer.inbox().takePost(message);
+                    : peer.inbox().deliverPost(message);
         } catch (Exception paused) {
             return CompletableFuture.failedStage(paused);
         }

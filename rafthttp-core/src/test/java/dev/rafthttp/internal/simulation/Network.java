@@ -14,7 +14,7 @@ import dev.rafthttp.internal.peer.BatchReceiver;
 import dev.rafthttp.internal.peer.BatchSender;
 import dev.rafthttp.internal.peer.Connector;
 import dev.rafthttp.internal.peer.DialNumber;
-import dev.rafthttp.internal.peer.DialledStream;
+import dev.rafthttp.internal.peer.DialedStream;
 import dev.rafthttp.internal.peer.Extensions;
 import dev.rafthttp.internal.peer.InboundStream;
 import dev.rafthttp.internal.peer.OutboundStream;
@@ -22,7 +22,7 @@ import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.Poster;
 import dev.rafthttp.internal.peer.StreamReceiver;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import dev.rafthttp.spi.TransportListener;
 import java.io.EOFException;
@@ -69,7 +69,7 @@ final class Network {
     private final Map<MemberId, Proxy> proxies = new HashMap<>();
 
     /** Batch streams that are open on the sending side. */
-    private final Set<DialledStream> batches = new HashSet<>();
+    private final Set<DialedStream> batches = new HashSet<>();
 
     /** Batch posts started during a partition. Their streams are dead but have not timed out yet. */
     private final List<Socket> silencedPosts = new ArrayList<>();
@@ -185,18 +185,18 @@ final class Network {
             ReplayingProxy.Exchange exchange = new ReplayingProxy.Exchange(
                     client.nextRequest(),
                     link.peer.incarnation().get(),
-                    (receiver, respond) -> receiver.takePost(client, message).whenComplete((taken, failure) -> {
+                    (receiver, respond) -> receiver.deliverPost(client, message).whenComplete((taken, failure) -> {
                         link.acceptedPosts += failure == null ? 1 : 0;
                         respond.accept(() -> {
                             link.peer.incarnation().set(receiver.instance);
                             if (failure == null) {
                                 outcome.delivered();
                             } else {
-                                outcome.refused(new PeerUnreachableException("refused: " + failure));
+                                outcome.rejected(new PeerUnreachableException("refused: " + failure));
                             }
                         });
                     }),
-                    outcome::refused);
+                    outcome::rejected);
             Socket near = connect(
                     client,
                     server,
@@ -219,15 +219,15 @@ final class Network {
     Connector connector(Member client, Peer peer) {
         return new Connector() {
             @Override
-            public DialledStream newStream(
-                    StreamType type, URI url, DialledStream.Listener listener, CompletionStage<Void> turn) {
+            public DialedStream newStream(
+                    StreamType type, URI url, DialedStream.Listener listener, CompletionStage<Void> turn) {
                 return peer.dialect() == Dialect.PUSH
                         ? new Push(client, peer, type, listener)
                         : new Pull(client, peer, type, listener, turn);
             }
 
             @Override
-            public DialledStream newBatches(StreamType type, URI url, DialledStream.Listener listener) {
+            public DialedStream newBatches(StreamType type, URI url, DialedStream.Listener listener) {
                 return new Batches(client, peer, type, listener).sender;
             }
 
@@ -292,7 +292,7 @@ final class Network {
         });
     }
 
-    private abstract class Dial implements DialledStream {
+    private abstract class Dial implements DialedStream {
         final Member client;
         final Peer peer;
         final StreamType type;
@@ -334,7 +334,7 @@ final class Network {
             sockets.add(socket);
             socket.onClose(cause -> {
                 if (accepted == null) {
-                    listener.refused(new PeerUnreachableException("not accepted: " + cause));
+                    listener.rejected(new PeerUnreachableException("not accepted: " + cause));
                 } else {
                     accepted.accept(listener.hasSuccessor() ? new Reopening() : cause);
                     listener.lost();
@@ -449,18 +449,18 @@ final class Network {
         }
     }
 
-    private final class Batches implements BatchSender.Transport, DialledStream.Listener {
+    private final class Batches implements BatchSender.Transport, DialedStream.Listener {
         private final Member client;
         private final Peer peer;
         private final StreamType type;
-        private final DialledStream.Listener listener;
+        private final DialedStream.Listener listener;
         private final BatchSender sender;
         private final DialNumber dial;
         private final String id = Long.toHexString(world.random.nextLong());
         private Extensions agreed = Extensions.NONE;
         private @Nullable String receiver;
 
-        Batches(Member client, Peer peer, StreamType type, DialledStream.Listener listener) {
+        Batches(Member client, Peer peer, StreamType type, DialedStream.Listener listener) {
             this.client = client;
             this.peer = peer;
             this.type = type;
@@ -508,9 +508,10 @@ final class Network {
                 }
 
                 @Override
-                public void refuse(Refusal refusal, String why) {
-                    world.require(refusal != Refusal.OFFSET_MISMATCH || why.contains("backpressure"), () -> why);
-                    send.accept(() -> outcome.refused(new PeerUnreachableException(why)));
+                public void reject(RejectionReason refusal, String why) {
+                    world.require(
+                            refusal != RejectionReason.OFFSET_MISMATCH || why.contains("backpressure"), () -> why);
+                    send.accept(() -> outcome.rejected(new PeerUnreachableException(why)));
                 }
             };
             Optional<Peer> from = Optional.ofNullable(server.peer(client.id));
@@ -522,7 +523,7 @@ final class Network {
                             }))
                     .ifPresentOrElse(
                             stream -> stream.receive(maybeCorrupt(batch), responder),
-                            () -> responder.refuse(Refusal.UNKNOWN_STREAM, "unknown"));
+                            () -> responder.reject(RejectionReason.UNKNOWN_STREAM, "unknown"));
         }
 
         private Batch maybeCorrupt(Batch batch) {
@@ -548,8 +549,8 @@ final class Network {
         }
 
         @Override
-        public void refused(RaftTransportException cause) {
-            listener.refused(cause);
+        public void rejected(RaftTransportException cause) {
+            listener.rejected(cause);
         }
 
         @Override

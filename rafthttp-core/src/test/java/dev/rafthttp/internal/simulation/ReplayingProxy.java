@@ -5,8 +5,8 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.RequestHistory;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.protocol.Refusal;
-import dev.rafthttp.internal.relay.RefusalResponse;
+import dev.rafthttp.internal.protocol.RejectionReason;
+import dev.rafthttp.internal.relay.RejectionResponse;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -89,9 +89,9 @@ final class ReplayingProxy {
     private void serve(Exchange exchange, Member server, Consumer<Runnable> respond) {
         Runnable unknown = error(
                 exchange,
-                Refusal.OUTCOME_UNKNOWN.status(),
+                RejectionReason.OUTCOME_UNKNOWN.status(),
                 Map.of(Protocol.CLUSTER_ID, List.of("1")),
-                Refusal.OUTCOME_UNKNOWN.words());
+                RejectionReason.OUTCOME_UNKNOWN.text());
         if (exchange.expectedInstance != null && !exchange.expectedInstance.equals(server.instance)) {
             checker.saw("request for a previous process");
             respond.accept(unknown);
@@ -108,7 +108,7 @@ final class ReplayingProxy {
     }
 
     private static Runnable error(Exchange exchange, int status, Map<String, List<String>> headers, String body) {
-        return () ->
-                exchange.inDoubt.accept(new PeerUnreachableException(body, new RefusalResponse(status, headers, body)));
+        return () -> exchange.inDoubt.accept(
+                new PeerUnreachableException(body, new RejectionResponse(status, headers, body)));
     }
 }

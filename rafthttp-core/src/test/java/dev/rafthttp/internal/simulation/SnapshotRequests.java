@@ -7,7 +7,7 @@ import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.RequestHistory;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
-import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.snapshot.SnapshotClient;
 import dev.rafthttp.internal.snapshot.SnapshotScheduler;
 import dev.rafthttp.internal.snapshot.SnapshotTransfer;
@@ -15,7 +15,7 @@ import dev.rafthttp.internal.snapshot.SourceReader;
 import dev.rafthttp.internal.snapshot.UploadRequest;
 import dev.rafthttp.internal.snapshot.UploadRequest.Part;
 import dev.rafthttp.internal.snapshot.UploadResponse;
-import dev.rafthttp.internal.snapshot.UploadResponse.Refused;
+import dev.rafthttp.internal.snapshot.UploadResponse.Rejected;
 import dev.rafthttp.internal.snapshot.Uploads;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import dev.rafthttp.raftpb.Message;
@@ -137,7 +137,7 @@ final class SnapshotRequests implements SnapshotClient {
             if (uploads == null) {
                 send.accept(() -> end(() -> outcome.unsupported(new PeerUnreachableException("404"))));
             } else if (sender == null) {
-                respond(send, new Refused(Refusal.SENDER_NOT_FOUND, "not a peer"));
+                respond(send, new Rejected(RejectionReason.SENDER_NOT_FOUND, "not a peer"));
             } else {
                 member.heldRequests++;
                 uploads.handle(sender, request, response -> {
@@ -151,12 +151,13 @@ final class SnapshotRequests implements SnapshotClient {
             world.require(!isResponded, () -> "duplicate response: " + response);
             isResponded = true;
             send.accept(() -> end(() -> {
-                if (response instanceof Refused refused) {
-                    Refusal refusal = refused.refusal();
+                if (response instanceof Rejected refused) {
+                    RejectionReason refusal = refused.rejection();
                     world.require(
-                            refusal != Refusal.INVALID_UPLOAD && (isCorrupted || refusal != Refusal.CHECKSUM_MISMATCH),
+                            refusal != RejectionReason.INVALID_UPLOAD
+                                    && (isCorrupted || refusal != RejectionReason.CHECKSUM_MISMATCH),
                             () -> "sender caused an unexpected rejection: " + refused);
-                    outcome.refused(refusal, new PeerUnreachableException(refusal.words()));
+                    outcome.rejected(refusal, new PeerUnreachableException(refusal.text()));
                 } else {
                     outcome.responded(response);
                 }

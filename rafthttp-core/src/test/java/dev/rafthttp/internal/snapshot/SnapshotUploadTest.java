@@ -20,7 +20,7 @@ import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
 import dev.rafthttp.internal.snapshot.UploadRequest.Complete;
 import dev.rafthttp.internal.snapshot.UploadRequest.Part;
-import dev.rafthttp.internal.snapshot.UploadResponse.Refused;
+import dev.rafthttp.internal.snapshot.UploadResponse.Rejected;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.FileSnapshotStore.Key;
@@ -82,8 +82,8 @@ class SnapshotUploadTest {
             Consumer<UploadResponse> responder = response -> {
                 if (losesResponse.test(request)) {
                     outcome.failed(new PeerUnreachableException("reset"));
-                } else if (response instanceof Refused refused) {
-                    outcome.refused(refused.refusal(), new PeerUnreachableException(refused.why()));
+                } else if (response instanceof Rejected refused) {
+                    outcome.rejected(refused.rejection(), new PeerUnreachableException(refused.reason()));
                 } else {
                     outcome.responded(response);
                 }

@@ -3,12 +3,12 @@ package dev.rafthttp.internal.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.snapshot.UploadRequest.Cancel;
 import dev.rafthttp.internal.snapshot.UploadRequest.Complete;
 import dev.rafthttp.internal.snapshot.UploadRequest.Part;
 import dev.rafthttp.internal.snapshot.UploadResponse.Accepted;
-import dev.rafthttp.internal.snapshot.UploadResponse.Refused;
+import dev.rafthttp.internal.snapshot.UploadResponse.Rejected;
 import dev.rafthttp.internal.snapshot.UploadResponse.Status;
 import dev.rafthttp.testkit.Cost;
 import dev.rafthttp.testkit.FuzzCorpus;
@@ -35,8 +35,8 @@ import org.junit.jupiter.params.provider.ArgumentsSource;
 public class UploadsFuzzTest {
     private static final int ALLOCATED_PER_BYTE = 20_000;
     private static final int QUOTA = 2 << 10;
-    private static final Set<Refusal> UNEXPECTED =
-            EnumSet.of(Refusal.SNAPSHOT_NOT_SAVED, Refusal.SNAPSHOT_NOT_PROCESSED);
+    private static final Set<RejectionReason> UNEXPECTED =
+            EnumSet.of(RejectionReason.SNAPSHOT_NOT_SAVED, RejectionReason.SNAPSHOT_NOT_PROCESSED);
 
     /** Jazzer entry point. */
     public static void fuzzerTestOneInput(byte[] input) {
@@ -68,7 +68,7 @@ public class UploadsFuzzTest {
     }
 
     private static boolean isUnexpected(UploadResponse response) {
-        return response instanceof Refused refused && UNEXPECTED.contains(refused.refusal());
+        return response instanceof Rejected refused && UNEXPECTED.contains(refused.rejection());
     }
 
     /** Acts as the sender and derives the receiver's expected content from the responses. */

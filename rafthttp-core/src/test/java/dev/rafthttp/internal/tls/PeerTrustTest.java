@@ -50,6 +50,6 @@ class PeerTrustTest {
             ca.certificate()
         };
 
-        assertThat(trust.refusal(chain, false, true).orElseThrow()).endsWith("\"CN=removed\", which is not trusted");
+        assertThat(trust.rejection(chain, false, true).orElseThrow()).endsWith("\"CN=removed\", which is not trusted");
     }
 }

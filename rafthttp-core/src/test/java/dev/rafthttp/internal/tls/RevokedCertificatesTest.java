@@ -40,8 +40,8 @@ class RevokedCertificatesTest {
     private void assertOnlyOneIsRevoked(byte[] content) throws InvalidPemException {
         RevokedCertificates revoked = read(content);
 
-        assertThat(revoked.refusal(one)).isPresent();
-        assertThat(revoked.refusal(two)).isEmpty();
+        assertThat(revoked.rejection(one)).isPresent();
+        assertThat(revoked.rejection(two)).isEmpty();
     }
 
     @Test
@@ -64,13 +64,13 @@ class RevokedCertificatesTest {
         RevokedCertificates revoked = read(pem(other.revoke(ofOther)));
 
         assertThat(ofOther.getSerialNumber()).isEqualTo(one.getSerialNumber());
-        assertThat(revoked.refusal(one)).isEmpty();
-        assertThat(revoked.refusal(ofOther)).isPresent();
+        assertThat(revoked.rejection(one)).isEmpty();
+        assertThat(revoked.rejection(ofOther)).isPresent();
     }
 
     @Test
     void shouldReportCertificateAndIssuerWhenRevoked() throws Exception {
-        assertThat(read(pem(ca.revoke(one))).refusal(one))
+        assertThat(read(pem(ca.revoke(one))).rejection(one))
                 .hasValueSatisfying(text -> assertThat(text)
                         .startsWith(
                                 "the certificate of \"CN=one\" (serial number 2, SANs IP:127.0.0.1) was revoked at ")
@@ -121,8 +121,8 @@ class RevokedCertificatesTest {
         TlsMaterial material =
                 TlsMaterial.load(ca.mutual(directory, "member", "127.0.0.1").withCrl(file));
 
-        assertThat(material.refusal(new X509Certificate[] {expired}, false)).isEmpty();
-        assertThat(material.refusal(new X509Certificate[] {revoked}, false))
+        assertThat(material.rejection(new X509Certificate[] {expired}, false)).isEmpty();
+        assertThat(material.rejection(new X509Certificate[] {revoked}, false))
                 .hasValueSatisfying(reason -> assertThat(reason).contains("was revoked at"));
     }
 
@@ -140,8 +140,8 @@ class RevokedCertificatesTest {
 
         TlsMaterial revoking = TlsMaterial.load(tls.withCrl(file));
 
-        assertThat(TlsMaterial.load(tls).refusalOfNewClient(chain)).isEmpty();
-        assertThat(List.of(revoking.refusalOfNewClient(chain), revoking.refusal(chain, true)))
+        assertThat(TlsMaterial.load(tls).handshakeRejectionReason(chain)).isEmpty();
+        assertThat(List.of(revoking.handshakeRejectionReason(chain), revoking.rejection(chain, true)))
                 .allSatisfy(reason -> assertThat(reason.orElseThrow()).contains("CN=intermediate", "has been revoked"));
     }
 }

@@ -7,7 +7,7 @@ import dev.rafthttp.internal.peer.Batch.Position;
 import dev.rafthttp.internal.peer.BatchReceiver;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.util.LogText;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;
@@ -85,7 +85,7 @@ final class BatchPost {
     }
 
     private static RejectedException invalid(String reason) {
-        return new RejectedException(Refusal.INVALID_BATCH, reason, reason);
+        return new RejectedException(RejectionReason.INVALID_BATCH, reason, reason);
     }
 
     /** Returns a responder that writes the result of a batch to the exchange. */
@@ -97,7 +97,7 @@ final class BatchPost {
                 ignoreIfCompleted(() -> {
                     HttpServletResponse response = (HttpServletResponse) exchange.getResponse();
                     response.setHeader(
-                            Protocol.ACK, ack.delivered() + " " + ack.refused() + " " + ack.linkHeartbeats());
+                            Protocol.ACK, ack.delivered() + " " + ack.rejected() + " " + ack.linkHeartbeats());
                     boolean hasBody = !ack.droppedGroups().isEmpty();
                     int consumed = hasBody ? HttpServletResponse.SC_OK : HttpServletResponse.SC_NO_CONTENT;
                     response.setStatus(result.isConsumed() ? consumed : HttpServletResponse.SC_ACCEPTED);
@@ -111,7 +111,7 @@ final class BatchPost {
             }
 
             @Override
-            public void refuse(Refusal refusal, String reason) {
+            public void reject(RejectionReason refusal, String reason) {
                 ignoreIfCompleted(() -> guard.reject(exchange, new RejectedException(refusal, reason)));
             }
         };

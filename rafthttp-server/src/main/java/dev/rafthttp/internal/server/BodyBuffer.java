@@ -6,7 +6,7 @@ import dev.rafthttp.internal.jetty.ContentReader;
 import dev.rafthttp.internal.jetty.MinDataRate;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.PeerEnvironment;
-import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -48,7 +48,7 @@ final class BodyBuffer {
     static void checkLength(long bytes, int limit) throws RejectedException {
         if (bytes > limit) {
             throw new RejectedException(
-                    Refusal.POST_TOO_LARGE,
+                    RejectionReason.POST_TOO_LARGE,
                     "body of at least " + bytes + " bytes exceeds the limit of " + limit + " bytes",
                     "the limit is " + limit + " bytes");
         }

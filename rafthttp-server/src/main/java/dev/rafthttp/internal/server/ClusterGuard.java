@@ -18,7 +18,7 @@ import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.PeerRegistry;
 import dev.rafthttp.internal.peer.StreamOrigin;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.protocol.RemovalCheck;
 import dev.rafthttp.internal.server.connector.ClientTrust;
 import dev.rafthttp.internal.server.connector.ConnectionLimiter;
@@ -67,7 +67,7 @@ final class ClusterGuard {
 
     private final ClientTrust trust;
 
-    private final Map<Refusal, LogLimiter> logs = new EnumMap<>(Refusal.class);
+    private final Map<RejectionReason, LogLimiter> logs = new EnumMap<>(RejectionReason.class);
 
     ClusterGuard(PeerEnvironment environment, PeerRegistry registry, ClientTrust trust) {
         this.trust = trust;
@@ -79,7 +79,7 @@ final class ClusterGuard {
                 .filter(PeerTls::clientCertAuth)
                 .map(PeerTls::binding)
                 .orElse(MemberBinding.NONE);
-        for (Refusal refusal : Refusal.values()) {
+        for (RejectionReason refusal : RejectionReason.values()) {
             logs.put(refusal, new LogLimiter(environment.scheduler()::nanoTime));
         }
     }
@@ -92,7 +92,7 @@ final class ClusterGuard {
      */
     ServerVersion checkCluster(HttpServletRequest request) throws RejectedException {
         if (!registry.isRunning()) {
-            throw new RejectedException(Refusal.NOT_RUNNING, "transport is not running");
+            throw new RejectedException(RejectionReason.NOT_RUNNING, "transport is not running");
         }
         checkTrusted(request);
         ServerVersion peerVersion = version(request, Protocol.SERVER_VERSION);
@@ -105,9 +105,9 @@ final class ClusterGuard {
         if (localVersion.isBefore(peerMinimum)) {
             throw incompatible("local version " + localVersion + " is below the peer's minimum " + peerMinimum);
         }
-        if (!Refusal.isFromMember(config.clusterId(), request::getHeader)) {
+        if (!RejectionReason.isFromMember(config.clusterId(), request::getHeader)) {
             throw new RejectedException(
-                    Refusal.CLUSTER_ID_MISMATCH,
+                    RejectionReason.CLUSTER_ID_MISMATCH,
                     "cluster ID " + quoted(request.getHeader(Protocol.CLUSTER_ID)) + " does not match local cluster "
                             + config.clusterId());
         }
@@ -124,13 +124,13 @@ final class ClusterGuard {
     }
 
     private static RejectedException incompatible(String reason) {
-        return new RejectedException(Refusal.INCOMPATIBLE_VERSION, reason);
+        return new RejectedException(RejectionReason.INCOMPATIBLE_VERSION, reason);
     }
 
     private void checkTrusted(HttpServletRequest request) throws RejectedException {
         Optional<String> untrusted = trust.rejectionReason(Exchanges.metaData(request));
         if (untrusted.isPresent()) {
-            throw new RejectedException(Refusal.CERTIFICATE_NOT_TRUSTED, untrusted.get());
+            throw new RejectedException(RejectionReason.CERTIFICATE_NOT_TRUSTED, untrusted.get());
         }
     }
 
@@ -139,7 +139,7 @@ final class ClusterGuard {
         for (String encoding : Collections.list(request.getHeaders("Content-Encoding"))) {
             if (!encoding.strip().equalsIgnoreCase("identity")) {
                 String reason = "Content-Encoding " + quoted(encoding) + " is not supported";
-                throw new RejectedException(Refusal.BODY_ENCODED, reason, reason);
+                throw new RejectedException(RejectionReason.BODY_ENCODED, reason, reason);
             }
         }
     }
@@ -152,9 +152,10 @@ final class ClusterGuard {
      */
     Peer streamSender(@Nullable String from, Dialect dialect, HttpServletRequest request) throws RejectedException {
         MemberId id = parse(from)
-                .orElseThrow(() -> new RejectedException(Refusal.INVALID_FROM, "invalid sender ID " + quoted(from)));
+                .orElseThrow(
+                        () -> new RejectedException(RejectionReason.INVALID_FROM, "invalid sender ID " + quoted(from)));
         if (removed.test(id)) {
-            throw new RejectedException(Refusal.REMOVED_MEMBER, "member " + id + " has been removed");
+            throw new RejectedException(RejectionReason.REMOVED_MEMBER, "member " + id + " has been removed");
         }
         if (config.memberId().toString().equals(request.getHeader(Protocol.RAFT_TO))) {
             registerRemote(id, Optional.of(dialect), request);
@@ -172,21 +173,21 @@ final class ClusterGuard {
         String to = request.getHeader(Protocol.RAFT_TO);
         if (!config.memberId().toString().equals(to)) {
             throw new RejectedException(
-                    Refusal.TO_FIELD_MISMATCH,
+                    RejectionReason.TO_FIELD_MISMATCH,
                     "recipient " + quoted(to) + " is not the local member " + config.memberId());
         }
     }
 
     /** Returns the sender of an upload like {@link #postSender}, but requires the sender and recipient headers. */
     Peer uploadSender(HttpServletRequest request) throws RejectedException {
-        Peer peer =
-                postSender(request).orElseThrow(() -> new RejectedException(Refusal.INVALID_FROM, "missing sender ID"));
+        Peer peer = postSender(request)
+                .orElseThrow(() -> new RejectedException(RejectionReason.INVALID_FROM, "missing sender ID"));
         checkRecipient(request);
         return peer;
     }
 
     private static RejectedException unknown(MemberId id) {
-        return new RejectedException(Refusal.SENDER_NOT_FOUND, "unknown peer " + id);
+        return new RejectedException(RejectionReason.SENDER_NOT_FOUND, "unknown peer " + id);
     }
 
     /** Rejects a sender that is untrusted, or that claims a peer's ID without that peer's certificate. */
@@ -204,7 +205,7 @@ final class ClusterGuard {
      */
     Optional<MemberId> authenticate(HttpServletRequest request) {
         ConnectionMetaData connection = Exchanges.metaData(request);
-        if (!Refusal.isFromMember(config.clusterId(), request::getHeader)
+        if (!RejectionReason.isFromMember(config.clusterId(), request::getHeader)
                 || trust.rejectionReason(connection).isPresent()) {
             return Optional.empty();
         }
@@ -224,7 +225,8 @@ final class ClusterGuard {
         if (reason.isPresent()) {
             registry.find(id).ifPresent(peer -> peer.stats().impersonated());
             // Omit the expected names from the response, because in a relay they would reveal the next hops.
-            throw new RejectedException(Refusal.CERTIFICATE_MISMATCH, reason.get(), "not valid for member " + id);
+            throw new RejectedException(
+                    RejectionReason.CERTIFICATE_MISMATCH, reason.get(), "not valid for member " + id);
         }
     }
 
@@ -255,7 +257,7 @@ final class ClusterGuard {
     void checkConnectionLimit(Peer peer, HttpServletRequest request) throws RejectedException {
         if (!ConnectionLimiter.admit(peer.id(), Exchanges.metaData(request))) {
             throw new RejectedException(
-                    Refusal.TOO_MANY_CONNECTIONS,
+                    RejectionReason.TOO_MANY_CONNECTIONS,
                     "member " + peer.id() + " has reached its limit of "
                             + config.access().connectionsPerMember() + " connections");
         }
@@ -268,7 +270,7 @@ final class ClusterGuard {
     static void checkDialect(Peer peer, Dialect requested) throws RejectedException {
         if (peer.dialect() != requested) {
             throw new RejectedException(
-                    Refusal.DIALECT_MISMATCH,
+                    RejectionReason.DIALECT_MISMATCH,
                     "request uses the " + requested.label() + " dialect, but member " + peer.id()
                             + " is configured for " + peer.dialect().label());
         }
@@ -277,14 +279,14 @@ final class ClusterGuard {
     /** Rejects a request that carries messages while no Raft node is attached. */
     static void checkReceiving(Peer peer) throws RejectedException {
         if (!peer.inbox().isReceiving()) {
-            throw new RejectedException(Refusal.NO_NODE, "no Raft node is attached");
+            throw new RejectedException(RejectionReason.NO_NODE, "no Raft node is attached");
         }
     }
 
     /** Rejects a stream or post that lacks required checksums. A relay's etcd side is exempt. */
     void checkChecksums(Peer peer, boolean hasChecksums) throws RejectedException {
         if (!hasChecksums && config.checksums() == Checksums.ON && peer.dialect() == Dialect.PUSH) {
-            throw new RejectedException(Refusal.CHECKSUMS_REQUIRED, "request has no checksums");
+            throw new RejectedException(RejectionReason.CHECKSUMS_REQUIRED, "request has no checksums");
         }
     }
 
@@ -307,7 +309,7 @@ final class ClusterGuard {
         if (existing.isPresent()) {
             // Omit the ports from the response: they change with every dial, and the sender logs each new text.
             throw new RejectedException(
-                    Refusal.DUPLICATE_MEMBER,
+                    RejectionReason.DUPLICATE_MEMBER,
                     "two processes claim to be member " + peer.id() + ": at " + existing.get() + " and " + origin,
                     "at " + existing.get().host() + " and " + origin.host());
         }
@@ -326,7 +328,8 @@ final class ClusterGuard {
         }
         // With member binding, require the ID now to avoid reading a body from an unauthenticated client.
         MemberId id = parse(header)
-                .orElseThrow(() -> new RejectedException(Refusal.INVALID_FROM, "invalid sender ID " + quoted(header)));
+                .orElseThrow(() ->
+                        new RejectedException(RejectionReason.INVALID_FROM, "invalid sender ID " + quoted(header)));
         return Optional.of(resolveSender(id, request));
     }
 
@@ -338,7 +341,7 @@ final class ClusterGuard {
     Optional<Peer> checkPost(HttpServletRequest request, HttpServletResponse response) throws RejectedException {
         if (!request.getMethod().equals("POST")) {
             response.setHeader("Allow", "POST");
-            throw new RejectedException(Refusal.METHOD_NOT_ALLOWED, "allowed method: POST");
+            throw new RejectedException(RejectionReason.METHOD_NOT_ALLOWED, "allowed method: POST");
         }
         addClusterId(response);
         checkCluster(request);
@@ -377,7 +380,7 @@ final class ClusterGuard {
 
     private void checkNotRemoved(MemberId id) throws RejectedException {
         if (removed.test(id)) {
-            throw new RejectedException(Refusal.POST_FROM_REMOVED_MEMBER, "member " + id + " has been removed");
+            throw new RejectedException(RejectionReason.POST_FROM_REMOVED_MEMBER, "member " + id + " has been removed");
         }
     }
 
@@ -411,7 +414,7 @@ final class ClusterGuard {
         }
         if (m.getFrom() == 0) {
             throw new RejectedException(
-                    m.getSerializedSize() == 0 ? Refusal.POST_NO_MESSAGE : Refusal.INVALID_FROM,
+                    m.getSerializedSize() == 0 ? RejectionReason.POST_NO_MESSAGE : RejectionReason.INVALID_FROM,
                     "missing sender ID in both the headers and the message");
         }
         return resolveSender(new MemberId(m.getFrom()), request);
@@ -421,7 +424,7 @@ final class ClusterGuard {
         if (violation.isPresent()) {
             DropReason reason = violation.get();
             throw new RejectedException(
-                    Refusal.of(reason),
+                    RejectionReason.of(reason),
                     "invalid " + m.getType() + " from member " + Long.toHexString(m.getFrom()) + " to member "
                             + Long.toHexString(m.getTo()) + " received by member " + config.memberId() + ": "
                             + reason.label());
@@ -450,7 +453,7 @@ final class ClusterGuard {
         Dialect dialect = config.checksums() == Checksums.ON ? Dialect.PUSH : requestDialect.orElse(guessed);
         if (!registry.introduced(id, urls, dialect)) {
             throw new RejectedException(
-                    Refusal.SENDER_NOT_FOUND, "remote " + id + " is registered with different URLs");
+                    RejectionReason.SENDER_NOT_FOUND, "remote " + id + " is registered with different URLs");
         }
     }
 
@@ -477,7 +480,9 @@ final class ClusterGuard {
     /** Returns the rejection for a stream whose peer was removed or closed after the checks passed. */
     RejectedException peerClosed(PeerUnreachableException cause) {
         return new RejectedException(
-                registry.isRunning() ? Refusal.SENDER_NOT_FOUND : Refusal.NOT_RUNNING, cause.getMessage(), cause);
+                registry.isRunning() ? RejectionReason.SENDER_NOT_FOUND : RejectionReason.NOT_RUNNING,
+                cause.getMessage(),
+                cause);
     }
 
     private static Optional<MemberId> parse(@Nullable String hex) {
@@ -495,9 +500,10 @@ final class ClusterGuard {
      */
     void reject(AsyncContext exchange, RejectedException rejection, Runnable then) {
         HttpServletRequest request = (HttpServletRequest) exchange.getRequest();
-        Refusal refusal = rejection.refusal();
+        RejectionReason refusal = rejection.rejection();
         // Both are routine during startup and shutdown. The sidecar logs once when its node detaches.
-        LogLimiter limiter = refusal == Refusal.NO_NODE || refusal == Refusal.NOT_RUNNING ? null : logs.get(refusal);
+        LogLimiter limiter =
+                refusal == RejectionReason.NO_NODE || refusal == RejectionReason.NOT_RUNNING ? null : logs.get(refusal);
         if (limiter != null) {
             limiter.log(
                     LOG,

@@ -1,6 +1,6 @@
 package dev.rafthttp.internal.server;
 
-import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;
@@ -32,7 +32,7 @@ final class GetServlet extends HttpServlet {
         if (!request.getMethod().equals("GET")) {
             response.setHeader("Allow", "GET");
             AsyncContext exchange = Exchanges.open(request);
-            new RejectedException(Refusal.METHOD_NOT_ALLOWED, "allowed method: GET")
+            new RejectedException(RejectionReason.METHOD_NOT_ALLOWED, "allowed method: GET")
                     .respond(exchange, () -> Exchanges.complete(exchange));
             return;
         }

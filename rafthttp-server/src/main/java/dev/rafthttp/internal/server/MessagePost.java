@@ -12,7 +12,7 @@ import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Messages;
-import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.relay.PostForwarder;
 import dev.rafthttp.internal.server.connector.ConnectionLimiter;
 import dev.rafthttp.internal.snapshot.UploadHeaders;
@@ -96,7 +96,7 @@ final class MessagePost implements ContentReader.Sink {
     }
 
     private static RejectedException outOfMemory(MemoryLimitException cause) {
-        return new RejectedException(Refusal.POST_OUT_OF_MEMORY, cause.getMessage(), cause);
+        return new RejectedException(RejectionReason.POST_OUT_OF_MEMORY, cause.getMessage(), cause);
     }
 
     @Override
@@ -131,7 +131,7 @@ final class MessagePost implements ContentReader.Sink {
             reject(e);
         } catch (RuntimeException | Error e) {
             reject(new RejectedException(
-                    Refusal.POST_NOT_PROCESSED, "failed to process message: " + Failures.brief(e), e));
+                    RejectionReason.POST_NOT_PROCESSED, "failed to process message: " + Failures.brief(e), e));
         }
     }
 
@@ -149,7 +149,8 @@ final class MessagePost implements ContentReader.Sink {
         }
         body.takePieces();
         charge.close();
-        reject(new RejectedException(Refusal.POST_UNREADABLE, "failed to read body: " + Failures.brief(cause), cause));
+        reject(new RejectedException(
+                RejectionReason.POST_UNREADABLE, "failed to read body: " + Failures.brief(cause), cause));
     }
 
     private void reject(RejectedException rejection) {
@@ -164,7 +165,8 @@ final class MessagePost implements ContentReader.Sink {
                     .isDamaged(encoded.asReadOnlyByteBufferList())) {
                 sender.ifPresent(peer -> peer.stats().checksumMismatch(Lane.PIPELINE));
                 throw new RejectedException(
-                        Refusal.CHECKSUM_MISMATCH, "body of " + encoded.size() + " bytes does not match its digest");
+                        RejectionReason.CHECKSUM_MISMATCH,
+                        "body of " + encoded.size() + " bytes does not match its digest");
             }
             // Copy the body into one array, which the parsed message aliases.
             charge.reserve(2L * encoded.size());
@@ -176,11 +178,11 @@ final class MessagePost implements ContentReader.Sink {
             throw outOfMemory(e);
         } catch (FrameTooLargeException e) {
             penalize();
-            throw new RejectedException(Refusal.POST_TOO_LARGE, e.getMessage(), e);
+            throw new RejectedException(RejectionReason.POST_TOO_LARGE, e.getMessage(), e);
         } catch (InvalidProtocolBufferException e) {
             penalize();
             throw new RejectedException(
-                    Refusal.POST_NO_MESSAGE,
+                    RejectionReason.POST_NO_MESSAGE,
                     "failed to parse message of " + body.size() + " bytes: " + e.getMessage(),
                     e);
         }
@@ -199,11 +201,11 @@ final class MessagePost implements ContentReader.Sink {
                 return forwarder.get().forward(new Envelope(peer.id(), Envelope.NO_GROUP, message));
             } catch (IllegalArgumentException e) {
                 penalize();
-                throw new RejectedException(Refusal.POST_NO_MESSAGE, String.valueOf(e.getMessage()), e);
+                throw new RejectedException(RejectionReason.POST_NO_MESSAGE, String.valueOf(e.getMessage()), e);
             }
         }
         try {
-            return peer.inbox().takePost(message);
+            return peer.inbox().deliverPost(message);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw rejection(message, e);
@@ -214,9 +216,9 @@ final class MessagePost implements ContentReader.Sink {
 
     private static RejectedException rejection(Message message, Throwable cause) {
         return cause instanceof RejectedExecutionException
-                ? new RejectedException(Refusal.POST_CLOSING, "Raft is closing: " + cause.getMessage(), cause)
+                ? new RejectedException(RejectionReason.POST_CLOSING, "Raft is closing: " + cause.getMessage(), cause)
                 : new RejectedException(
-                        Refusal.POST_NOT_PROCESSED,
+                        RejectionReason.POST_NOT_PROCESSED,
                         "Raft failed to process " + message.getType() + ": " + Failures.brief(cause),
                         cause);
     }

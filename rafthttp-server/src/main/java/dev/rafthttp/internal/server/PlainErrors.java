@@ -1,6 +1,6 @@
 package dev.rafthttp.internal.server;
 
-import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import org.eclipse.jetty.http.HttpHeader;
@@ -19,10 +19,10 @@ public final class PlainErrors implements Request.Handler {
         String text = status + " " + HttpStatus.getMessage(status) + "\n";
         // Jetty's default servlet returns 405 for a POST, whereas Go's server returns 404 for every method.
         if (status == HttpStatus.NOT_FOUND_404 || status == HttpStatus.METHOD_NOT_ALLOWED_405) {
-            Refusal unknown =
-                    Refusal.ofUnknownPath(String.valueOf(request.getHttpURI().getPath()));
+            RejectionReason unknown = RejectionReason.ofUnknownPath(
+                    String.valueOf(request.getHttpURI().getPath()));
             response.setStatus(unknown.status());
-            text = unknown.words() + "\n";
+            text = unknown.text() + "\n";
         }
         byte[] line = text.getBytes(StandardCharsets.US_ASCII);
         response.getHeaders().put(HttpHeader.CONTENT_TYPE, "text/plain;charset=utf-8");

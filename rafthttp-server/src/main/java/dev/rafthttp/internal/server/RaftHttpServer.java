@@ -6,7 +6,7 @@ import dev.rafthttp.internal.eventloop.EventLoopConnector;
 import dev.rafthttp.internal.jetty.SharedBufferPool;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.server.connector.PeerConnectors;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.CloseDeadline;
@@ -135,7 +135,7 @@ public final class RaftHttpServer implements AutoCloseable {
 
     private boolean mayBeMember(Request request) {
         return ANONYMOUS_PATHS.contains(String.valueOf(request.getHttpURI().getPath()))
-                || Refusal.isFromMember(config.clusterId(), request.getHeaders()::get);
+                || RejectionReason.isFromMember(config.clusterId(), request.getHeaders()::get);
     }
 
     private ServletContextHandler handler() {

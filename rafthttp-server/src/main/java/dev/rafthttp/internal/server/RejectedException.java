@@ -4,8 +4,8 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.protocol.Refusal;
-import dev.rafthttp.internal.relay.RefusalResponse;
+import dev.rafthttp.internal.protocol.RejectionReason;
+import dev.rafthttp.internal.relay.RejectionResponse;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LogText;
 import jakarta.servlet.AsyncContext;
@@ -16,49 +16,49 @@ import org.jspecify.annotations.Nullable;
 
 /** Signals that a request is rejected. The message is logged locally, and the {@link #body} is sent to the client. */
 final class RejectedException extends Exception {
-    private final Refusal refusal;
+    private final RejectionReason rejection;
     private final String body;
 
     /** The next hop's rejection, which a relay forwards unchanged. */
-    private final @Nullable RefusalResponse forwarded;
+    private final @Nullable RejectionResponse forwarded;
 
-    RejectedException(Refusal refusal, String detail) {
+    RejectedException(RejectionReason rejection, String detail) {
         super(LogText.oneLine(detail));
-        this.refusal = refusal;
-        this.body = refusal.words();
+        this.rejection = rejection;
+        this.body = rejection.text();
         this.forwarded = null;
     }
 
-    RejectedException(Refusal refusal, String detail, Throwable cause) {
+    RejectedException(RejectionReason rejection, String detail, Throwable cause) {
         super(LogText.oneLine(detail), cause);
-        this.refusal = refusal;
-        this.body = refusal.words();
+        this.rejection = rejection;
+        this.body = rejection.text();
         this.forwarded = null;
     }
 
     /** @param reason appended to the response body in parentheses */
-    RejectedException(Refusal refusal, String detail, String reason) {
+    RejectedException(RejectionReason rejection, String detail, String reason) {
         super(LogText.oneLine(detail));
-        this.refusal = refusal;
-        this.body = bodyOf(refusal, reason);
+        this.rejection = rejection;
+        this.body = bodyOf(rejection, reason);
         this.forwarded = null;
     }
 
     /** @param reason appended to the response body in parentheses */
-    RejectedException(Refusal refusal, String detail, String reason, Throwable cause) {
+    RejectedException(RejectionReason rejection, String detail, String reason, Throwable cause) {
         super(LogText.oneLine(detail), cause);
-        this.refusal = refusal;
-        this.body = bodyOf(refusal, reason);
+        this.rejection = rejection;
+        this.body = bodyOf(rejection, reason);
         this.forwarded = null;
     }
 
     /**
-     * @param refusal the classification of the response
+     * @param rejection the classification of the response
      * @param response the response to forward
      */
-    private RejectedException(Refusal refusal, RefusalResponse response, RaftTransportException cause) {
+    private RejectedException(RejectionReason rejection, RejectionResponse response, RaftTransportException cause) {
         super(LogText.oneLine(cause.getMessage()), cause);
-        this.refusal = refusal;
+        this.rejection = rejection;
         this.body = LogText.oneLine(response.body().strip());
         this.forwarded = response;
     }
@@ -66,45 +66,47 @@ final class RejectedException extends Exception {
     /**
      * Returns a relay's rejection for a request that failed at the next hop. Forwards the next hop's response if safe.
      */
-    static RejectedException ofNextHop(Refusal.Asked asked, RaftTransportException cause) {
-        Refusal refusal = Refusal.of(asked, cause).orElse(Refusal.PEER_UNREACHABLE);
-        if (!(cause.getCause() instanceof RefusalResponse response)) {
-            return new RejectedException(refusal, cause.getMessage(), cause);
+    static RejectedException ofNextHop(RejectionReason.RequestKind asked, RaftTransportException cause) {
+        RejectionReason rejection = RejectionReason.of(asked, cause).orElse(RejectionReason.PEER_UNREACHABLE);
+        if (!(cause.getCause() instanceof RejectionResponse response)) {
+            return new RejectedException(rejection, cause.getMessage(), cause);
         }
         // WIRE: etcd treats any 403 or 410 as its own removal, and any 2xx as acceptance by its peer.
         boolean wouldMislead = HttpStatus.isSuccess(response.status())
-                || (Refusal.mayMeanRemoval(response.status()) && !(cause instanceof RemovedMemberException));
+                || (RejectionReason.mayMeanRemoval(response.status()) && !(cause instanceof RemovedMemberException));
         if (!wouldMislead) {
-            return new RejectedException(refusal, response, cause);
+            return new RejectedException(rejection, response, cause);
         }
         String text = response.body().strip();
         String reason = "it responded with " + response.status() + (text.isEmpty() ? "" : " " + LogText.quoted(text));
-        return new RejectedException(Refusal.NOT_A_MEMBER, cause.getMessage(), reason, cause);
+        return new RejectedException(RejectionReason.NOT_A_MEMBER, cause.getMessage(), reason, cause);
     }
 
     /** Returns the rejection for a post that a relay failed to forward, or empty if the next hop did not respond. */
     static Optional<RejectedException> ofForwardedPost(Throwable failure) {
         return Failures.cause(failure) instanceof RaftTransportException cause
-                        && cause.getCause() instanceof RefusalResponse
-                ? Optional.of(ofNextHop(Refusal.Asked.POST, cause))
+                        && cause.getCause() instanceof RejectionResponse
+                ? Optional.of(ofNextHop(RejectionReason.RequestKind.POST, cause))
                 : Optional.empty();
     }
 
-    private static String bodyOf(Refusal refusal, String reason) {
-        return refusal.words() + " (" + LogText.oneLine(reason) + ")";
+    private static String bodyOf(RejectionReason rejection, String reason) {
+        return rejection.text() + " (" + LogText.oneLine(reason) + ")";
     }
 
-    Refusal refusal() {
-        return refusal;
+    RejectionReason rejection() {
+        return rejection;
     }
 
     /** Returns whether the cause is a rejection by, or an outage of, a relay's next hop. */
     boolean isFromNextHop() {
-        return forwarded != null || refusal == Refusal.PEER_UNREACHABLE || refusal == Refusal.NOT_A_MEMBER;
+        return forwarded != null
+                || rejection == RejectionReason.PEER_UNREACHABLE
+                || rejection == RejectionReason.NOT_A_MEMBER;
     }
 
     int status() {
-        return forwarded == null ? refusal.status() : forwarded.status();
+        return forwarded == null ? rejection.status() : forwarded.status();
     }
 
     /** Returns the response body as a single line. */

@@ -3,7 +3,7 @@ package dev.rafthttp.internal.server;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.RequestHistory;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import jakarta.servlet.ServletException;
 import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;
@@ -102,6 +102,6 @@ final class ReplayGuard extends HttpServlet {
 
     private void reject(HttpServletRequest request, HttpServletResponse response, String reason) {
         guard.addClusterId(response);
-        bodies.rejectStream(request, new RejectedException(Refusal.OUTCOME_UNKNOWN, reason, reason));
+        bodies.rejectStream(request, new RejectedException(RejectionReason.OUTCOME_UNKNOWN, reason, reason));
     }
 }

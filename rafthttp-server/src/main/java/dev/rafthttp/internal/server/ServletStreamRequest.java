@@ -14,7 +14,7 @@ import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.StreamLimits;
 import dev.rafthttp.internal.peer.StreamReceiver;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.protocol.Refusal.Asked;
+import dev.rafthttp.internal.protocol.RejectionReason.RequestKind;
 import dev.rafthttp.internal.relay.StreamCoupler.StreamRequest;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;
@@ -170,9 +170,9 @@ final class ServletStreamRequest implements StreamRequest {
     }
 
     @Override
-    public void refuse(RaftTransportException cause) {
+    public void reject(RaftTransportException cause) {
         if (responded.compareAndSet(false, true)) {
-            reject(RejectedException.ofNextHop(Asked.STREAM, cause));
+            reject(RejectedException.ofNextHop(RequestKind.STREAM, cause));
         }
     }
 

@@ -5,7 +5,7 @@ import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.internal.jetty.MinDataRate;
 import dev.rafthttp.internal.memory.Quota;
-import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.snapshot.SnapshotMessages;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.raftpb.Message;
@@ -51,7 +51,7 @@ final class SnapshotBody extends InputStream {
             return SnapshotMessages.parse(
                     UnsafeByteOperations.unsafeWrap(readGrowing((int) length, charge)), limit, charge);
         } catch (MemoryLimitException e) {
-            throw new RejectedException(Refusal.SNAPSHOT_OUT_OF_MEMORY, e.getMessage(), e);
+            throw new RejectedException(RejectionReason.SNAPSHOT_OUT_OF_MEMORY, e.getMessage(), e);
         } catch (FrameTooLargeException e) {
             throw invalidMessage(e.getMessage(), "rafthttp: error limit exceeded", new IOException(e));
         } catch (IOException e) {
@@ -60,7 +60,7 @@ final class SnapshotBody extends InputStream {
     }
 
     private static RejectedException invalidMessage(String detail, String reason, IOException cause) {
-        return new RejectedException(Refusal.SNAPSHOT_NO_MESSAGE, detail, reason, cause);
+        return new RejectedException(RejectionReason.SNAPSHOT_NO_MESSAGE, detail, reason, cause);
     }
 
     private byte[] readFully(int length) throws IOException {

@@ -11,7 +11,7 @@ import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.SnapshotReceipt;
-import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.relay.PostForwarder;
 import dev.rafthttp.internal.server.connector.ConnectionLimiter;
 import dev.rafthttp.internal.server.connector.SnapshotSlots;
@@ -60,7 +60,7 @@ final class SnapshotServlet extends HttpServlet {
             AsyncContext exchange = Exchanges.open(request);
             delivery.whenComplete((done, failure) -> respond(exchange, failure));
         } catch (RejectedException e) {
-            if (e.refusal() == Refusal.SNAPSHOT_NO_MESSAGE) {
+            if (e.rejection() == RejectionReason.SNAPSHOT_NO_MESSAGE) {
                 ConnectionLimiter.penalize(Exchanges.metaData(request));
             }
             new RejectedBody(environment, guard).rejectPost(request, e);
@@ -88,7 +88,7 @@ final class SnapshotServlet extends HttpServlet {
         Optional<MemberId> peer = sender.map(Peer::id);
         Optional<String> noSlot = slots.acquire(peer);
         if (noSlot.isPresent()) {
-            throw new RejectedException(Refusal.SNAPSHOTS_TOO_MANY, noSlot.get());
+            throw new RejectedException(RejectionReason.SNAPSHOTS_TOO_MANY, noSlot.get());
         }
         Quota.Charge charge = guard.charge(sender);
         try {
@@ -153,7 +153,7 @@ final class SnapshotServlet extends HttpServlet {
             // Recheck, because the sender may have been removed or updated while the data was read.
             guard.checkSnapshot(snapshot.message(), sender, request);
             if (peer.inbox().epoch() != epoch) {
-                throw new RejectedException(Refusal.NODE_DETACHED, "Raft node restarted during the transfer");
+                throw new RejectedException(RejectionReason.NODE_DETACHED, "Raft node restarted during the transfer");
             }
             return staged.deliver(snapshot, false).whenComplete((done, failure) -> staged.discard());
         } catch (RejectedException | RuntimeException | Error e) {
@@ -173,7 +173,7 @@ final class SnapshotServlet extends HttpServlet {
             delivery = forwarder.forwardSnapshot(snapshot, data).whenComplete((done, failure) -> data.close());
         } catch (IllegalArgumentException e) {
             String reason = String.valueOf(e.getMessage());
-            throw new RejectedException(Refusal.SNAPSHOT_NO_MESSAGE, reason, reason, e);
+            throw new RejectedException(RejectionReason.SNAPSHOT_NO_MESSAGE, reason, reason, e);
         }
         data.fillFrom(body);
         return delivery;
@@ -204,7 +204,7 @@ final class SnapshotServlet extends HttpServlet {
 
     private static RejectedException notSaved(Throwable cause) {
         return new RejectedException(
-                Refusal.SNAPSHOT_NOT_SAVED,
+                RejectionReason.SNAPSHOT_NOT_SAVED,
                 "failed to store snapshot data: " + Failures.brief(cause),
                 String.valueOf(cause.getMessage()),
                 cause);
@@ -215,7 +215,7 @@ final class SnapshotServlet extends HttpServlet {
             return notSaved(cause);
         }
         String message = String.valueOf(cause.getMessage());
-        Refusal refusal = Refusal.ofSnapshot(cause);
+        RejectionReason refusal = RejectionReason.ofSnapshot(cause);
         return switch (refusal) {
             case SNAPSHOT_NOT_PROCESSED -> notProcessed(cause);
             case SNAPSHOT_CLOSING -> new RejectedException(refusal, "Raft is closing: " + message, cause);
@@ -225,7 +225,7 @@ final class SnapshotServlet extends HttpServlet {
 
     private static RejectedException notProcessed(Throwable cause) {
         return new RejectedException(
-                Refusal.SNAPSHOT_NOT_PROCESSED,
+                RejectionReason.SNAPSHOT_NOT_PROCESSED,
                 "failed to process snapshot: " + Failures.brief(cause),
                 String.valueOf(cause.getMessage()),
                 cause);

@@ -13,7 +13,7 @@ import dev.rafthttp.internal.peer.Extensions;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.util.Failures;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServlet;
@@ -119,7 +119,7 @@ final class StreamServlet extends HttpServlet {
             Quota budget = environment.memory().requests().of(Optional.of(peer.id()));
             BatchPost.read(environment, guard, request, batch, stream.get(), budget.open());
         } else if (batch.position() != Batch.Position.FIRST) {
-            throw new RejectedException(Refusal.UNKNOWN_STREAM, "unknown or replaced stream " + batch.id());
+            throw new RejectedException(RejectionReason.UNKNOWN_STREAM, "unknown or replaced stream " + batch.id());
         }
         return stream.isPresent();
     }
@@ -129,7 +129,7 @@ final class StreamServlet extends HttpServlet {
             environment.coupler().requested(peer.id(), spec.type, spec.direction, request);
         } catch (RuntimeException | Error e) {
             LOG.error("failed to couple {} stream of peer {}", spec.type.label(), peer.id(), e);
-            request.refuse(new PeerUnreachableException("failed to couple stream: " + Failures.brief(e), e));
+            request.reject(new PeerUnreachableException("failed to couple stream: " + Failures.brief(e), e));
         }
     }
 
@@ -138,7 +138,7 @@ final class StreamServlet extends HttpServlet {
         String allowed = isPull ? "GET" : "POST";
         if (!method.equals(allowed) && (isPull || !method.equals("GET"))) {
             response.setHeader("Allow", allowed);
-            throw new RejectedException(Refusal.METHOD_NOT_ALLOWED, "allowed method: " + allowed);
+            throw new RejectedException(RejectionReason.METHOD_NOT_ALLOWED, "allowed method: " + allowed);
         }
     }
 
@@ -164,6 +164,6 @@ final class StreamServlet extends HttpServlet {
     }
 
     private static RejectedException noSuchStream() {
-        return new RejectedException(Refusal.INVALID_PATH, "unknown stream path");
+        return new RejectedException(RejectionReason.INVALID_PATH, "unknown stream path");
     }
 }

@@ -5,7 +5,7 @@ import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.snapshot.UploadHeaders;
 import dev.rafthttp.internal.snapshot.UploadRequest;
 import dev.rafthttp.internal.snapshot.UploadRequest.Cancel;
@@ -13,7 +13,7 @@ import dev.rafthttp.internal.snapshot.UploadRequest.Complete;
 import dev.rafthttp.internal.snapshot.UploadRequest.Part;
 import dev.rafthttp.internal.snapshot.UploadResponse;
 import dev.rafthttp.internal.snapshot.UploadResponse.Accepted;
-import dev.rafthttp.internal.snapshot.UploadResponse.Refused;
+import dev.rafthttp.internal.snapshot.UploadResponse.Rejected;
 import dev.rafthttp.internal.snapshot.UploadResponse.Status;
 import dev.rafthttp.internal.snapshot.Uploads;
 import jakarta.servlet.AsyncContext;
@@ -37,11 +37,11 @@ final class UploadServlet extends HttpServlet {
     private static final Logger LOG = LoggerFactory.getLogger(UploadServlet.class);
 
     /** WIRE: senders match these response bodies exactly, so no cause may be appended. */
-    private static final Set<Refusal> WITHOUT_CAUSE = EnumSet.of(
-            Refusal.POST_FROM_REMOVED_MEMBER,
-            Refusal.INCOMPATIBLE_VERSION,
-            Refusal.CLUSTER_ID_MISMATCH,
-            Refusal.TO_FIELD_MISMATCH);
+    private static final Set<RejectionReason> WITHOUT_CAUSE = EnumSet.of(
+            RejectionReason.POST_FROM_REMOVED_MEMBER,
+            RejectionReason.INCOMPATIBLE_VERSION,
+            RejectionReason.CLUSTER_ID_MISMATCH,
+            RejectionReason.TO_FIELD_MISMATCH);
 
     private final transient PeerEnvironment environment;
     private final transient ClusterGuard guard;
@@ -58,7 +58,7 @@ final class UploadServlet extends HttpServlet {
         response.setHeader(Protocol.CLUSTER_ID, environment.config().clusterId().toString());
         try {
             Uploads uploads = configured.orElseThrow(
-                    () -> new RejectedException(Refusal.NOT_FOUND, "no snapshot receiver is configured"));
+                    () -> new RejectedException(RejectionReason.NOT_FOUND, "no snapshot receiver is configured"));
             String id = Objects.requireNonNullElse(request.getPathInfo(), "/").substring(1);
             checkMethod(request.getMethod(), id.isEmpty() ? List.of("POST") : List.of("PATCH", "DELETE"), response);
             guard.checkCluster(request);
@@ -93,7 +93,8 @@ final class UploadServlet extends HttpServlet {
             throws RejectedException {
         if (!allowed.contains(method)) {
             response.setHeader("Allow", String.join(", ", allowed));
-            throw new RejectedException(Refusal.METHOD_NOT_ALLOWED, "allowed methods: " + String.join(", ", allowed));
+            throw new RejectedException(
+                    RejectionReason.METHOD_NOT_ALLOWED, "allowed methods: " + String.join(", ", allowed));
         }
     }
 
@@ -117,7 +118,7 @@ final class UploadServlet extends HttpServlet {
                 withBody = none -> bodiless;
             }
         } catch (IllegalArgumentException e) {
-            throw rejectionOf(new Refused(Refusal.INVALID_UPLOAD, String.valueOf(e.getMessage())));
+            throw rejectionOf(new Rejected(RejectionReason.INVALID_UPLOAD, String.valueOf(e.getMessage())));
         }
         BodyBuffer.checkLength(request.getContentLengthLong(), limit);
         // A proxy may forward the body chunked, without a Content-Length.
@@ -141,18 +142,18 @@ final class UploadServlet extends HttpServlet {
     }
 
     private static RejectedException outOfMemory(Throwable cause) {
-        return new RejectedException(Refusal.POST_OUT_OF_MEMORY, String.valueOf(cause.getMessage()), cause);
+        return new RejectedException(RejectionReason.POST_OUT_OF_MEMORY, String.valueOf(cause.getMessage()), cause);
     }
 
-    private static RejectedException rejectionOf(Refused refused) {
-        return WITHOUT_CAUSE.contains(refused.refusal())
-                ? new RejectedException(refused.refusal(), refused.why())
-                : new RejectedException(refused.refusal(), refused.why(), refused.why());
+    private static RejectedException rejectionOf(Rejected refused) {
+        return WITHOUT_CAUSE.contains(refused.rejection())
+                ? new RejectedException(refused.rejection(), refused.reason())
+                : new RejectedException(refused.rejection(), refused.reason(), refused.reason());
     }
 
     private void respond(AsyncContext exchange, UploadResponse result) {
         try {
-            if (result instanceof Refused refused) {
+            if (result instanceof Rejected refused) {
                 guard.reject(exchange, rejectionOf(refused));
                 return;
             }

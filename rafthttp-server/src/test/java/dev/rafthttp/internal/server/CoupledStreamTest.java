@@ -130,7 +130,7 @@ class CoupledStreamTest {
     void shouldRespondWithEtcdErrorWhenCouplerRejects(RaftTransportException cause, int status, String body)
             throws Exception {
         try (ScriptedPeer reader = requestStream(StreamType.MESSAGE)) {
-            coupler.next().refuse(cause);
+            coupler.next().reject(cause);
 
             Response response = reader.readResponse();
             assertThat(response.status()).isEqualTo(status);
@@ -158,7 +158,7 @@ class CoupledStreamTest {
         try (ScriptedPeer reader = requestStream(StreamType.MESSAGE)) {
             StreamCoupler.StreamRequest request = coupler.next();
             request.accept();
-            request.refuse(new PeerUnreachableException("too late"));
+            request.reject(new PeerUnreachableException("too late"));
             request.accept();
 
             assertThat(reader.readHeaders().status()).isEqualTo(200);

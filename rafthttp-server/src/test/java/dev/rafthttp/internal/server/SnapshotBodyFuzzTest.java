@@ -6,7 +6,7 @@ import dev.rafthttp.AccessLimits;
 import dev.rafthttp.internal.jetty.MinDataRate;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.memory.Quota;
-import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.testkit.Cost;
 import dev.rafthttp.testkit.FuzzCorpus;
@@ -52,7 +52,8 @@ public class SnapshotBodyFuzzTest {
             assertThat(message).isEqualTo(Message.parseFrom(Arrays.copyOfRange(input, Long.BYTES, end)));
             assertThat(body.readAllBytes()).isEqualTo(Arrays.copyOfRange(input, end, input.length));
         } catch (RejectedException rejection) {
-            assertThat(rejection.refusal()).isIn(Refusal.SNAPSHOT_NO_MESSAGE, Refusal.SNAPSHOT_OUT_OF_MEMORY);
+            assertThat(rejection.rejection())
+                    .isIn(RejectionReason.SNAPSHOT_NO_MESSAGE, RejectionReason.SNAPSHOT_OUT_OF_MEMORY);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

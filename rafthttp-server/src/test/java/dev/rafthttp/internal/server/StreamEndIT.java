@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.Lane;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.TestConfig;
-import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
 import dev.rafthttp.internal.server.ScriptedPeer.Response;
 import dev.rafthttp.internal.stats.PeerStats;
@@ -245,7 +245,7 @@ class StreamEndIT {
             assertThat(msgApps.isAborted()).isTrue();
         }
         Response response = ScriptedPeer.exchange(member, Request.stream(StreamType.MESSAGE), new byte[0]);
-        assertThat(response.body()).isEqualTo(Refusal.SENDER_NOT_FOUND.words() + "\n");
+        assertThat(response.body()).isEqualTo(RejectionReason.SENDER_NOT_FOUND.text() + "\n");
     }
 
     @Test

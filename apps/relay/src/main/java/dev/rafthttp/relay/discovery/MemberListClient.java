@@ -9,7 +9,7 @@ import dev.rafthttp.admin.config.HttpUrl;
 import dev.rafthttp.internal.client.connector.AnyHostClient;
 import dev.rafthttp.internal.client.connector.ClientTls;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.tls.TlsFilesException;
 import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.internal.util.Failures;
@@ -157,7 +157,7 @@ public final class MemberListClient implements AutoCloseable {
 
     private CompletableFuture<Boolean> respondsAs(RelayMember at, ClusterId cluster, MemberId listed) {
         return requestStream(at, cluster, listed, isAlone)
-                .thenApply(response -> response.getStatus() == Refusal.SENDER_NOT_FOUND.status());
+                .thenApply(response -> response.getStatus() == RejectionReason.SENDER_NOT_FOUND.status());
     }
 
     /**
@@ -170,13 +170,13 @@ public final class MemberListClient implements AutoCloseable {
         ClusterId cluster = topology.cluster();
         return requestStream(witness, cluster, member, !topology.isLocal(witness.id()))
                 .handle((response, failure) -> failure == null
-                        && Refusal.meaning(
-                                        Refusal.Asked.STREAM,
+                        && RejectionReason.meaning(
+                                        RejectionReason.RequestKind.STREAM,
                                         cluster,
                                         response.getHeaders()::get,
                                         response.getStatus(),
                                         "")
-                                == Refusal.Meaning.REMOVED);
+                                == RejectionReason.Meaning.REMOVED);
     }
 
     /** Requests a stream on behalf of a member. The request has no valid recipient, so it is always rejected. */

@@ -4,7 +4,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.http.Rejections;
 import dev.rafthttp.internal.client.connector.ClientTls;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LogLimiter;
@@ -163,23 +163,23 @@ public final class Forwarder extends ProxyHandler.Reverse {
         String reason = isChunked
                 ? "Content-Length is required"
                 : "body of " + request.getLength() + " bytes exceeds the limit of " + MAX_BODY_BYTES + " bytes";
-        return Optional.of(new Route.Rejection(Refusal.POST_TOO_LARGE, reason, Optional.empty()));
+        return Optional.of(new Route.Rejection(RejectionReason.POST_TOO_LARGE, reason, Optional.empty()));
     }
 
     /** Responds in the format of Go's {@code http.Error}, as etcd does. */
     private void reject(Request request, Response response, Callback callback, Route.Rejection rejection) {
-        Refusal refusal = rejection.refusal();
+        RejectionReason refusal = rejection.refusal();
         rejections.warn(
                 "rejected a request from {} to member {} with \"{}\": {}",
                 Request.getRemoteAddr(request),
                 member,
-                refusal.words(),
+                refusal.text(),
                 rejection.reason());
         response.setStatus(refusal.status());
         rejection.allow().ifPresent(method -> response.getHeaders().put(HttpHeader.ALLOW, method));
         response.getHeaders().put(HttpHeader.CONTENT_TYPE, "text/plain;charset=utf-8");
         response.getHeaders().put("X-Content-Type-Options", "nosniff");
-        Content.Sink.write(response, true, refusal.words() + "\n", Rejections.lingering(request, response, callback));
+        Content.Sink.write(response, true, refusal.text() + "\n", Rejections.lingering(request, response, callback));
     }
 
     /** A request with a buffered body, which isolates Jetty's client from the inbound connection. */

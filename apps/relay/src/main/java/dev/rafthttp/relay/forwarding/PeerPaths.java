@@ -1,7 +1,7 @@
 package dev.rafthttp.relay.forwarding;
 
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.util.LogText;
 import java.util.List;
 import java.util.Objects;
@@ -105,7 +105,7 @@ public final class PeerPaths {
                         && !BROKEN_ESCAPE.matcher(query).find());
         if (!isCanonical(path) || !isQueryPlain || uri.getFragment() != null) {
             return Route.rejected(
-                    Refusal.INVALID_PATH, "request target " + LogText.quoted(target) + " is not canonical");
+                    RejectionReason.INVALID_PATH, "request target " + LogText.quoted(target) + " is not canonical");
         }
         if (path.equals(Protocol.STREAM_PATH) || path.startsWith(Protocol.STREAM_PATH + "/")) {
             return new Route(Route.Kind.STREAM, target, Optional.empty());
@@ -124,7 +124,7 @@ public final class PeerPaths {
         }
         if (known.isEmpty()) {
             return Route.rejected(
-                    Refusal.ofUnknownPath(path),
+                    RejectionReason.ofUnknownPath(path),
                     LogText.quoted(method + " " + path) + " is not an etcd peer endpoint or in --forward-paths");
         }
         String allowed = known.get().method;
@@ -132,7 +132,7 @@ public final class PeerPaths {
                 Route.Kind.REJECTED,
                 "",
                 Optional.of(new Route.Rejection(
-                        Refusal.METHOD_NOT_ALLOWED,
+                        RejectionReason.METHOD_NOT_ALLOWED,
                         "method " + LogText.quoted(method) + " is not allowed; use " + allowed,
                         Optional.of(allowed))));
     }

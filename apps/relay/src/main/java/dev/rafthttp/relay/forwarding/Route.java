@@ -1,6 +1,6 @@
 package dev.rafthttp.relay.forwarding;
 
-import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import java.util.Optional;
 
 /**
@@ -33,9 +33,9 @@ public record Route(Kind kind, String target, Optional<Rejection> rejection) {
      * @param reason the cause to log
      * @param allow the value of the {@code Allow} header, if the method was rejected
      */
-    public record Rejection(Refusal refusal, String reason, Optional<String> allow) {}
+    public record Rejection(RejectionReason refusal, String reason, Optional<String> allow) {}
 
-    static Route rejected(Refusal refusal, String reason) {
+    static Route rejected(RejectionReason refusal, String reason) {
         return new Route(Kind.REJECTED, "", Optional.of(new Rejection(refusal, reason, Optional.empty())));
     }
 }

@@ -106,7 +106,7 @@ final class Coupling {
         post(() -> {
             reject(new PeerUnreachableException("replaced by a newer request for the same stream"));
             if (status == Status.REMOVED) {
-                request.refuse(removed());
+                request.reject(removed());
             } else if (sink == Sink.REOPENING) {
                 request.accept();
             } else {
@@ -144,7 +144,7 @@ final class Coupling {
                 source = Source.OPENING;
                 offer.accept();
             } else {
-                offer.refuse(rejection);
+                offer.reject(rejection);
                 if (source != Source.CLOSED) {
                     // The other relay noticed the loss of the previous stream first.
                     closeBoth(new PeerUnreachableException("the writer of " + link + " offered a new stream"));
@@ -303,7 +303,7 @@ final class Coupling {
         StreamRequest waiting = reader;
         reader = null;
         if (waiting != null) {
-            waiting.refuse(cause);
+            waiting.reject(cause);
         }
     }
 

@@ -238,7 +238,7 @@ final class Couplings {
         }
 
         @Override
-        public boolean dialsByItself(MemberId peer, StreamType type) {
+        public boolean isAutoDial(MemberId peer, StreamType type) {
             return false;
         }
 
@@ -250,7 +250,7 @@ final class Couplings {
         @Override
         public void requested(MemberId peer, StreamType type, Direction direction, StreamRequest request) {
             if (isDialed(peer, direction)) {
-                request.refuse(new PeerUnreachableException(
+                request.reject(new PeerUnreachableException(
                         "member " + peer + " requested a stream in the wrong dialect for this relay"));
             } else if (direction == Direction.OUTBOUND) {
                 getOrCreate(outbound(peer, type)).onSinkRequested(request);

@@ -12,9 +12,9 @@ import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.admin.faults.FaultInjector;
 import dev.rafthttp.admin.faults.FaultsApi;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.relay.PostForwarder;
-import dev.rafthttp.internal.relay.RefusalResponse;
+import dev.rafthttp.internal.relay.RejectionResponse;
 import dev.rafthttp.internal.snapshot.SnapshotRejectedException;
 import dev.rafthttp.internal.snapshot.SnapshotSender;
 import dev.rafthttp.internal.util.Failures;
@@ -161,7 +161,7 @@ final class Crossing implements RaftCallback, PostForwarder {
         MessageType type = post.message().getType();
         if (failure == null) {
             counts.out(type, 1);
-        } else if (Failures.cause(failure).getCause() instanceof RefusalResponse response && response.isDefinite()) {
+        } else if (Failures.cause(failure).getCause() instanceof RejectionResponse response && response.isDefinite()) {
             counts.dropped(type, DropReason.REFUSED.label());
         } else if (isWritten) {
             counts.out(type, 1);
@@ -220,7 +220,7 @@ final class Crossing implements RaftCallback, PostForwarder {
             public CompletionStage<Void> receive(
                     Envelope snapshot, Path data, Function<Envelope, CompletionStage<Void>> raft) throws IOException {
                 if (!validate(snapshot)) {
-                    throw new SnapshotRejectedException(Refusal.SNAPSHOT_NO_MESSAGE, MALFORMED);
+                    throw new SnapshotRejectedException(RejectionReason.SNAPSHOT_NO_MESSAGE, MALFORMED);
                 }
                 return sendSnapshot(snapshot, SnapshotSource.of(data)).exceptionallyCompose(Crossing::uploadFailure);
             }
@@ -230,9 +230,11 @@ final class Crossing implements RaftCallback, PostForwarder {
     /** Reports the upload as rejected only if the member rejected it. Any other failure has an unknown outcome. */
     private static CompletionStage<Void> uploadFailure(Throwable failure) {
         Throwable cause = Failures.cause(failure);
-        boolean isDefinite = cause.getCause() instanceof RefusalResponse response && response.isDefinite();
+        boolean isDefinite = cause.getCause() instanceof RejectionResponse response && response.isDefinite();
         return CompletableFuture.failedStage(
-                isDefinite ? cause : new SnapshotRejectedException(Refusal.OUTCOME_UNKNOWN, Failures.brief(cause)));
+                isDefinite
+                        ? cause
+                        : new SnapshotRejectedException(RejectionReason.OUTCOME_UNKNOWN, Failures.brief(cause)));
     }
 
     @Override

@@ -11,8 +11,8 @@ import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.protocol.Refusal;
-import dev.rafthttp.internal.relay.RefusalResponse;
+import dev.rafthttp.internal.protocol.RejectionReason;
+import dev.rafthttp.internal.relay.RejectionResponse;
 import dev.rafthttp.internal.relay.StreamControl;
 import dev.rafthttp.internal.util.SystemScheduler;
 import dev.rafthttp.relay.threads.RelayThreads;
@@ -137,13 +137,13 @@ public final class MemberProxies implements AutoCloseable {
 
     /** Returns the rejection that etcd would send if it verified the recipient of a post. */
     private PeerUnreachableException misrouted(RelayMember member) {
-        Refusal refusal = Refusal.TO_FIELD_MISMATCH;
+        RejectionReason refusal = RejectionReason.TO_FIELD_MISMATCH;
         return new PeerUnreachableException(
                 "cannot forward to member " + member.id() + ": another member listens at " + member.nextHop(),
-                new RefusalResponse(
+                new RejectionResponse(
                         refusal.status(),
                         Map.of(Protocol.CLUSTER_ID, List.of(topology.cluster().toString())),
-                        refusal.words() + "\n"));
+                        refusal.text() + "\n"));
     }
 
     /** Returns a member without a proxy that has sent a request to the uplink since the last call. */

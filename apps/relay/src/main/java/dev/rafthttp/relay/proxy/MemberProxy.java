@@ -8,7 +8,7 @@ import dev.rafthttp.ServerVersion;
 import dev.rafthttp.TransportStatus;
 import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.admin.http.CannotListenException;
-import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.relay.StreamControl;
 import dev.rafthttp.internal.server.BuilderInternals;
 import dev.rafthttp.internal.server.TransportInternals;
@@ -128,7 +128,7 @@ public final class MemberProxy implements AutoCloseable {
     private boolean mayBeMember(Request request) {
         return switch (paths.routeOf(request).kind()) {
             case STREAM, MESSAGE, SNAPSHOT, UPLOAD ->
-                Refusal.isFromMember(topology.cluster(), request.getHeaders()::get);
+                RejectionReason.isFromMember(topology.cluster(), request.getHeaders()::get);
             case PEER_API -> true;
             case EXTRA, REJECTED -> false;
         };

@@ -2,7 +2,7 @@ package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.relay.forwarding.PeerPaths;
 import dev.rafthttp.relay.forwarding.Route;
@@ -24,8 +24,8 @@ import org.eclipse.jetty.util.Callback;
  * decoding failures. Thread-safe.
  */
 final class RejectionReporter extends Handler.Wrapper {
-    private static final Set<Refusal> UNDECODABLE =
-            Set.of(Refusal.POST_NO_MESSAGE, Refusal.SNAPSHOT_NO_MESSAGE, Refusal.BODY_ENCODED);
+    private static final Set<RejectionReason> UNDECODABLE =
+            Set.of(RejectionReason.POST_NO_MESSAGE, RejectionReason.SNAPSHOT_NO_MESSAGE, RejectionReason.BODY_ENCODED);
 
     private final MemberId frontend;
     private final PeerPaths paths;
@@ -99,7 +99,7 @@ final class RejectionReporter extends Handler.Wrapper {
                 if (last && !hasLastWrite()) {
                     Optional<MemberId> sender = sender(getRequest());
                     events.requestRejected(frontend, sender, kind, getStatus(), text());
-                    if (Refusal.statedBy(getStatus(), text())
+                    if (RejectionReason.statedBy(getStatus(), text())
                             .filter(UNDECODABLE::contains)
                             .isPresent()) {
                         sender.map(id -> traffic.of(id, frontend))

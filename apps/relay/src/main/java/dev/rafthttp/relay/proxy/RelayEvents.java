@@ -5,7 +5,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.admin.events.Coalescer;
 import dev.rafthttp.admin.events.EventLog;
-import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
 import java.net.URI;
@@ -174,7 +174,7 @@ public final class RelayEvents implements Coupling.Listener {
      * @param from the sender, if it is a known member
      */
     void requestRejected(MemberId frontend, Optional<MemberId> from, RequestKind request, int status, String reason) {
-        boolean isDuplicateMember = reason.startsWith(Refusal.DUPLICATE_MEMBER.words());
+        boolean isDuplicateMember = reason.startsWith(RejectionReason.DUPLICATE_MEMBER.text());
         rejections.add(new Rejection(frontend, from, request, status, isDuplicateMember), reason, later);
     }
 }

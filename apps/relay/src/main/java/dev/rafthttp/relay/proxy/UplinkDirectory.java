@@ -2,7 +2,7 @@ package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.relay.discovery.MemberListClient;
 import java.net.URI;
 import java.util.Map;
@@ -40,7 +40,7 @@ final class UplinkDirectory extends Handler.Wrapper {
         if (from != null && MEMBER_ID.matcher(from).matches()) {
             Request.addCompletionListener(request, failure -> {
                 // This status implies that the cluster ID and the certificate chain were accepted.
-                if (response.getStatus() == Refusal.SENDER_NOT_FOUND.status()
+                if (response.getStatus() == RejectionReason.SENDER_NOT_FOUND.status()
                         && response.getHeaders().contains(Protocol.CLUSTER_ID)) {
                     rejected.accept(MemberId.parse(from));
                 }

@@ -82,7 +82,7 @@ class CouplingTest {
             }
 
             @Override
-            public void refuse(RaftTransportException cause) {
+            public void reject(RaftTransportException cause) {
                 log.add("refuse " + name + ": " + cause.getMessage());
             }
         };

@@ -69,7 +69,7 @@ class CouplingsTest {
         }
 
         @Override
-        public void refuse(RaftTransportException cause) {
+        public void reject(RaftTransportException cause) {
             rejections.add(cause.getMessage());
         }
     };
@@ -152,7 +152,7 @@ class CouplingsTest {
             public void accept() {}
 
             @Override
-            public void refuse(RaftTransportException cause) {
+            public void reject(RaftTransportException cause) {
                 throw cause;
             }
         };

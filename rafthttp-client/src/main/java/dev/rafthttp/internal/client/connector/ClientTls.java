@@ -99,7 +99,7 @@ public final class ClientTls {
             return certificates
                     .own()
                     .newContext(certificate -> hostCheck
-                            .refusal(certificate)
+                            .rejection(certificate)
                             .or(() -> files.files()
                                     .binding()
                                     .serverRejectionReason(certificate, certificates.peer(), url)));

@@ -85,7 +85,7 @@ public final class ClientTrust {
             if (chain.length == 0) {
                 return Optional.of(NO_CERTIFICATE);
             }
-            reason = lastChecked == null ? current.refusalOfNewClient(chain) : current.refusal(chain, false);
+            reason = lastChecked == null ? current.handshakeRejectionReason(chain) : current.rejection(chain, false);
         }
         if (reason.isEmpty()) {
             connection.setAttribute(CHECKED_WITH, current);

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * wrong {@code to} with 500 and closes the connection. The sender treats all of these as failed posts; this
  * implementation keeps the connection open.
  */
-public enum Refusal {
+public enum RejectionReason {
     METHOD_NOT_ALLOWED(405, "Method Not Allowed"),
     NOT_RUNNING(503, "transport not running"),
     NO_NODE(503, "no Raft node is attached"),
@@ -78,11 +78,11 @@ public enum Refusal {
     INSUFFICIENT_STORAGE(507, "not enough space for the snapshot");
 
     private final int status;
-    private final String words;
+    private final String text;
     private final Meaning meaning;
 
     /** The kind of request. The same status can mean different things for streams and posts. */
-    public enum Asked {
+    public enum RequestKind {
         STREAM,
         /** A post, with or without snapshot data. */
         POST
@@ -106,13 +106,13 @@ public enum Refusal {
         UNREACHABLE
     }
 
-    Refusal(int status, String words) {
-        this(status, words, Meaning.UNREACHABLE);
+    RejectionReason(int status, String text) {
+        this(status, text, Meaning.UNREACHABLE);
     }
 
-    Refusal(int status, String words, Meaning meaning) {
+    RejectionReason(int status, String text, Meaning meaning) {
         this.status = status;
-        this.words = words;
+        this.text = text;
         this.meaning = meaning;
     }
 
@@ -121,12 +121,12 @@ public enum Refusal {
     }
 
     /** Returns the response text, without a line terminator. */
-    public String words() {
-        return words;
+    public String text() {
+        return text;
     }
 
     /** Returns the rejection for a path that the peer port does not serve. */
-    public static Refusal ofUnknownPath(String path) {
+    public static RejectionReason ofUnknownPath(String path) {
         boolean isOfApi = path.startsWith("/v1/")
                 || Set.of("/", "/healthz", "/readyz", "/metrics").contains(path);
         return isOfApi ? NOT_THE_API : NOT_FOUND;
@@ -137,19 +137,21 @@ public enum Refusal {
      * is {@link Meaning#UNREACHABLE} unless the response carries this cluster's ID or is a cluster ID mismatch from
      * another cluster.
      *
-     * @param ours this member's cluster ID
+     * @param clusterId this member's cluster ID
      * @param header returns the value of a response header, or null
-     * @param words the response body, stripped of surrounding whitespace
+     * @param text the response body, stripped of surrounding whitespace
      */
     public static Meaning meaning(
-            Asked asked, ClusterId ours, Function<String, @Nullable String> header, int status, String words) {
-        Meaning claimed = claimed(asked, status, words);
+            RequestKind kind, ClusterId clusterId, Function<String, @Nullable String> header, int status, String text) {
+        Meaning claimed = claimed(kind, status, text);
         if (claimed == Meaning.OTHER_CLUSTER) {
             return header.apply(Protocol.CLUSTER_ID) == null ? Meaning.UNREACHABLE : claimed;
         }
         // WIRE: a member includes its version in every stream response, but never in a post response.
-        boolean isTrusted = isFromMember(ours, header)
-                && (claimed != Meaning.REMOVED || asked == Asked.POST || header.apply(Protocol.SERVER_VERSION) != null);
+        boolean isTrusted = isFromMember(clusterId, header)
+                && (claimed != Meaning.REMOVED
+                        || kind == RequestKind.POST
+                        || header.apply(Protocol.SERVER_VERSION) != null);
         return isTrusted ? claimed : Meaning.UNREACHABLE;
     }
 
@@ -158,8 +160,8 @@ public enum Refusal {
      *
      * @param header returns the value of a header, or null
      */
-    public static boolean isFromMember(ClusterId ours, Function<String, @Nullable String> header) {
-        return ours.toString().equals(header.apply(Protocol.CLUSTER_ID));
+    public static boolean isFromMember(ClusterId clusterId, Function<String, @Nullable String> header) {
+        return clusterId.toString().equals(header.apply(Protocol.CLUSTER_ID));
     }
 
     /** WIRE: returns whether etcd may interpret a status as its own removal, regardless of who sent it. */
@@ -172,27 +174,27 @@ public enum Refusal {
         return status >= 502 && status <= 504;
     }
 
-    private static Meaning claimed(Asked asked, int status, String words) {
-        for (Refusal refusal : values()) {
-            if (refusal.status == status && refusal.matches(asked, words)) {
-                return refusal.meaning;
+    private static Meaning claimed(RequestKind kind, int status, String text) {
+        for (RejectionReason rejection : values()) {
+            if (rejection.status == status && rejection.matches(kind, text)) {
+                return rejection.meaning;
             }
         }
         return Meaning.UNREACHABLE;
     }
 
-    private boolean matches(Asked asked, String body) {
+    private boolean matches(RequestKind kind, String body) {
         return switch (this) {
             // The status alone is sufficient.
-            case REMOVED_MEMBER -> asked == Asked.STREAM;
+            case REMOVED_MEMBER -> kind == RequestKind.STREAM;
             case POST_TOO_LARGE -> true;
-            case POST_FROM_REMOVED_MEMBER -> asked == Asked.POST && words.equals(body);
-            default -> words.equals(body);
+            case POST_FROM_REMOVED_MEMBER -> kind == RequestKind.POST && text.equals(body);
+            default -> text.equals(body);
         };
     }
 
     /** Returns the rejection for a posted message that failed validation. */
-    public static Refusal of(DropReason reason) {
+    public static RejectionReason of(DropReason reason) {
         return switch (reason) {
             case TO_MISMATCH -> TO_FIELD_MISMATCH;
             case FROM_MISMATCH, FROM_REMOVED -> INVALID_FROM;
@@ -206,26 +208,25 @@ public enum Refusal {
      * Returns the rejection for a snapshot that could not be processed. In a relay, the cause is the next hop's
      * outcome.
      */
-    public static Refusal ofSnapshot(Throwable cause) {
-        Refusal own = cause instanceof RejectedExecutionException ? SNAPSHOT_CLOSING : SNAPSHOT_NOT_PROCESSED;
-        return of(Asked.POST, cause).orElse(own);
+    public static RejectionReason ofSnapshot(Throwable cause) {
+        RejectionReason own = cause instanceof RejectedExecutionException ? SNAPSHOT_CLOSING : SNAPSHOT_NOT_PROCESSED;
+        return of(RequestKind.POST, cause).orElse(own);
     }
 
     /**
      * Parses a member's error response, which may include a cause in parentheses. Returns empty if it is not
      * recognized.
      */
-    public static Optional<Refusal> statedBy(int status, String body) {
+    public static Optional<RejectionReason> statedBy(int status, String body) {
         return Stream.of(values())
-                .filter(each ->
-                        each.status == status && (body.equals(each.words) || body.startsWith(each.words + " (")))
+                .filter(each -> each.status == status && (body.equals(each.text) || body.startsWith(each.text + " (")))
                 .findFirst();
     }
 
     /** Returns the rejection that forwards another member's response, or empty if there is no equivalent. */
-    public static Optional<Refusal> of(Asked asked, Throwable cause) {
+    public static Optional<RejectionReason> of(RequestKind kind, Throwable cause) {
         if (cause instanceof RemovedMemberException) {
-            return Optional.of(asked == Asked.STREAM ? REMOVED_MEMBER : POST_FROM_REMOVED_MEMBER);
+            return Optional.of(kind == RequestKind.STREAM ? REMOVED_MEMBER : POST_FROM_REMOVED_MEMBER);
         }
         if (cause instanceof IncompatibleVersionException) {
             return Optional.of(INCOMPATIBLE_VERSION);

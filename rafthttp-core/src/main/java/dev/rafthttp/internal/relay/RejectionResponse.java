@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.relay;
 
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * A peer's error response to a stream request or post, kept so that a relay can forward it. Attached as the cause of
  * the corresponding transport exception.
  */
-public final class RefusalResponse extends Exception {
+public final class RejectionResponse extends Exception {
     private final int status;
     private final transient Map<String, List<String>> headers;
     private final String body;
@@ -21,7 +21,7 @@ public final class RefusalResponse extends Exception {
      * @param headers the end-to-end headers, in response order
      * @param body the response text, truncated if it is longer than any that a member sends
      */
-    public RefusalResponse(int status, Map<String, List<String>> headers, String body) {
+    public RejectionResponse(int status, Map<String, List<String>> headers, String body) {
         super("status " + status, null, false, false);
         this.status = status;
         Map<String, List<String>> copy = new LinkedHashMap<>();
@@ -49,8 +49,9 @@ public final class RefusalResponse extends Exception {
     public boolean isDefinite() {
         return status >= 400
                 && header(Protocol.CLUSTER_ID) != null
-                && Refusal.statedBy(status, body.strip())
-                        .filter(stated -> stated == Refusal.OUTCOME_UNKNOWN || stated == Refusal.NOT_A_MEMBER)
+                && RejectionReason.statedBy(status, body.strip())
+                        .filter(stated ->
+                                stated == RejectionReason.OUTCOME_UNKNOWN || stated == RejectionReason.NOT_A_MEMBER)
                         .isEmpty();
     }
 

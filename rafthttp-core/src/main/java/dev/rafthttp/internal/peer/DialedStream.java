@@ -3,7 +3,7 @@ package dev.rafthttp.internal.peer;
 import dev.rafthttp.RaftTransportException;
 
 /** A stream that this member dials, in either dialect. It terminates exactly once. Thread-safe. */
-public interface DialledStream {
+public interface DialedStream {
 
     /** Starts the dial. Call once. */
     void open();
@@ -30,7 +30,7 @@ public interface DialledStream {
     /** Closes the stream and its connection. Idempotent. */
     void close(Throwable cause);
 
-    /** Receives the stream's events on any thread. Exactly one of {@link #lost} and {@link #refused} is called. */
+    /** Receives the stream's events on any thread. Exactly one of {@link #lost} and {@link #rejected} is called. */
     interface Listener {
 
         /** Called when the peer accepts the stream. */
@@ -40,7 +40,7 @@ public interface DialledStream {
         void lost();
 
         /** Called when the dial fails. */
-        void refused(RaftTransportException cause);
+        void rejected(RaftTransportException cause);
 
         /** Called when the stream approaches the byte limit that triggers a TLS key update. */
         void nearKeyLimit();
