@@ -269,7 +269,7 @@ class RelayTlsIT {
                                 .getAsJsonObject(),
                         topology,
                         Optional.empty()))
-                .withMessage("target \"http://x:2\": expected https://HOST:PORT; the scheme must be https");
+                .withMessage("invalid target \"http://x:2\": expected https://HOST:PORT; the scheme must be https");
     }
 
     /** Requests a's stream as member b. */

@@ -92,7 +92,7 @@ class SidecarTlsIT extends SidecarFixture {
         assertThat(peerOfA().getAsJsonArray("urls").get(0).getAsString()).isEqualTo(secureB.toString());
         // On a busy machine, a dial may time out during the handshake.
         assertThat(handshakes.warnings())
-                .allMatch(line -> line.contains("it closed the connection") || line.contains("in time"));
+                .allMatch(line -> line.contains("client closed the connection") || line.contains("timed out"));
     }
 
     @Test

@@ -63,11 +63,11 @@ class HandshakeFailureLogTest {
                 .satisfiesExactly(
                         line -> assertThat(line)
                                 .contains("no client certificate")
-                                .contains("; 0 more"),
-                        line -> assertThat(line).contains("not trusted").contains("; 0 more"),
+                                .doesNotContain("suppressed"),
+                        line -> assertThat(line).contains("not trusted").doesNotContain("suppressed"),
                         line -> assertThat(line)
                                 .contains("no client certificate")
-                                .contains("; 2 more"));
+                                .endsWith("(2 similar messages suppressed)"));
     }
 
     @Test
