@@ -19,7 +19,10 @@ final class TapQueue implements PagedResponse.Pages, MemoryBudget.Reclaimable {
     /** About 10 ms of traffic at full speed, which is enough to show the order of events. */
     private static final int MAX_MESSAGES = 4096;
 
-    /** A page is not charged, so a longer line is split across pages. */
+    /** Keeps a reader close to the live traffic. An empty queue accepts a larger message. */
+private static final long MAX_BYTES = 4L << 20;
+
+/** A page is not charged, so a longer line is split across pages. */
     static final int PAGE_BYTES = 128 << 10;
 
     private final TapFilter filter;
@@ -64,7 +67,8 @@ final class TapQueue implements PagedResponse.Pages, MemoryBudget.Reclaimable {
             if (isEnded) {
                 return;
             }
-            if (queue.size() >= MAX_MESSAGES || budget.usedBytes() + bytes > budget.maxBytes()) {
+            boolean isFull = queue.size() >= MAX_MESSAGES || (queuedBytes + bytes > MAX_BYTES && !queue.isEmpty());
+if (isFull || budget.usedBytes() + bytes > budget.maxBytes()) {
                 missed++;
             } else {
                 queue.add(new QueuedMessage(Instant.now(), message, bytes, missed));

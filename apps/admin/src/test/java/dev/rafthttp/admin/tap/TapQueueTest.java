@@ -49,10 +49,12 @@ class TapQueueTest {
 
     @Test
     void shouldMissMessagesThatExceedBudget() {
-        add(5);
+        budget.charge(2 * MIB);
 
-        assertThat(budget.usedBytes()).isBetween(3L * MIB, 4L * MIB);
-        assertThat(drain()).hasSize(4).endsWith("{\"missed\":2}");
+add(3);
+
+assertThat(budget.usedBytes()).isBetween(3L * MIB, 4L * MIB);
+assertThat(drain()).hasSize(2).endsWith("{\"missed\":2}");
     }
 
     @Test
