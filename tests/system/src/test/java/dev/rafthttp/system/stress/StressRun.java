@@ -32,7 +32,7 @@ final class StressRun {
 
     private static final long WARM_UP_ALLOWANCE_PER_PEER = MIB / 4;
 
-    /** The process is saturated when it moves fewer bytes than this between two polls. Heartbeats stay below it. */
+    /** The process is saturated when it reads fewer bytes than this between two polls. Heartbeats stay below it. */
     private static final long IDLE_BYTES = 128 << 10;
 
     private static final Duration IDLE_POLL = Duration.ofMillis(200);
@@ -123,7 +123,7 @@ final class StressRun {
         flood.start();
         AtomicLong lastBytes = new AtomicLong();
         await("saturation").pollInterval(IDLE_POLL).until(() -> {
-            long bytes = subject.ioBytes();
+            long bytes = subject.readBytes();
             return bytes - lastBytes.getAndSet(bytes) < IDLE_BYTES && flood.isSentOrBlocked();
         });
     }

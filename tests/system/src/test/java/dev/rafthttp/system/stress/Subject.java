@@ -58,10 +58,9 @@ final class Subject implements AutoCloseable {
         return (long) find("^VmHWM:\\s*(\\d+) kB", procFile("status")) << 10;
     }
 
-    /** The bytes that the process has read and written so far. */
-    long ioBytes() throws IOException {
-        String io = procFile("io");
-        return (long) (find("^rchar: (\\d+)", io) + find("^wchar: (\\d+)", io));
+    /** The bytes that the process has read so far. */
+long readBytes() throws IOException {
+return (long) find("^rchar: (\\d+)", procFile("io"));
     }
 
     /** Runs a full garbage collection. */
