@@ -142,8 +142,8 @@ public final class ApiServer implements AutoCloseable {
         HttpConfiguration http = new HttpConfiguration();
         http.setSendServerVersion(false);
         http.setInputBufferSize(INPUT_BUFFER_BYTES);
-// Jetty's header cache occupies 100 KiB per connection, outside the memory budget.
-http.setHeaderCacheSize(0);
+        // Jetty's header cache occupies 100 KiB per connection, outside the memory budget.
+        http.setHeaderCacheSize(0);
         HttpConnectionFactory http1 = new HttpConnectionFactory(http);
         if (isUnix(listen)) {
             // Jetty derives a missing Host header from the local address, but a Unix socket address has no host.

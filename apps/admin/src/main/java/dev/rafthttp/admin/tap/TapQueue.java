@@ -20,9 +20,9 @@ final class TapQueue implements PagedResponse.Pages, MemoryBudget.Reclaimable {
     private static final int MAX_MESSAGES = 4096;
 
     /** Keeps a reader close to the live traffic. An empty queue accepts a larger message. */
-private static final long MAX_BYTES = 4L << 20;
+    private static final long MAX_BYTES = 4L << 20;
 
-/** A page is not charged, so a longer line is split across pages. */
+    /** A page is not charged, so a longer line is split across pages. */
     static final int PAGE_BYTES = 128 << 10;
 
     private final TapFilter filter;
@@ -68,7 +68,7 @@ private static final long MAX_BYTES = 4L << 20;
                 return;
             }
             boolean isFull = queue.size() >= MAX_MESSAGES || (queuedBytes + bytes > MAX_BYTES && !queue.isEmpty());
-if (isFull || budget.usedBytes() + bytes > budget.maxBytes()) {
+            if (isFull || budget.usedBytes() + bytes > budget.maxBytes()) {
                 missed++;
             } else {
                 queue.add(new QueuedMessage(Instant.now(), message, bytes, missed));

@@ -51,10 +51,10 @@ class TapQueueTest {
     void shouldMissMessagesThatExceedBudget() {
         budget.charge(2 * MIB);
 
-add(3);
+        add(3);
 
-assertThat(budget.usedBytes()).isBetween(3L * MIB, 4L * MIB);
-assertThat(drain()).hasSize(2).endsWith("{\"missed\":2}");
+        assertThat(budget.usedBytes()).isBetween(3L * MIB, 4L * MIB);
+        assertThat(drain()).hasSize(2).endsWith("{\"missed\":2}");
     }
 
     @Test

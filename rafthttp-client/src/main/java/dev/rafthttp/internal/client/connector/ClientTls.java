@@ -38,7 +38,8 @@ public final class ClientTls {
      * @param files the TLS files for https peers, or empty to use the JVM defaults
      */
     public static HttpClientTransportOverHTTP transport(Optional<TlsReloader> files) {
-        return withoutHeaderCache(files.<HttpClientTransportOverHTTP>map(tls -> new PeerTransport(tls, new ConcurrentHashMap<>()))
+        return withoutHeaderCache(files.<HttpClientTransportOverHTTP>map(
+                        tls -> new PeerTransport(tls, new ConcurrentHashMap<>()))
                 .orElseGet(() -> new HttpClientTransportOverHTTP(new PeerConnector((member, certificate) -> {}))));
     }
 
@@ -50,13 +51,13 @@ public final class ClientTls {
         PeerConnector connector = new PeerConnector((member, certificate) -> {});
         connector.setSslContextFactory(tls);
         return withoutHeaderCache(new HttpClientTransportOverHTTP(connector));
-}
+    }
 
-/** Jetty's header cache occupies 100 KiB per connection, outside the memory budget. */
-private static HttpClientTransportOverHTTP withoutHeaderCache(HttpClientTransportOverHTTP transport) {
-transport.setHeaderCacheSize(0);
-return transport;
-}
+    /** Jetty's header cache occupies 100 KiB per connection, outside the memory budget. */
+    private static HttpClientTransportOverHTTP withoutHeaderCache(HttpClientTransportOverHTTP transport) {
+        transport.setHeaderCacheSize(0);
+        return transport;
+    }
 
     /**
      * Returns the certificates that a new connection to the peer would use, or null without TLS. The result supports

@@ -59,8 +59,8 @@ final class Subject implements AutoCloseable {
     }
 
     /** The bytes that the process has read so far. */
-long readBytes() throws IOException {
-return (long) find("^rchar: (\\d+)", procFile("io"));
+    long readBytes() throws IOException {
+        return (long) find("^rchar: (\\d+)", procFile("io"));
     }
 
     /** Runs a full garbage collection. */
