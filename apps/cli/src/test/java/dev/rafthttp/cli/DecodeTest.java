@@ -120,7 +120,7 @@ class DecodeTest {
                 GOLDEN.resolve("message-all-types.bin").toString());
 
         assertThat(status).isEqualTo(1);
-        assertThat(errLines()).singleElement().asString().contains("a snapshot begins with MsgSnap, not with Msg");
+        assertThat(errLines()).singleElement().asString().contains("expected MsgSnap, but got Msg");
     }
 
     @Test

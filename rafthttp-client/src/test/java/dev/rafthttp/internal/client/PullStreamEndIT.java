@@ -161,7 +161,7 @@ class PullStreamEndIT {
         assertThat(log.warnings())
                 .singleElement()
                 .satisfies(
-                        line -> assertThat(line).contains("message stream", "peer b2", "offset 5", "within a frame"));
+                        line -> assertThat(line).contains("message stream", "peer b2", "offset 5", "in the middle of a frame"));
     }
 
     @Test

@@ -113,8 +113,8 @@ class PeerReceiveTest {
             assertThat(lines.warnings()).hasSize(2);
             assertThat(lines.warnings().get(0))
                     .startsWith("dropped MsgProp of ")
-                    .contains(" from peer 2 (message lane): proposals_full; 0 more");
-            assertThat(lines.warnings().get(1)).contains("proposals_full; 902 more");
+                    .endsWith(" from peer 2 (message lane): proposals_full");
+            assertThat(lines.warnings().get(1)).contains("proposals_full (902 similar messages suppressed)");
         }
         assertThat(bench.raft.unreachable()).isEmpty();
     }

@@ -121,8 +121,7 @@ class StreamWriterAccountTest {
         stream.acknowledged(new Acknowledgement(-1, 0, 0));
 
         assertThat(sink.closeCause())
-                .hasMessage("invalid acknowledgement of 18446744073709551615 messages: 1 were sent, and 0 acknowledged"
-                        + " before");
+                .hasMessage("invalid acknowledgement of 18446744073709551615 messages: 1 sent," + " 0 already acknowledged");
     }
 
     @Test

@@ -74,7 +74,7 @@ class RevokedCertificatesTest {
                 .hasValueSatisfying(text -> assertThat(text)
                         .startsWith(
                                 "the certificate of \"CN=one\" (serial number 2, SANs IP:127.0.0.1) was revoked at ")
-                        .endsWith(", by the CRL of CN=ca"));
+                        .endsWith(" by CN=ca"));
     }
 
     @Test
@@ -142,6 +142,6 @@ class RevokedCertificatesTest {
 
         assertThat(TlsMaterial.load(tls).handshakeRejectionReason(chain)).isEmpty();
         assertThat(List.of(revoking.handshakeRejectionReason(chain), revoking.rejection(chain, true)))
-                .allSatisfy(reason -> assertThat(reason.orElseThrow()).contains("CN=intermediate", "has been revoked"));
+                .allSatisfy(reason -> assertThat(reason.orElseThrow()).contains("CN=intermediate", "was revoked"));
     }
 }

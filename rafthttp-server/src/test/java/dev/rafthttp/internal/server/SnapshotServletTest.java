@@ -456,7 +456,7 @@ class SnapshotServletTest {
         Response response = ScriptedPeer.exchange(member, post(), BODY);
 
         assertThat(response.status()).isEqualTo(500);
-        assertThat(response.body()).startsWith("failed to save KV snapshot (").contains("the disk and the quota allow");
+        assertThat(response.body()).startsWith("failed to save KV snapshot (").contains("more bytes are needed");
         assertNothingAccepted();
     }
 

@@ -161,7 +161,7 @@ class RelayArgumentsTest {
         --targets=a=http://a:1 --member-ids=a=1 | --member-ids requires --initial-cluster
         --local=b --listen-uplink=http://a:1 --targets=a=http://a:2 | --targets "a": only the local member b may be listed
         $LAB                                 | missing --targets entry for member a: add a=URL
-        $LAB --targets=a=http://127.0.0.1:0  | its port is 0
+        $LAB --targets=a=http://127.0.0.1:0  | port 0 is not allowed
         $ALONE --targets=q=http://a:1        | --targets "q": unknown member; --initial-cluster lists a, b, c
         $LAB --local=z                       | --local "z": unknown member
         $LAB --local=b                       | --local requires --listen-uplink

@@ -163,7 +163,7 @@ class SidecarArgumentsTest {
         $LAB --listen-node=unix:$DIR/absent/n   | the socket directory must exist
         $LAB --listen-node=https://127.0.0.1:1  | an https --listen-node requires --node-cert-file
         $LAB --node-cert-file=a --node-key-file=b | --node-cert-file requires an https --listen-node
-        $LAB --node-cert-file=a --node-key-file=b --listen-node=https://127.0.0.1:1 | --node-cert-file: certificate file a is not there
+        $LAB --node-cert-file=a --node-key-file=b --listen-node=https://127.0.0.1:1 | --node-cert-file: certificate file a does not exist
         $LAB --node-token-file=$DIR/absent      | --node-token-file "$DIR/absent": no such file
         $LAB --callback-url=ftp://x             | --callback-url "ftp://x": expected http(s)://HOST:PORT/PATH
         $LAB --callback-url=http://localhost:2381/x | points back to this process, which listens on http://127.0.0.1:2381 (--listen-node)
@@ -174,7 +174,7 @@ class SidecarArgumentsTest {
         $LAB --max-message-bytes=1MB            | --max-message-bytes "1MB": expected an integer with an optional unit
         $LAB --max-message-bytes=1TiB           | --max-message-bytes: message size limit of 1099511627776 bytes exceeds the
         $LAB --max-message-bytes=999999999999GiB   | --max-message-bytes "999999999999GiB": size exceeds the maximum
-        $LAB --snapshot-rate=31KiB              | --snapshot-rate: snapshot rate is 31744 bytes per second: expected at least 32768
+        $LAB --snapshot-rate=31KiB              | --snapshot-rate: snapshot rate must be 0 (unlimited) or at least 32768
         $LAB --peer-proxy-url=https://proxy:1   | --peer-proxy-url: forward proxy "https://proxy:1" is not of the form
         $LAB --peer-checksums=on --peer-dialect=etcd | --peer-checksums on cannot be combined with --peer-dialect etcd
         $LAB --peer-client-cert-auth=yes        | --peer-client-cert-auth
@@ -194,8 +194,8 @@ class SidecarArgumentsTest {
         $LAB_TLS $MUTUAL --peer-cert-member-name=CN=etcd | --peer-cert-member-name: the name "CN=etcd" would bind a certificate to all
         $LAB_TLS $MUTUAL --peer-cert-member-name={name},any | --peer-cert-member-name: the name "any"
         $LAB_TLS $MUTUAL --peer-tls-min-version=TLSv1.3 | --peer-tls-min-version "TLSv1.3": expected TLS1.2 or TLS1.3
-        $LAB_TLS $MUTUAL --peer-crl-file=$DIR/absent | --peer-crl-file: CRL file $DIR/absent is not there
-        $LAB_TLS $CERT --peer-trusted-ca-file=$DIR/absent | --peer-trusted-ca-file: trusted CA file $DIR/absent is not there
+        $LAB_TLS $MUTUAL --peer-crl-file=$DIR/absent | --peer-crl-file: CRL file $DIR/absent does not exist
+        $LAB_TLS $CERT --peer-trusted-ca-file=$DIR/absent | --peer-trusted-ca-file: trusted CA file $DIR/absent does not exist
         """)
     void shouldReportOptionAndCauseWhenInvalid(String options, String expected) {
         assertThat(error(options)).contains(expand(expected)).hasLineCount(1);
