@@ -32,7 +32,7 @@ final class LibraryMember extends Member {
     /** A message stream and a msgapp stream in each direction. */
     private static final int STREAMS_PER_PEER = 4;
 
-    record ClosedStream(MemberId member, StreamType type, Direction direction, String cause) {}
+    record ClosedStream(MemberId member, StreamType type, Direction direction, Throwable cause) {}
 
     private final JettyRaftTransport transport;
     private final Map<MemberId, Streams> peers = new ConcurrentHashMap<>();
@@ -135,7 +135,7 @@ final class LibraryMember extends Member {
         public void streamClosed(StreamType type, Direction direction, Throwable cause) {
             open.decrementAndGet();
             if (wasConnected) {
-                closed.add(new ClosedStream(id, type, direction, String.valueOf(cause.getMessage())));
+                closed.add(new ClosedStream(id, type, direction, cause));
             }
         }
 

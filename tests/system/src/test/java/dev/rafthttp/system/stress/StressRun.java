@@ -57,7 +57,9 @@ final class StressRun {
             try {
                 run.run();
             } catch (Exception | AssertionError e) {
-                throw new AssertionError(run.describeFailure(e), e);
+                AssertionError failure = new AssertionError(run.describeFailure(e), e);
+                cluster.unexpectedlyClosedStreams().forEach(stream -> failure.addSuppressed(stream.cause()));
+                throw failure;
             }
             System.out.println(run.describe());
         }
