@@ -202,7 +202,7 @@ public final class GroupDecoder implements FrameDecoder {
             if (type == GroupFrames.KEEP) {
                 if (encodedBytes - Long.BYTES > GroupFrames.MAX_KEPT_BYTES || !GroupFrames.mayBeKept(message)) {
                     throw corrupt("cannot cache " + message.getType() + " of " + (encodedBytes - Long.BYTES)
-                            + " bytes: a keep frame requires a plain heartbeat or response of at most "
+                            + " bytes: expected a plain heartbeat or response of at most "
                             + GroupFrames.MAX_KEPT_BYTES + " bytes");
                 }
                 slot.kept = envelope;
