@@ -117,7 +117,7 @@ public final class FrameBuffer {
         position += Long.BYTES;
     }
 
-    /** @param size {@link Message#getSerializedSize} */
+    /** Appends a message whose serialized size is known. */
     public void putMessage(Message message, int size) {
         // A message that fits in an array is copied whole, so that it needs only one write.
         reservedBytes = size <= ARRAY_BYTES ? size : 0;

@@ -1,7 +1,6 @@
 package dev.rafthttp.internal.queue;
 
 import dev.rafthttp.Envelope;
-import dev.rafthttp.internal.queue.Flow.Key;
 import dev.rafthttp.internal.queue.Flow.Priority;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -37,7 +36,7 @@ public final class FairQueue {
         new RoundRobin(Priority.STALLED, 64)
     };
 
-    private Map<Key, Flow> flows = new HashMap<>();
+    private Map<Flow.Key, Flow> flows = new HashMap<>();
 
     /** Saves the lookup for consecutive messages of one flow. */
     private @Nullable Flow recent;
@@ -231,7 +230,7 @@ public final class FairQueue {
     }
 
     /** Demotes a flow whose messages the receiver is dropping. */
-    void markStalled(Key key) {
+    void markStalled(Flow.Key key) {
         Flow flow = flows.get(key);
         if (flow != null) {
             flow.recordLoss(Priority.STALLED, clock.getAsLong());
@@ -252,7 +251,7 @@ public final class FairQueue {
         schedule(flow);
     }
 
-    @Nullable Flow find(Key key) {
+    @Nullable Flow find(Flow.Key key) {
         return flows.get(key);
     }
 
@@ -260,7 +259,7 @@ public final class FairQueue {
         if (recent != null && recent.key.matches(envelope)) {
             return recent;
         }
-        Key key = Key.of(envelope);
+        Flow.Key key = Flow.Key.of(envelope);
         Flow flow = flows.get(key);
         if (flow == null) {
             if (flows.size() > flowsAfterSweep + MIN_IDLE_FLOWS + (bytes >> 10)) {
@@ -275,7 +274,7 @@ public final class FairQueue {
 
     /** Forgets idle flows. The collections are replaced, because they never shrink. */
     private void sweep() {
-        Map<Key, Flow> active = new HashMap<>();
+        Map<Flow.Key, Flow> active = new HashMap<>();
         flows.values().stream().filter(flow -> !flow.isIdle()).forEach(flow -> active.put(flow.key, flow));
         flows = active;
         flowsAfterSweep = active.size();

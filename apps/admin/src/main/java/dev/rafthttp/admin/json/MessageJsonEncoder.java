@@ -85,7 +85,7 @@ public final class MessageJsonEncoder {
     public String remainingText() {
         StringBuilder text = new StringBuilder();
         for (ByteBuffer piece = next(); piece != null; piece = next()) {
-            text.append(new String(piece.array(), StandardCharsets.US_ASCII));
+            text.append(StandardCharsets.US_ASCII.decode(piece));
         }
         return text.toString();
     }

@@ -95,7 +95,7 @@ final class TapQueue implements PagedResponse.Pages, MemoryBudget.Reclaimable {
             if (piece == null) {
                 releaseLine();
             } else {
-                page.write(piece.array(), piece.position(), piece.remaining());
+                page.write(piece.array(), piece.arrayOffset() + piece.position(), piece.remaining());
             }
             if (page.size() >= PAGE_BYTES) {
                 signal();
