@@ -13,8 +13,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One dial and the stream that it opens. Its events and timers run in the peer's mailbox, which owns the state, and are discarded
- * once it has ended.
+ * One dial and the stream that it opens. Its events and timers run in the peer's mailbox, which owns the state, and are
+ * discarded once it has ended.
  */
 final class Dial {
     enum State {

@@ -9,14 +9,15 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses between two processes that use the same member ID. A new stream normally replaces the old one, so that a restarted member
- * connects at once. The exceptions rest on evidence that the other process exists:
+ * Chooses between two processes that use the same member ID. A new stream normally replaces the old one, so that a
+ * restarted member connects at once. The exceptions rest on evidence that the other process exists:
  *
  * <ol>
- *   <li>The process that responds to probes at the peer's URL is always accepted, and its streams are never replaced by another's.
+ *   <li>The process that responds to probes at the peer's URL is always accepted, and its streams are never replaced by
+ *       another's.
  *   <li>While a process sends on its message stream, all others are rejected.
- *   <li>A process that dials again after its stream was replaced has evidently not restarted. It regains its streams and keeps them.
- *       This covers etcd's dialect, where nothing else shows that a reader is alive.
+ *   <li>A process that dials again after its stream was replaced has evidently not restarted. It regains its streams
+ *       and keeps them. This covers etcd's dialect, where nothing else shows that a reader is alive.
  * </ol>
  *
  * <p>Thread-safe.
@@ -47,7 +48,10 @@ public final class DuplicateMemberDetector {
         probedDigest = instanceDigest;
     }
 
-    /** Returns the process in whose favor a stream request must be rejected. If there is none, the lane is assigned to the caller. */
+    /**
+     * Returns the process in whose favor a stream request must be rejected. If there is none, the lane is assigned to
+     * the caller.
+     */
     public synchronized Optional<StreamOrigin> claimStream(StreamType type, StreamOrigin origin) {
         StreamOrigin holder = otherHolder(type, origin);
         if (!isProbed(origin)) {
@@ -69,7 +73,9 @@ public final class DuplicateMemberDetector {
         return Optional.empty();
     }
 
-    /** Returns the process in whose favor a post must be rejected. This only affects a sender whose stream was rejected. */
+    /**
+     * Returns the process in whose favor a post must be rejected. This only affects a sender whose stream was rejected.
+     */
     public synchronized Optional<StreamOrigin> checkPost(StreamOrigin origin) {
         return origin.isSameProcessAs(lastRejected) && !isProbed(origin)
                 ? Optional.ofNullable(otherHolder(StreamType.MESSAGE, origin))

@@ -16,8 +16,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Accepts the streams that a peer writes on one lane, and keeps at most one open. Public methods are thread-safe. The others are
- * called in the peer's mailbox, except where noted.
+ * Accepts the streams that a peer writes on one lane, and keeps at most one open. Public methods are thread-safe. The
+ * others are called in the peer's mailbox, except where noted.
  */
 public final class InboundLane {
     /** A stream that has missed this many link heartbeats may belong to a dead process. */

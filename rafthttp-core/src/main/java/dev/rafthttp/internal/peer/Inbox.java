@@ -259,7 +259,10 @@ public final class Inbox {
         return receiving;
     }
 
-    /** Returns a number that changes whenever receiving stops. A snapshot must be delivered in the epoch in which it began. */
+    /**
+     * Returns a number that changes whenever receiving stops. A snapshot must be delivered in the epoch in which it
+     * began.
+     */
     public int epoch() {
         return epoch.get();
     }

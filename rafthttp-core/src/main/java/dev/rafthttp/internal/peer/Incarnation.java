@@ -5,7 +5,10 @@ import dev.rafthttp.internal.protocol.Protocol;
 import java.net.ConnectException;
 import org.jspecify.annotations.Nullable;
 
-/** The peer's last known {@link Protocol#INCARNATION}. Posts carry it, so that a restarted peer rejects them. Thread-safe. */
+/**
+ * The peer's last known {@link Protocol#INCARNATION}. Posts carry it, so that a restarted peer rejects them.
+ * Thread-safe.
+ */
 public final class Incarnation {
     private final Dialect dialect;
     private volatile @Nullable String value;
@@ -24,7 +27,10 @@ public final class Incarnation {
         this.value = value;
     }
 
-    /** Forgets the incarnation if nothing listens at the peer's URL. Otherwise the next process would reject the first posts. */
+    /**
+     * Forgets the incarnation if nothing listens at the peer's URL. Otherwise the next process would reject the first
+     * posts.
+     */
     public void requestFailed(Throwable failure) {
         if (failure instanceof ConnectException || failure.getCause() instanceof ConnectException) {
             value = null;

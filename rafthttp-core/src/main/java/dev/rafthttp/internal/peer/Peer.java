@@ -38,21 +38,26 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Routes each message for one member to a lane; etcd's {@code peer} and, without streams, {@code remote}. It also creates and closes
- * the other parts of the link, which callers use directly. None of them does I/O or has a thread, so the same code runs on Jetty and
- * in the simulation.
+ * Routes each message for one member to a lane; etcd's {@code peer} and, without streams, {@code remote}. It also
+ * creates and closes the other parts of the link, which callers use directly. None of them does I/O or has a thread, so
+ * the same code runs on Jetty and in the simulation.
  *
- * <p>Thread-safe. Attach, close, timer, acknowledgement and write completion are events, which a {@link Mailbox} runs one at a time:
+ * <p>Thread-safe. Attach, close, timer, acknowledgement and write completion are events, which a {@link Mailbox} runs
+ * one at a time:
  *
  * <ul>
  *   <li>{@link #mailbox} owns the dialers, the watchdog, the inbound lanes and the outbound message lane.
- *   <li>A second mailbox owns the outbound msgapp lane and the pipeline. They copy megabytes, which must not delay a heartbeat.
+ *   <li>A second mailbox owns the outbound msgapp lane and the pipeline. They copy megabytes, which must not delay a
+ *       heartbeat.
  *   <li>The thread that reads a connection owns its decoder ({@link StreamReceiver}).
  *   <li>Only the queues and the counters in {@link PeerStats} are shared.
  * </ul>
  */
 public final class Peer {
-    /** The largest MsgApp that falls back to the message lane. Larger ones use the pipeline, where they cannot delay heartbeats. */
+    /**
+     * The largest MsgApp that falls back to the message lane. Larger ones use the pipeline, where they cannot delay
+     * heartbeats.
+     */
     private static final int MAX_FALLBACK_BYTES = 64 << 10;
 
     private enum State {
@@ -158,7 +163,10 @@ public final class Peer {
         return false;
     }
 
-    /** Starts writing the lane of a queued message, possibly on this thread. Group heartbeats may be delayed to coalesce them. */
+    /**
+     * Starts writing the lane of a queued message, possibly on this thread. Group heartbeats may be delayed to coalesce
+     * them.
+     */
     public void flush(Envelope envelope) {
         MessageType type = envelope.message().getType();
         Duration delay = environment.config().heartbeatCoalescing();
@@ -336,7 +344,10 @@ public final class Peer {
         inbox.setPaused(paused);
     }
 
-    /** Closes the inbound streams and discards the backlog before returning. {@link Inbox#startReceiving} resumes receiving. */
+    /**
+     * Closes the inbound streams and discards the backlog before returning. {@link Inbox#startReceiving} resumes
+     * receiving.
+     */
     public void stopReceiving() {
         inbox.stopReceiving();
         inboundMsgApp.closeIfNotReceiving();
@@ -433,7 +444,9 @@ public final class Peer {
         return type == StreamType.MSGAPP ? inboundMsgApp : inboundMessage;
     }
 
-    /** Returns the limits for inbound streams. They are fixed at the first call, when the other peers have been added. */
+    /**
+     * Returns the limits for inbound streams. They are fixed at the first call, when the other peers have been added.
+     */
     public StreamLimits ownLimits() {
         return Objects.requireNonNull(
                 ownLimits.updateAndGet(fixed -> fixed == null ? StreamLimits.of(environment.config()) : fixed));

@@ -27,7 +27,9 @@ public interface PeerRegistry {
     /** Returns how often this member has stopped receiving because its Raft node detached. */
     int receiveEpoch();
 
-    /** Records the valid URLs that a peer advertises, as a fallback if it has moved and the remote policy allows them. */
+    /**
+     * Records the valid URLs that a peer advertises, as a fallback if it has moved and the remote policy allows them.
+     */
     default void advertised(Peer peer, List<URI> urls) {}
 
     /** Returns the URLs that this member advertises; possibly none. */

@@ -13,8 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Chooses between a push stream and {@linkplain BatchSender batches} for one lane. While a proxy is suspected, it tests whether
- * streams pass, switches without losing messages, and closes each stream before the proxy would. The peer's mailbox owns the state.
+ * Chooses between a push stream and {@linkplain BatchSender batches} for one lane. While a proxy is suspected, it tests
+ * whether streams pass, switches without losing messages, and closes each stream before the proxy would. The peer's
+ * mailbox owns the state.
  */
 final class ProxyDetector {
     private static final Logger LOG = LoggerFactory.getLogger(ProxyDetector.class);

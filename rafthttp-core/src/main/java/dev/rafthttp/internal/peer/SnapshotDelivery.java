@@ -25,7 +25,9 @@ import java.util.concurrent.atomic.AtomicLong;
  * outcome is recorded. Thread-safe.
  */
 public final class SnapshotDelivery {
-    /** Concurrent snapshots per peer and group. Raft sends one at a time, but may start the next while one is stalled. */
+    /**
+     * Concurrent snapshots per peer and group. Raft sends one at a time, but may start the next while one is stalled.
+     */
     public static final int MAX_PER_GROUP = 8;
 
     /** Concurrent snapshots per peer, including queued ones. Each may hold a file open. */

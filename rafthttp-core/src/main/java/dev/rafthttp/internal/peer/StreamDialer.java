@@ -29,8 +29,8 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Keeps one stream of a peer open, redialing with backoff. In the push dialect the stream carries this member's messages; in etcd's
- * dialect, the peer's. The peer's mailbox owns the state.
+ * Keeps one stream of a peer open, redialing with backoff. In the push dialect the stream carries this member's
+ * messages; in etcd's dialect, the peer's. The peer's mailbox owns the state.
  */
 final class StreamDialer {
     private static final Logger LOG = LoggerFactory.getLogger(StreamDialer.class);
@@ -64,7 +64,10 @@ final class StreamDialer {
     private @Nullable Dial current;
     private Cancellable redialTimer = Cancellable.NONE;
 
-    /** Doubles after a dial times out. With a fixed timeout, an overloaded peer would only accept dials that were already aborted. */
+    /**
+     * Doubles after a dial times out. With a fixed timeout, an overloaded peer would only accept dials that were
+     * already aborted.
+     */
     private int timeoutMultiplier = 1;
 
     private volatile boolean isMisdirected;
@@ -339,7 +342,10 @@ final class StreamDialer {
         }
     }
 
-    /** Stops redialing and closes the lane's outbound stream gracefully. The stage completes when the peer has confirmed that. */
+    /**
+     * Stops redialing and closes the lane's outbound stream gracefully. The stage completes when the peer has confirmed
+     * that.
+     */
     CompletionStage<Void> finish() {
         mode = Mode.CLOSED;
         Dial pushing = peer.dialect() == Dialect.PUSH && peer.isAttached(type) ? current : null;

@@ -21,7 +21,9 @@ public record StreamLimits(int maxMessageBytes, int groupSlots) {
     private static final Pattern POSITIVE = Pattern.compile("[1-9]\\d{0,17}");
     private static final int MIN_SLOTS = 16;
 
-    /** A peer has four tables with slots of about 256 bytes, and all tables together may equal a quarter of the budget. */
+    /**
+     * A peer has four tables with slots of about 256 bytes, and all tables together may equal a quarter of the budget.
+     */
     private static final int BUDGET_BYTES_PER_SLOT = 4 * 256 * 4;
 
     static StreamLimits of(TransportConfig config) {

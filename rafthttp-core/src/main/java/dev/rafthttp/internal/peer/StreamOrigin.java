@@ -26,7 +26,10 @@ public record StreamOrigin(String host, int port, String urls, String instance) 
         }
     }
 
-    /** Compares by instance ID if this process has one. Otherwise, as for etcd, compares the host and the advertised URLs. */
+    /**
+     * Compares by instance ID if this process has one. Otherwise, as for etcd, compares the host and the advertised
+     * URLs.
+     */
     boolean isSameProcessAs(@Nullable StreamOrigin other) {
         return other != null
                 && (instance.isEmpty()

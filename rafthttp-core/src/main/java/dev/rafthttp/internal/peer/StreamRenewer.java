@@ -15,11 +15,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reopens a lane's streams when the TLS certificates have changed or the keys are nearly exhausted, without losing or reordering
- * messages (ADR 6). The old stream stays open unless the peer accepts the new certificates. The peer's mailbox owns the state.
+ * Reopens a lane's streams when the TLS certificates have changed or the keys are nearly exhausted, without losing or
+ * reordering messages (ADR 6). The old stream stays open unless the peer accepts the new certificates. The peer's
+ * mailbox owns the state.
  *
- * <p>A push stream is closed gracefully once a probe has verified the certificates. In etcd's dialect only the peer can close a stream
- * without loss, which it does on accepting another, so the successor is dialed first.
+ * <p>A push stream is closed gracefully once a probe has verified the certificates. In etcd's dialect only the peer can
+ * close a stream without loss, which it does on accepting another, so the successor is dialed first.
  */
 final class StreamRenewer {
     private static final Logger LOG = LoggerFactory.getLogger(StreamRenewer.class);
@@ -120,7 +121,9 @@ final class StreamRenewer {
                 LOG, "cannot renew the {} stream with peer {}: {}", type.label(), peer.id(), cause.getMessage());
     }
 
-    /** Closes the stream that the peer has dialed, once this member's own dial has shown that the new certificates work. */
+    /**
+     * Closes the stream that the peer has dialed, once this member's own dial has shown that the new certificates work.
+     */
     private void renewServed() {
         if (peer.dialect() != Dialect.ETCD || !peer.isAttached(type) || dialed == null || dialed.equals(served)) {
             return;

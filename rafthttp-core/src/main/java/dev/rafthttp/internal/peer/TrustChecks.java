@@ -3,7 +3,10 @@ package dev.rafthttp.internal.peer;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Certificate checks for the streams that a peer has dialed. Each closes its stream if it is no longer trusted. Thread-safe. */
+/**
+ * Certificate checks for the streams that a peer has dialed. Each closes its stream if it is no longer trusted.
+ * Thread-safe.
+ */
 public final class TrustChecks {
     private final Set<Runnable> checks = ConcurrentHashMap.newKeySet();
 

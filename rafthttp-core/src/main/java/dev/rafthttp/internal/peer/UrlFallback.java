@@ -7,9 +7,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides when to dial a peer at a URL that it advertises instead of a configured one. Thread-safe.
  *
- * <p>In the push dialect, a member that has missed the leader's move responds to the old URL, and so never receives the entry
- * with the new one. But the URLs also differ when a proxy is in between, which must not be bypassed. So the fallback is off
- * from the moment a configured URL works until the peer advertises other URLs than before.
+ * <p>In the push dialect, a member that has missed the leader's move responds to the old URL, and so never receives the
+ * entry with the new one. But the URLs also differ when a proxy is in between, which must not be bypassed. So the
+ * fallback is off from the moment a configured URL works until the peer advertises other URLs than before.
  */
 final class UrlFallback {
     /** Two for each stream. One may have been dialed before the peer was listening. */

@@ -8,15 +8,18 @@ import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
 
 /**
- * A peer's only timer. It drives the link heartbeats, acknowledgements and timeouts of the streams, and reports the peer as
- * unreachable when all its streams are silent, well before they time out.
+ * A peer's only timer. It drives the link heartbeats, acknowledgements and timeouts of the streams, and reports the
+ * peer as unreachable when all its streams are silent, well before they time out.
  *
  * <p>The peer's mailbox owns the state, except where noted.
  */
 final class Watchdog {
     private static final int TICKS_PER_INTERVAL = 5;
 
-    /** After this many consecutive late ticks, timeouts apply again. Otherwise a slow machine would never close a dead stream. */
+    /**
+     * After this many consecutive late ticks, timeouts apply again. Otherwise a slow machine would never close a dead
+     * stream.
+     */
     private static final int MAX_LATE_TICKS = 10;
 
     private static final long NO_STREAM = Long.MAX_VALUE;

@@ -127,7 +127,10 @@ public final class Protocol {
     /** An {@linkplain #EXTENSIONS extension}: link heartbeats and acknowledgements back off on idle streams. */
     public static final String QUIET = "quiet";
 
-    /** An {@linkplain #EXTENSIONS extension}: the stream also carries the messages of Raft groups. It needs {@link #FULL_ACKS}. */
+    /**
+     * An {@linkplain #EXTENSIONS extension}: the stream also carries the messages of Raft groups. It needs {@link
+     * #FULL_ACKS}.
+     */
     public static final String GROUPS = "groups";
 
     /** An {@linkplain #EXTENSIONS extension}: the writer requests that frames be wrapped in checksummed blocks. */

@@ -32,7 +32,9 @@ import org.jspecify.annotations.Nullable;
  * called or a stage is completed.
  */
 public final class MessageQueue implements MemoryBudget.Reclaimable {
-    /** A consumer that makes no progress for this long is stalled. Shorter than the time to fill many socket buffers. */
+    /**
+     * A consumer that makes no progress for this long is stalled. Shorter than the time to fill many socket buffers.
+     */
     private static final long STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     /** A source is paused when its flow exceeds this. Enough to read one large message while others are written. */

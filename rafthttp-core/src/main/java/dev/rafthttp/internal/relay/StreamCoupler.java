@@ -27,8 +27,8 @@ public interface StreamCoupler extends TransportListener {
         void accept();
 
         /**
-         * Rejects the stream with etcd's status and text for the exception. If its cause is a {@link RejectionResponse},
-         * that response is forwarded instead.
+         * Rejects the stream with etcd's status and text for the exception. If its cause is a {@link
+         * RejectionResponse}, that response is forwarded instead.
          */
         void reject(RaftTransportException cause);
     }

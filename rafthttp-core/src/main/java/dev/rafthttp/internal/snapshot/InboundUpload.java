@@ -396,7 +396,9 @@ final class InboundUpload {
         }
     }
 
-    /** Fails the upload if the Raft node that it was sent to has detached. Its file stays, so a new attempt can resume. */
+    /**
+     * Fails the upload if the Raft node that it was sent to has detached. Its file stays, so a new attempt can resume.
+     */
     void abortIfNodeDetached() {
         if (phase != Phase.COMPLETING && sender.inbox().epoch() != epoch) {
             end(rejectionFor(nodeDetached()), false);

@@ -12,8 +12,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the parts for one accepted offer, after verifying that the bytes that the receiver already has match the data. It is replaced
- * whenever the upload resumes. The upload's executor owns the state.
+ * Sends the parts for one accepted offer, after verifying that the bytes that the receiver already has match the data.
+ * It is replaced whenever the upload resumes. The upload's executor owns the state.
  */
 final class PartSender {
     enum Result {

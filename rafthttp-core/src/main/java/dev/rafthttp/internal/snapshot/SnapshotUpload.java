@@ -36,8 +36,9 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Drives one resumable upload: offers the snapshot, lets a {@link PartSender} send what the receiver lacks, and asks the receiver to
- * complete it. After a failure it aborts all requests, backs off and repeats the current step, until the deadline passes.
+ * Drives one resumable upload: offers the snapshot, lets a {@link PartSender} send what the receiver lacks, and asks
+ * the receiver to complete it. After a failure it aborts all requests, backs off and repeats the current step, until
+ * the deadline passes.
  *
  * <p>Thread-safe. {@link #owner} owns the state. It hashes megabytes, so it never runs on a caller's thread.
  */
@@ -93,7 +94,10 @@ final class SnapshotUpload implements SnapshotTransfer, UploadRequests.Listener 
     private int failures;
     private @Nullable RaftTransportException lastError;
 
-    /** @param fallback takes over, with the data unread, if the peer does not support uploads. This transfer then never completes */
+    /**
+     * @param fallback takes over, with the data unread, if the peer does not support uploads. This transfer then never
+     * completes
+     */
     SnapshotUpload(
             PeerEnvironment environment,
             Peer peer,

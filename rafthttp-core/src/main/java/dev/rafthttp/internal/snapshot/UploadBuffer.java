@@ -10,8 +10,8 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
- * Reads an upload's content into a ring buffer, and keeps the digest of the bytes that have been released. This lets an upload resume
- * even if its data can be read only once.
+ * Reads an upload's content into a ring buffer, and keeps the digest of the bytes that have been released. This lets an
+ * upload resume even if its data can be read only once.
  *
  * <p>The upload's executor owns the state. A read fills an otherwise unused region on another thread.
  */
@@ -128,7 +128,8 @@ final class UploadBuffer {
     }
 
     /**
-     * Moves toward an offset by rewinding or by skipping bytes. Call again after each read, until the buffer contains the offset.
+     * Moves toward an offset by rewinding or by skipping bytes. Call again after each read, until the buffer contains
+     * the offset.
      *
      * @return false if the offset has been released and the data cannot be read again
      */

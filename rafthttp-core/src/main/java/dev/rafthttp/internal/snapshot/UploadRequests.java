@@ -16,9 +16,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
 
-/** The outstanding requests and timers of one upload, which are aborted together. The upload's executor owns the state. */
+/**
+ * The outstanding requests and timers of one upload, which are aborted together. The upload's executor owns the state.
+ */
 final class UploadRequests {
-    /** Bounds the polling of a receiver that is still working. Ours holds each request for the maximum, so it adds no delay. */
+    /**
+     * Bounds the polling of a receiver that is still working. Ours holds each request for the maximum, so it adds no
+     * delay.
+     */
     private static final long MIN_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     private static final long MAX_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -123,7 +128,9 @@ final class UploadRequests {
         });
     }
 
-    /** Returns whether no request in flight got a response in time. If so, the timeout is doubled until a part succeeds. */
+    /**
+     * Returns whether no request in flight got a response in time. If so, the timeout is doubled until a part succeeds.
+     */
     boolean timeOut(long timeoutNanos) {
         boolean isExpired = inFlight > 0 && scheduler.nanoTime() - lastActivityNanos > timeoutMultiplier * timeoutNanos;
         timeoutMultiplier = isExpired ? 2 : timeoutMultiplier;

@@ -21,8 +21,8 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Logs one line when a peer becomes unreachable and one when it is back, however many streams, dials and messages fail in between.
- * The first line is a warning, unless the peer has shut down cleanly. Thread-safe.
+ * Logs one line when a peer becomes unreachable and one when it is back, however many streams, dials and messages fail
+ * in between. The first line is a warning, unless the peer has shut down cleanly. Thread-safe.
  */
 final class OutageLog {
     private static final Logger LOG = LoggerFactory.getLogger(OutageLog.class);
@@ -33,7 +33,10 @@ final class OutageLog {
     /** Distinct rejections logged per outage. A peer may word every response differently. */
     private static final int MAX_REJECTIONS = 4;
 
-    /** Delays the warning about a lost stream. A sidecar that is stopping closes its inbound streams just before it shuts down. */
+    /**
+     * Delays the warning about a lost stream. A sidecar that is stopping closes its inbound streams just before it
+     * shuts down.
+     */
     private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private enum State {

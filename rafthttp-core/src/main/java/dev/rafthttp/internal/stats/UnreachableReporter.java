@@ -6,8 +6,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Reports an unreachable peer to Raft: at the start of an outage, and whenever messages are dropped or in doubt. Reports
- * are at least a second apart; a loss within that second is reported when it ends. Thread-safe.
+ * Reports an unreachable peer to Raft: at the start of an outage, and whenever messages are dropped or in doubt.
+ * Reports are at least a second apart; a loss within that second is reported when it ends. Thread-safe.
  */
 final class UnreachableReporter {
     private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
