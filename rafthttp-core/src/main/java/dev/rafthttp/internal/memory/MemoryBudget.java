@@ -72,10 +72,15 @@ public final class MemoryBudget {
     /**
      * The reclaimable memory of a consumer.
      *
-     * @param stalled whether its receiver has stopped making progress
+     * @param stalledMillis how long its receiver has made no progress; 0 if it is not stalled
      */
-    public record Usage(long queuedBytes, long inFlightBytes, boolean stalled) {
-        public static final Usage NONE = new Usage(0, 0, false);
+    public record Usage(long queuedBytes, long inFlightBytes, long stalledMillis) {
+        public static final Usage NONE = new Usage(0, 0, 0);
+
+        /** Ranks writes to abort. By size alone, a receiver that only paused briefly could be the first. */
+        long stallCost() {
+            return (inFlightBytes + 1023) / 1024 * stalledMillis;
+        }
     }
 
     private record Candidate(Reclaimable consumer, Usage usage) {}
@@ -248,7 +253,7 @@ public final class MemoryBudget {
         for (Reclaimable consumer : consumers) {
             Usage usage = consumer.usage();
             if (!usage.equals(Usage.NONE)) {
-                (usage.stalled ? stalled : healthy).add(new Candidate(consumer, usage));
+                (usage.stalledMillis > 0 ? stalled : healthy).add(new Candidate(consumer, usage));
             }
         }
         dropQueued(stalled, limit);
@@ -269,7 +274,7 @@ public final class MemoryBudget {
 
     private void abortWrites(List<Candidate> stalled, long limit) {
         long stalledBytes = sum(stalled, Usage::inFlightBytes);
-        for (Candidate next : largestFirst(stalled, Usage::inFlightBytes)) {
+        for (Candidate next : largestFirst(stalled, Usage::stallCost)) {
             if (usedBytes.get() <= limit || stalledBytes <= maxBytes / 3) {
                 return;
             }

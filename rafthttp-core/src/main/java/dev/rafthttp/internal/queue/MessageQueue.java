@@ -250,9 +250,11 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
         for (Batch batch : inFlight) {
             inFlightBytes += batch.abort == null ? 0 : batch.bytes;
         }
+        long idleNanos = clock.getAsLong() - progressNanos;
+        long stalledMillis = idleNanos > STALL_NANOS ? TimeUnit.NANOSECONDS.toMillis(idleNanos) : 0;
         return queuedBytes == 0 && inFlightBytes == 0
                 ? Usage.NONE
-                : new Usage(queuedBytes, inFlightBytes, clock.getAsLong() - progressNanos > STALL_NANOS);
+                : new Usage(queuedBytes, inFlightBytes, stalledMillis);
     }
 
     @Override

@@ -127,6 +127,21 @@ class MemoryBudgetTest {
     }
 
     @Test
+    void shouldAbortLongStalledWriteBeforeLargerOneThatPausedBriefly() {
+        List<Receiver> frozen = receivers(4);
+        frozen.forEach(receiver -> receiver.send(20 * MIB));
+        nanos += 5_000_000_000L;
+        Receiver paused = new Receiver();
+        paused.send(21 * MIB);
+        nanos += 300_000_000L;
+
+        assertThat(new Receiver().send(30 * MIB)).isTrue();
+
+        assertThat(paused.aborts).isZero();
+        assertThat(frozen).filteredOn(receiver -> receiver.aborts > 0).hasSize(1);
+    }
+
+    @Test
     void shouldNotAbortSmallStalledWrite() {
         Receiver stalled = new Receiver();
         stalled.send(MIB);

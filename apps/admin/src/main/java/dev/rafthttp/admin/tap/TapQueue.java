@@ -9,6 +9,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayDeque;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -135,10 +136,10 @@ final class TapQueue implements PagedResponse.Pages, MemoryBudget.Reclaimable {
         line = null;
     }
 
-    /** Always reports a stall, so that the tap loses messages before any healthy peer does. */
+    /** Always reports a long stall, so that the tap gives way to peers. */
     @Override
     public synchronized MemoryBudget.Usage usage() {
-        return new MemoryBudget.Usage(queuedBytes, lineBytes, true);
+        return new MemoryBudget.Usage(queuedBytes, lineBytes, TimeUnit.HOURS.toMillis(1));
     }
 
     @Override
