@@ -107,7 +107,7 @@ func loopbackBytes() float64 {
 	return bytes
 }
 
-// wire formats the wire bytes per message since the loopback count was start.
+// wire formats the loopback bytes per message. start is the byte count at the beginning of the run.
 func wire(start float64, count uint64) string {
 	bytes := loopbackBytes() - start
 	if bytes == 0 {
@@ -281,7 +281,7 @@ func main() {
 	t2, u2 := listen(receiver, to)
 	t1.AddPeer(receiver, []string{u2})
 	t2.AddPeer(sender, []string{u1})
-	// etcd does not signal when its streams are attached.
+	// Sleep because etcd does not signal when its streams are attached.
 	time.Sleep(1500 * time.Millisecond)
 	b := &bench{size: *size, entries: *entries, window: *window, from: t1, to: to}
 

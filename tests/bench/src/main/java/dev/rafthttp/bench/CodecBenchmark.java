@@ -28,7 +28,7 @@ import org.openjdk.jmh.annotations.Warmup;
 
 /**
  * Benchmarks the msgappv2 codec on AppEntries frames in the steady state. One operation is one message. Encoded batches
- * are discarded, and the decoder reads chunks of the same size as the transport.
+ * are discarded, and the decoder uses the transport's read size.
  */
 @Fork(value = 1, jvmArgs = "-Xmx2g")
 @Warmup(iterations = 3, time = 1)

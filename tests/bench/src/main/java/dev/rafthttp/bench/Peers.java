@@ -20,8 +20,8 @@ import picocli.CommandLine.Spec;
  * Measures the cost per message and per peer as the number of peers grows. One sender and all receivers run in this
  * process.
  *
- * <p>A connection creates a peer at each end, so the heap per peer is half of the heap per connection. It includes the
- * streams in both directions but not the receiver's server. Only the sender's threads are counted.
+ * <p>A connection creates a peer at each end, so heap use per peer is half of the heap use per connection. This figure
+ * includes the streams in both directions but not the receiver's server. Only the sender's threads are counted.
  */
 @Command(
         name = "peers",

@@ -137,7 +137,7 @@ class RelayDashboardIT {
 
         members.get(Relays.C).close();
 
-        // Send heartbeats as a leader would, so that its streams fail first.
+        // Send heartbeats from member a, as a leader would, so that its link to member c fails first.
         await().pollInSameThread().atMost(Chromium.TIMEOUT).untilAsserted(() -> {
             members.get(Relays.A).send(heartbeatToC());
             assertThat(visible("#headline").innerText()).contains("member-c is unreachable");
@@ -170,7 +170,7 @@ class RelayDashboardIT {
     }
 
     @Test
-    void shouldShowLeaderLagAndElection() throws Exception {
+    void shouldShowElectionAndFollowerLag() throws Exception {
         start(Relays.A, Relays.B, Relays.C);
         open(1280, ColorScheme.LIGHT);
         assertThat(visible("#headline")).hasText("All 3 members are connected");
@@ -234,7 +234,7 @@ class RelayDashboardIT {
         }
         visible("#links [href='#a-c']").click();
         assertThat(visible("#link-facts")).containsText("dropped: ");
-        // Read all elements in one call, so that the counts come from the same status.
+        // Read all elements in one call, so that the counts come from the same status response.
         List<String> parts =
                 page.locator("#numbers, #links, #link-facts, #lanes").allInnerTexts();
         assertThat(sumOfDropped(parts.get(1))).isEqualTo(sumOfDropped(parts.get(0)));

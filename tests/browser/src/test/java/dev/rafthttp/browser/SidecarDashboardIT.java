@@ -62,7 +62,7 @@ class SidecarDashboardIT extends SidecarFixture {
         browser.open(nodeA.resolve("/"), width, scheme);
     }
 
-    /** Attaches a reading node, so that the sidecar reports no problems. */
+    /** Attaches a node that reads messages, so that the sidecar reports no problems. */
     private void attachNodeOfA() throws Exception {
         lines(nodeA.resolve("/v1/messages"));
     }

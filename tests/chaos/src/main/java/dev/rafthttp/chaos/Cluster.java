@@ -15,8 +15,8 @@ import org.awaitility.core.ConditionFactory;
 import org.awaitility.core.ConditionTimeoutException;
 
 /**
- * A cluster of initially three members, started from a compose file. Closing it deletes the containers and their data.
- * Not thread-safe, although the members' stores are.
+ * A cluster that starts with three members, defined by a compose file. Closing it deletes the containers and their
+ * data. Not thread-safe, but the members' store clients are.
  */
 final class Cluster implements AutoCloseable {
     private static final List<String> NAMES = List.of("a", "b", "c");

@@ -30,7 +30,7 @@ import picocli.CommandLine.Spec;
 final class ClusterCommand implements Callable<Integer> {
     private static final long[] SEEDS = {1, 2, 3};
 
-    /** Enough for a healthy cluster, but short so that writers fail fast during a fault. */
+    /** Long enough for a healthy cluster, but short enough that writers fail fast during a fault. */
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(1);
 
     private final Path directory;

@@ -33,11 +33,11 @@ final class Differential {
     /** Allows for writing a large value on a busy machine. */
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(3);
 
-    /** Disables C2, which would saturate two cores for minutes across twelve sidecars. */
+    /** Disables the C2 compiler, which would saturate two cores for minutes across twelve sidecars. */
     private static final String SIDECAR_OPTIONS =
             "SIDECAR_JAVA_OPTS=-XX:TieredStopAtLevel=1 -Xmx" + OutageRun.SIDECAR_HEAP_MIB + "m";
 
-    /** The MicroRaft node keeps its store, log and snapshot in memory. */
+    /** The MicroRaft node needs a large heap because it keeps its store, log and snapshot in memory. */
     private static final String NODE_OPTIONS = "NODE_JAVA_OPTS=-Xmx1g";
 
     /** Detects thread crashes, which do not necessarily terminate a Java or Rust process. */

@@ -37,7 +37,9 @@ final class Matrix {
         return last(verdicts(outage, kind)).isInconclusive();
     }
 
-    /** Returns whether all scenarios passed. This includes the control, whose failure invalidates the scenario. */
+    /**
+     * Returns whether all scenarios passed on all clusters. A failure on the control cluster invalidates the scenario.
+     */
     synchronized boolean isSuccessful() {
         return cells.values().stream().allMatch(verdicts -> last(verdicts).passed());
     }

@@ -33,8 +33,8 @@ final class OutageRun {
     private static final Duration PAUSE = Duration.ofSeconds(1);
 
     /**
-     * Write delay in heavy scenarios. Prevents a waiting cluster from taking another snapshot, which would stall its
-     * leader.
+     * Delay between writes in heavy scenarios. Keeps a waiting cluster below its snapshot threshold, because a snapshot
+     * would stall the leader.
      */
     private static final Duration HEAVY_PAUSE = Duration.ofSeconds(3);
 
@@ -96,8 +96,8 @@ final class OutageRun {
     }
 
     /**
-     * Returns the members that clients write through, excluding those that can delay writes regardless of the
-     * transport.
+     * Returns the members that clients write through. Excludes members that may delay writes for reasons unrelated to
+     * the transport.
      */
     private List<Member> serving(Member survivor, Member third) {
         if (outage.activity() == Outage.Activity.LARGE_STORE) {

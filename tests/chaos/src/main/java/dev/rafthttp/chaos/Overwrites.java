@@ -66,9 +66,8 @@ final class Overwrites implements AutoCloseable {
     }
 
     /**
-     * Injects a fault during a burst of concurrent writes. The burst is necessary because a failed leader receives
-     * proposals only until the next election, and the regular clients may be blocked on earlier writes for that whole
-     * period.
+     * Injects a fault during a burst of concurrent writes. A failed leader receives proposals only until the next
+     * election. Without the burst it might receive none, because the regular clients may be blocked on earlier writes.
      */
     void burstAround(Runnable fault, List<Member> members) throws InterruptedException {
         AtomicInteger writes = new AtomicInteger();
@@ -116,12 +115,12 @@ final class Overwrites implements AutoCloseable {
                 TimeUnit.NANOSECONDS);
     }
 
-    /** Returns the number of acknowledged fences. */
+    /** Returns the number of acknowledged fence writes. */
     int fences() {
         return fences.get();
     }
 
-    /** Cancels pending fences and waits for in-flight writes to be recorded. */
+    /** Cancels pending fence writes and waits for in-flight writes to be recorded. */
     @Override
     public void close() {
         timer.shutdownNow();

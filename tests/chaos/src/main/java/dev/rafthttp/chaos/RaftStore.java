@@ -10,9 +10,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A client for the stores in {@code examples/}. Reads go through the Raft log and return the member's local state when
- * it applies the entry, so they reflect all earlier writes. The exception is a full dump of the sharded store, which
- * may be stale.
+ * A client for the stores in {@code examples/}. Reads go through the Raft log, so they reflect all earlier writes. Only
+ * a full dump of the sharded store may be stale.
  */
 record RaftStore(Http http, URI url) implements Store {
     /** The tests write each key once, so comparing entries is sufficient. */

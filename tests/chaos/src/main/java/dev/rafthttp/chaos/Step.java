@@ -31,7 +31,7 @@ record Step(Fault fault, Member member) {
     /** Minimum fault duration, long enough for the followers to detect a lost leader. */
     private static final Duration MIN_FAULT_DURATION = Duration.ofSeconds(2);
 
-    /** Recovery timeout. The table separately reports recoveries that miss the shorter target. */
+    /** Recovery timeout. Recoveries that exceed {@link Outcome#HEALTHY_WITHIN} are only reported as late. */
     private static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(3);
 
     /**

@@ -8,10 +8,10 @@ import java.util.stream.Stream;
  * The result of one outage on one cluster.
  *
  * @param violations findings that cannot be explained by machine load
- * @param toleratedLateWrites the number of late writes tolerated because the cluster is the control
+ * @param toleratedLateWrites the number of late writes tolerated on the control cluster
  * @param suspicions findings that CPU starvation can also cause, such as an election
  * @param healthyAfter the time from the repair until all members accepted and replicated writes
- * @param fences the number of abandoned writes that were checked for taking effect after the repair
+ * @param fences the number of abandoned writes covered by the late-write check
  */
 record Verdict(
         List<String> violations, int toleratedLateWrites, List<String> suspicions, Duration healthyAfter, int fences) {

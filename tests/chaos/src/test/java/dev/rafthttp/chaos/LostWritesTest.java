@@ -8,7 +8,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Verifies that lost writes are detected, which runs against a healthy cluster never exercise. */
+/** Tests lost-write detection, which a correctly working cluster never triggers. */
 class LostWritesTest {
     private final AcknowledgedWrites written = new AcknowledgedWrites();
 

@@ -48,13 +48,13 @@ class SuiteIT {
     }
 
     @Test
-    void shouldReportOutputWhenStartupFails() {
+    void shouldReportProcessOutputWhenStartupFails() {
         assertThatThrownBy(() -> start("no-port", ""))
                 .hasMessageContainingAll("did not start", "NumberFormatException");
     }
 
     @Test
-    void shouldRejectUnknownCaseOrPlaceholder() {
+    void shouldRejectUnknownTestCaseOrPlaceholder() {
         assertThatThrownBy(() -> start("{port}", "x")).hasMessage("no test case matches 'x'");
         assertThatThrownBy(() -> start("{nobody}", "")).hasMessageContaining("unknown placeholder {nobody}");
     }

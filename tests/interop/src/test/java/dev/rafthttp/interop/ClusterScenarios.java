@@ -72,7 +72,7 @@ abstract class ClusterScenarios {
 
     private void newCluster() {
         written = new AcknowledgedWrites();
-        // A leader retains 5,000 entries behind its last snapshot. A low snapshot count triggers compaction sooner.
+        // A low snapshot count makes the leader compact its log sooner. Compaction still retains 5,000 entries.
         cluster = EtcdCluster.start(
                 release, form, directory.resolve("cluster-" + ++clusterCount), "--snapshot-count=100");
         clusterStarted();

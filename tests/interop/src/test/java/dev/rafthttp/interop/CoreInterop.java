@@ -27,7 +27,7 @@ abstract class CoreInterop extends LargeInterop {
             audit.markDisrupted(added);
             awaitPuts(load, 1);
         }
-        // Peers dial the new member before it has applied the entries that add them.
+        // Peers dial the new member before it has learned about them from the log.
         audit.allow("failed to find remote peer in cluster");
         // Peers reject the removed member's messages until it learns of its removal.
         audit.allow(

@@ -249,8 +249,8 @@ final class EtcdCluster implements AutoCloseable {
     }
 
     /**
-     * Waits until all relayed streams are attached. A cluster can be healthy while some dials are still timing out and
-     * being retried, which would cause warnings in the log of the first scenario.
+     * Waits until all relayed streams are attached. Otherwise, dial retries left over from startup would cause warnings
+     * during the first scenario.
      */
     private void awaitStreams() {
         polling("all relayed streams to attach (logs in " + directory + ")")
@@ -306,7 +306,7 @@ final class EtcdCluster implements AutoCloseable {
                 .getAsJsonObject("member");
         String id = hex(added.get("ID"));
         topology.add(urls, id, clusterId());
-        // The new member fetches the member list from an arbitrary peer, and exits if it is not listed.
+        // The new member fetches the member list from an arbitrary peer, and exits if the list omits its ID.
         polling("all members to list member " + name)
                 .until(() ->
                         running().stream().allMatch(member -> memberList(member).containsKey(id)));

@@ -161,7 +161,7 @@ class FaultRecipesIT {
      * default since etcd 3.5, prevents this.
      */
     @Test
-    void shouldRaiseTermAfterFollowerIsolationUnlessPreVoteIsEnabled() {
+    void shouldRaiseTermWhenFollowerRejoinsWithoutPreVote() {
         EtcdMember follower = cluster.followers().get(0);
         long term = cluster.term();
         String dropRule = "{\"action\":\"drop\",\"types\":[\"%s\"],\"from\":\"" + follower.name() + "\"}";

@@ -97,7 +97,7 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
         a = etcd("a", cluster.get("a"), FreeUrls.next(), directory.resolve("a"), bootstrap);
         b = etcd("b", cluster.get("b"), FreeUrls.next(), directory.resolve("b"), bootstrap);
         awaitHealthy(a, b);
-        // Otherwise the leader may compact its log before it has probed the Java member's last index.
+        // Wait for a commit, or the leader may compact its log before probing the Java member's last index.
         await("first committed entry").atMost(TIMEOUT).until(() -> java.committed() > 0);
     }
 
@@ -144,7 +144,7 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
     /** The Java member never applies configuration changes, so its transport never learns of the new member. */
     @Test
     @Tag("etcd")
-    void shouldFollowLeaderWhenLeaderIsNotKnownPeer() {
+    void shouldFollowLeaderMissingFromPeerList() {
         EtcdMember d = addVoter("d");
         String id = idOf(d);
         retry("leadership transfer to d", () -> etcdctl(leader()).run("move-leader", id));
@@ -162,7 +162,7 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
         cluster.put(name, url);
         // etcd rejects membership changes until all members have been connected for 5 s.
         retry("addition of " + name, () -> etcdctl(a).run("member", "add", name, "--learner", "--peer-urls=" + url));
-        // The new member exits if the peer that it queries does not list it yet.
+        // The new member exits if it fetches a member list that does not include it yet.
         await("member b to list " + name)
                 .atMost(TIMEOUT)
                 .until(() -> etcdctl(b).run("member", "list").contains(url.toString()));

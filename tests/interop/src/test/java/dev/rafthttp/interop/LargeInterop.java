@@ -62,7 +62,7 @@ abstract class LargeInterop extends ClusterScenarios {
 
     /** Renews the relay certificates under load, and checks that no member marks a peer as inactive. */
     final void renewRelayCertificatesUnderLoad() {
-        // etcd logs these even when a stream is closed cleanly or replaced.
+        // etcd logs these warnings even when a stream is closed cleanly or replaced.
         audit.allow("(lost|closed|established) TCP streaming connection");
         int members = cluster.members().size();
         int streams = 2 * members * (members - 1);

@@ -54,7 +54,7 @@ final class LogAudit {
 
     void assertNoUnexpectedWarnings() {
         if (cluster.streamTimeouts() > initialStreamTimeouts) {
-            // A relay that is starved of CPU for a second times out, which looks like a relay crash to etcd.
+            // CPU starvation can cause stream timeouts in a relay, which etcd cannot distinguish from a relay crash.
             cluster.members().forEach(this::markDisrupted);
         }
         if (requestTimeouts() > initialRequestTimeouts) {

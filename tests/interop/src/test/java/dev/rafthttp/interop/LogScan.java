@@ -63,7 +63,7 @@ final class LogScan {
             // Logged for leases and watches when the leader changes or a client disconnects.
             + "|current member isn't a leader|^failed to (send|receive) .* gRPC stream"
             + "|simple token is not cryptographically signed"
-            // Since 3.6: a client request took over 300 ms, or gRPC and HTTP share a port.
+            // Since etcd 3.6, logged for client requests slower than 300 ms and for a shared gRPC and HTTP port.
             + "|^request stats$|^Running http and grpc server on single port");
 
     /** The relay verifies a target by requesting a stream in the member's own name. */

@@ -14,7 +14,7 @@ record MatrixPlan(Kind kind, Topology.Form form, List<String> versions) {
 
     /** The scenario to run. */
     enum Kind {
-        /** Faults, membership changes, leases and a large snapshot. With two versions, one member runs the newer. */
+        /** Covers faults, membership changes, leases and a large snapshot, possibly in a mixed-version cluster. */
         FAULTS,
         /** A rolling upgrade through all versions, followed by a downgrade by one version. */
         UPGRADE

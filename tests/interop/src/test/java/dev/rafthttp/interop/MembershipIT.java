@@ -61,7 +61,7 @@ class MembershipIT {
                         .isTrue();
                 awaitRelays(cluster, load, Set.of());
 
-                // The relay's options contain none of these changes, so it must recover them after a restart.
+                // These changes are not in the relay's options, so the relay must rediscover them after a restart.
                 Relay relay = cluster.topology().relays().get(0);
                 relay.process().kill();
                 relay.restart();

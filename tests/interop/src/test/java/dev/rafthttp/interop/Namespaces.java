@@ -8,9 +8,9 @@ import java.util.concurrent.ThreadLocalRandom;
 
 /**
  * Simulates hosts with network namespaces. Each host has its own loopback interface, so all hosts can use the same
- * loopback URLs, and an address on a subnet shared with the local machine.
+ * loopback URLs. Each also has an address on a subnet shared with the local machine.
  *
- * <p>The bridge has its own namespace, which keeps it clear of the machine's packet filter.
+ * <p>The bridge runs in its own namespace to bypass the machine's packet filter.
  */
 final class Namespaces implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);

@@ -28,8 +28,8 @@ final class Relay implements AutoCloseable {
     private static final Pattern WARNING = Pattern.compile("^\\S+ (WARN|ERROR) ");
 
     /**
-     * Only the C2 compiler uses AES intrinsics, and without them ChaCha20 is five times faster. {@link JavaMemberTlsIT}
-     * covers the default cipher suites.
+     * Selects ChaCha20, which is five times faster than AES without the C2 compiler's intrinsics. {@link
+     * JavaMemberTlsIT} covers the default cipher suites.
      */
     private static final List<String> CHACHA = List.of(
             "-Djdk.tls.client.cipherSuites=TLS_CHACHA20_POLY1305_SHA256",

@@ -42,7 +42,7 @@ abstract class RelayInterop extends EtcdInterop {
     void shouldForwardAllMessagesWhenClusterIsHealthy() {
         awaitRelayStatus(status -> assertThat(status.flows()).isNotEmpty().allSatisfy(LargeInterop::assertBalanced));
         Map<String, Long> dropped = dropped();
-        // A process that is starved of CPU for a second times out, and its in-flight messages are lost.
+        // CPU starvation can cause stream timeouts, which lose in-flight messages.
         if (cluster.streamTimeouts() == startupStreamTimeouts) {
             assertThat(dropped).isEqualTo(startupDrops);
         }
@@ -72,7 +72,7 @@ abstract class RelayInterop extends EtcdInterop {
         }
     }
 
-    /** Returns the nonzero drop counts by direction and message type, summed over all relays. */
+    /** Returns the nonzero drop counts by directed link and message type, summed over all relays. */
     private Map<String, Long> dropped() {
         Map<String, Long> dropped = new TreeMap<>();
         for (RelayStatus status : relayStatuses()) {

@@ -9,11 +9,11 @@ import java.util.TreeMap;
  * The message counters reported by a relay.
  *
  * @param undecodable the number of requests and streams that could not be decoded
- * @param flows the counters by direction and message type, keyed by {@code FROM -> TO TYPE}
+ * @param flows the counters by directed link and message type, keyed by {@code FROM -> TO TYPE}
  */
 record RelayStatus(long undecodable, Map<String, Flow> flows) {
     /**
-     * The counters for one message type in one direction.
+     * The counters for one message type on one directed link.
      *
      * @param dropped the number of dropped messages, summed over all reasons
      */

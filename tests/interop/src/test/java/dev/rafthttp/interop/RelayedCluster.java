@@ -14,13 +14,13 @@ import java.util.stream.Stream;
  * Applies membership changes to an etcd cluster with a {@link FollowingTopology}. Members 1, 2, 3 are named a, b, c.
  */
 final class RelayedCluster implements MembershipSequence.Cluster, AutoCloseable {
-    /** Otherwise etcd rejects changes while a member is down. */
+    /** Allows membership changes while a member is down, which etcd rejects by default. */
     private static final String LENIENT = "--strict-reconfig-check=false";
 
     private final EtcdCluster etcd;
     private final FollowingTopology topology;
 
-    /** Only the frontend and target URLs are used. Both are loopback URLs, so they are valid on every host. */
+    /** URLs by address number. Only the frontend and target URLs are used; both are valid on every host. */
     private final Map<Integer, MemberUrls> addresses = new HashMap<>();
 
     private int writes;

@@ -31,7 +31,7 @@ class ResumedSnapshotIT {
 
     @Test
     @Timeout(1200)
-    void shouldCompleteSnapshotOnlyWithRelaysWhenLinkKeepsResetting() throws Exception {
+    void shouldResumeSnapshotOverUnstableLinkOnlyWithRelays() throws Exception {
         Duration elapsed;
         try (EtcdCluster relayed = start(Topology.Form.RELAY_EACH)) {
             EtcdMember follower = createLaggingFollower(relayed);

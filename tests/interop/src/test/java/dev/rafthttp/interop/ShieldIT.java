@@ -54,7 +54,7 @@ class ShieldIT {
     }
 
     @Test
-    void shouldCrashEtcdWhenHugeEntryCountIsSentWithoutRelay() throws Exception {
+    void shouldCrashUnprotectedEtcdWithHugeEntryCount() throws Exception {
         try (EtcdCluster cluster = EtcdCluster.start(release, Topology.Form.DIRECT, directory)) {
             String id = clusterOf(cluster);
             EtcdMember attacker = cluster.member("c");
@@ -71,7 +71,7 @@ class ShieldIT {
     }
 
     @Test
-    void shouldProtectEtcdWhenMalformedTrafficIsSentThroughRelay() throws Exception {
+    void shouldProtectEtcdFromMalformedTraffic() throws Exception {
         try (EtcdCluster cluster = EtcdCluster.start(release, Topology.Form.ONE_RELAY, directory)) {
             String id = clusterOf(cluster);
             EtcdMember attacker = cluster.member("c");

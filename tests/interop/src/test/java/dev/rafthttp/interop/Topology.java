@@ -87,7 +87,7 @@ interface Topology extends AutoCloseable {
                         token, directory, PeerCertificates.in(directory), OneRelayTopology.CHECK_SAFETY);
             }
         },
-        /** One relay per member, with each pair in its own network namespace. */
+        /** One relay per member. Each member shares a private network namespace with its relay. */
         RELAY_EACH {
             @Override
             Topology open(String token, Path directory) {

@@ -22,11 +22,11 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Checks message routing through a single relay while member c's URL is reused by a new member, c moves again, and c is
- * replaced.
+ * Checks message routing through a single relay while peer URLs are changed and reused.
  *
- * <p>etcd neither checks nor logs the recipient of a posted message. To detect misrouting, the test keeps posting a
- * tracer for c to all of c's URLs. The tracer has a stale term, so the receiving member logs and ignores it.
+ * <p>etcd neither checks nor logs the recipient of a posted message. To detect misrouting, the test repeatedly posts a
+ * tracer message for member c to every URL that c ever uses. The tracer has a stale term, so the receiving member logs
+ * and ignores it.
  */
 @Tag("etcd")
 class UrlReuseIT {

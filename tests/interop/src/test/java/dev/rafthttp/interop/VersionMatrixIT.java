@@ -42,8 +42,8 @@ class VersionMatrixIT {
     private static final int MEGABYTES = 150;
 
     /**
-     * Forces early snapshots, as a long-running cluster would have. Without a snapshot, etcd 3.5 can mark live members
-     * as removed on restart, and 3.6 then rejects them. See docs/design/compatibility.md.
+     * Forces early snapshots to work around an etcd 3.5 bug: without a snapshot, a restarted member can mark live
+     * members as removed. See docs/design/compatibility.md.
      */
     private static final String SNAPSHOTS = "--snapshot-count=100";
 

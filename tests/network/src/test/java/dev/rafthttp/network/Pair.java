@@ -73,7 +73,7 @@ final class Pair implements AutoCloseable {
     final Flow responses = new Flow();
     final Flow apps = new Flow();
 
-    /** Event counts for both members since their streams were attached. */
+    /** Event counts for both members, measured from the time their streams were attached. */
     final AtomicInteger unreachable = new AtomicInteger();
 
     final AtomicInteger slow = new AtomicInteger();
@@ -171,7 +171,7 @@ final class Pair implements AutoCloseable {
         follower.addPeer(leaderId, List.of(leaderUrl));
     }
 
-    /** Waits for all four streams, then resets the counters to discard dials made before both peers were added. */
+    /** Waits for all four streams, then resets the counters to exclude failed dials during setup. */
     void awaitAttached() {
         await("streams to attach between " + this)
                 .atMost(Duration.ofMinutes(1))

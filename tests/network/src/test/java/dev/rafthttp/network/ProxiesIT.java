@@ -37,7 +37,7 @@ class ProxiesIT {
     private static final String TRUST_STORE = "javax.net.ssl.trustStore";
     private static final String PASSWORD = "public";
 
-    /** Contains the proxy logs, so it is kept on failure. */
+    /** Kept on failure because it contains the proxy logs. */
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private static Path directory;
 
@@ -135,7 +135,7 @@ class ProxiesIT {
         });
     }
 
-    /** Warms up the JIT. With 26 members running, the compiler is starved of CPU and AES is too slow for the load. */
+    /** Warms up the JIT under light load. With all 26 members running, the compiler would be starved of CPU. */
     private void warmUp() throws IOException {
         if (isWarm) {
             return;

@@ -77,7 +77,7 @@ class SnapshotsIT {
     }
 
     @Test
-    void shouldEnforceRateLimitWhenLinkIsFaster() throws IOException {
+    void shouldEnforceSnapshotRateLimitOnFastLink() throws IOException {
         Path data = data(400);
         for (Dialect dialect : Dialect.values()) {
             Pair pair = onLoopback(dialect);

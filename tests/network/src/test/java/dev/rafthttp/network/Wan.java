@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
 final class Wan implements AutoCloseable {
     private static final Pattern AVERAGE = Pattern.compile(" = [\\d.]+/([\\d.]+)/");
 
-    /** The next subnet in the RFC 2544 benchmark range. Starts at a random value to avoid concurrent builds. */
+    /** The next subnet in the RFC 2544 benchmark range. Starts at a random value to avoid clashes between builds. */
     private static final AtomicInteger NETWORKS = new AtomicInteger(new SecureRandom().nextInt(256));
 
     /** @param mbit the bandwidth in each direction, in Mbit/s; packets queue for up to 2 s */

@@ -95,7 +95,8 @@ class WanIT {
 
         List<Result> results;
         int slowOnLoopback;
-        // A busy machine makes every peer slow. The control pair detects this first, with half the default threshold.
+        // An overloaded machine makes all peers appear slow. A loopback control pair with half the default slow-peer
+        // threshold detects this.
         URI leader = FreeUrls.next();
         URI follower = FreeUrls.next();
         try (Pair control =
@@ -120,7 +121,7 @@ class WanIT {
                 .allSatisfy(steady -> {
                     int rtt = steady.link.rttMillis();
                     assertThat(steady.push.slow + steady.etcd.slow)
-                            .as("slow-peer reports without any on the loopback control pair")
+                            .as("slow-peer reports not explained by machine load")
                             .matches(slow -> slow == 0 || slowOnLoopback > 0);
                     assertThat(List.of(steady.idle.measured, steady.loaded.measured))
                             .allMatch(measured -> measured >= 0.9 * rtt);

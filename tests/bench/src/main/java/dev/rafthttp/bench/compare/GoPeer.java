@@ -69,7 +69,7 @@ public enum GoPeer {
     }
 
     /**
-     * Returns the reason why this peer cannot be built, or empty if it can.
+     * Returns the reason this program cannot be built, or empty if all prerequisites are installed.
      *
      * @param module the directory of the bench module
      */

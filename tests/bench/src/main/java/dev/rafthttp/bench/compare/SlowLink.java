@@ -21,9 +21,9 @@ public final class SlowLink {
         return whole;
     }
 
-    /** Returns the reason why the link cannot be created, or empty if it can. */
+    /** Returns the reason the link cannot be created, or empty if the system supports it. */
     public static Optional<String> unavailableReason() {
-        // Use a shell so that a missing unshare yields an exit status instead of an exception.
+        // Use a shell so that a missing unshare command yields an exit status instead of an exception.
         List<String> trial = new ArrayList<>(List.of("sh", "-c", "\"$@\"", "sh"));
         trial.addAll(around(List.of("true")));
         Command.Result result = Command.of(trial).run();

@@ -70,7 +70,7 @@ final class LogFile implements MemberDisk, Closeable {
 
     @Override
     public void persistSnapshotChunk(SnapshotChunk chunk) {
-        // Skipped for parity: the state is small, and other libraries do not snapshot in such a short run.
+        // Not persisted, for a fair comparison: other libraries do not take snapshots in such a short run.
     }
 
     @Override

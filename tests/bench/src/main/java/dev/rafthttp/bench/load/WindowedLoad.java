@@ -32,7 +32,7 @@ public final class WindowedLoad {
         this.sent = received.count();
     }
 
-    /** Sends messages for the given time so that the JIT compiles the message path. This takes seconds at any rate. */
+    /** Sends messages for the given time so that the JIT compiles the message path, which takes several seconds. */
     public void warmUp(long count, int seconds) {
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
         do {
@@ -70,7 +70,10 @@ public final class WindowedLoad {
         return sent - received.count() < window;
     }
 
-    /** Registers the calling thread to be unparked when the window can be refilled. Returns true if it already can. */
+    /**
+     * Registers the calling thread to be unparked when the window has room for a refill. Returns true if there is
+     * already room.
+     */
     boolean signalAtRefill() {
         return received.signalAt(refillAt());
     }
@@ -93,7 +96,7 @@ public final class WindowedLoad {
         failIfAny(missing(sent));
     }
 
-    /** Like {@link #awaitAll}, but writes off lost messages and returns their number instead of throwing. */
+    /** Like {@link #awaitAll}, but returns the number of lost messages instead of throwing, and stops tracking them. */
     public long awaitAllButLost() {
         long lost = missing(sent);
         sent -= lost;

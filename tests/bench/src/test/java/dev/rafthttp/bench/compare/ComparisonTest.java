@@ -111,7 +111,7 @@ class ComparisonTest {
     }
 
     @Test
-    void shouldReportLibraryAndSidecarRowsWhenPaced() {
+    void shouldReportLibraryAndSidecarRowsInPacedScenario() {
         Comparison comparison = new Comparison(Scenario.PACED, List.of("rafthttp", "go-3.4", "tcp"));
         comparison.add("rafthttp", paced(22, 60, 0));
         comparison.add("rafthttp", Carrier.SIDECAR, paced(110, 250, 200));

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("bench")
 class LinkIT {
     @ParameterizedTest
-    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "SIDECAR") // Would trigger a nested build.
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "SIDECAR") // Sidecars would trigger a nested build.
     void shouldDeliverMessagesUnchangedAndInOrder(Carrier carrier) {
         Queue<Message> received = new ConcurrentLinkedQueue<>();
         List<Message> sent = new ArrayList<>();

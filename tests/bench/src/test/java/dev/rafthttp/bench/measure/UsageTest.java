@@ -37,7 +37,7 @@ class UsageTest {
     }
 
     @Test
-    void shouldRetainCountOfExitedThread() throws IOException {
+    void shouldRetainContextSwitchesOfExitedThread() throws IOException {
         thread("10", 100, 0);
         thread("11", 20, 2);
         Usage usage = usage();

@@ -151,7 +151,7 @@ class KubeManifestsIT {
 
     @ParameterizedTest
     @MethodSource("all")
-    void shouldSetTerminationGraceAboveShutdownGrace(KubeManifests manifests) {
+    void shouldAllowEnoughTimeForGracefulShutdown(KubeManifests manifests) {
         OptionSpec grace = sidecar().findOption("--shutdown-grace");
         assertThat(manifests.environment("sidecar", "rafthttp-0")).doesNotContainKey("RAFTHTTP_SHUTDOWN_GRACE");
 

@@ -40,7 +40,7 @@ final class Acknowledgements {
                         "ack.heartbeat",
                         Section.ACKNOWLEDGEMENTS,
                         "Each link heartbeat is acknowledged so that the sender can measure the round-trip time.",
-                        "20 link heartbeats, each after the previous acknowledgement",
+                        "20 link heartbeats, each sent after the previous one is acknowledged",
                         "20 acknowledgements with count 0 within 5 s",
                         Acknowledgements::heartbeats,
                         Precondition.PUSH),
@@ -73,7 +73,7 @@ final class Acknowledgements {
                         Section.ACKNOWLEDGEMENTS,
                         alive,
                         "20,000 messages while Raft is blocked for 3 s",
-                        "acknowledgements less than 1.5 s apart, eventually with count 20,000",
+                        "acknowledgements arrive less than 1.5 s apart, and the count reaches 20,000",
                         Acknowledgements::backpressured,
                         Precondition.PUSH,
                         Precondition.NODE));
@@ -96,7 +96,7 @@ final class Acknowledgements {
         while (System.nanoTime() < end) {
             long count = next(subject, feed);
             if (count > atMost) {
-                throw new ProtocolViolationException("unexpected acknowledgement: " + count);
+                throw new ProtocolViolationException("acknowledged message count " + count + " exceeds " + atMost);
             }
         }
     }
@@ -134,7 +134,7 @@ final class Acknowledgements {
             if (last > count
                     || System.nanoTime() - start
                             > 10 * subject.limit(SILENCE_TIMEOUT).toNanos()) {
-                throw new ProtocolViolationException("unexpected acknowledgement: " + last);
+                throw new ProtocolViolationException("acknowledged " + last + " messages instead of " + count);
             }
         }
     }
@@ -169,7 +169,8 @@ final class Acknowledgements {
             byte[] rest = feed.end(subject.limit(SILENCE_TIMEOUT));
             long last = rest.length < Long.BYTES ? 0 : ByteBuffer.wrap(rest).getLong(rest.length - Long.BYTES);
             if (last != MESSAGE_COUNT) {
-                throw new ProtocolViolationException("unexpected final acknowledgement: " + last);
+                throw new ProtocolViolationException(
+                        "final acknowledgement counted " + last + " messages instead of " + MESSAGE_COUNT);
             }
             subject.awaitDelivery(mark);
         }

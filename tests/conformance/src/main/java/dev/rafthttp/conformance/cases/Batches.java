@@ -40,7 +40,7 @@ final class Batches {
                 of(
                         "batch.counts",
                         "A response counts delivered messages, rejected messages and link heartbeats.",
-                        "`first`; one valid message, two misaddressed messages and three link heartbeats; `last`",
+                        "one valid message, two misaddressed messages and three link heartbeats",
                         "204 with `X-Rafthttp-Ack: 1 2 3`; the message is delivered",
                         Batches::counts),
                 of(
@@ -61,7 +61,7 @@ final class Batches {
                 of(
                         "batch.repeated",
                         "A retransmitted batch is not delivered twice.",
-                        "`first`, a message and `last`, each sent twice, plus an overlapping batch",
+                        "every batch of a stream sent twice, plus an overlapping batch",
                         "204 for every batch; each message is delivered once",
                         Batches::repeated),
                 of(
@@ -73,7 +73,7 @@ final class Batches {
                 of(
                         "batch.gap",
                         "A batch must start at the current stream offset.",
-                        "a batch and a `last` at offset 1 of an empty stream",
+                        "a data batch and a closing batch at offset 1 of an empty stream",
                         "409 `offset mismatch`; the stream remains usable",
                         Batches::gap),
                 of(
@@ -98,7 +98,10 @@ final class Batches {
                         request -> request.with(BatchedStream.NAME, "other"),
                         409,
                         NO_STREAM),
-                invalid("batch.invalid-name", "the name `a_b`", request -> request.with(BatchedStream.NAME, "a_b")),
+                invalid(
+                        "batch.invalid-name",
+                        "the invalid stream name `a_b`",
+                        request -> request.with(BatchedStream.NAME, "a_b")),
                 invalid("batch.no-offset", "no offset", request -> request.without(BatchedStream.OFFSET)),
                 invalid("batch.invalid-offset", "the offset -1", request -> request.with(BatchedStream.OFFSET, "-1")),
                 invalid(
@@ -118,7 +121,7 @@ final class Batches {
                 of(
                         "batch.replaced",
                         newest,
-                        "a second `first`, then a batch for the old stream",
+                        "an opening batch for a new stream, then a batch for the old stream",
                         "409 `no such stream`; the new stream works",
                         Batches::replaced),
                 of(
@@ -131,19 +134,19 @@ final class Batches {
                         "batch.corrupt",
                         corrupt,
                         "a frame with invalid protobuf",
-                        "409 `no such stream`, also for the next batch",
+                        "409 `no such stream` for this batch and the next one",
                         Batches::corrupt),
                 of(
                         "batch.last-within-frame",
                         corrupt,
-                        "the first three bytes of a frame, then `last`",
+                        "the first three bytes of a frame, then a closing batch",
                         "409 `no such stream`",
                         Batches::lastWithinFrame),
                 Case.of(
                         "batch.unknown-extension",
                         Section.NEGOTIATION,
                         "The first batch negotiates extensions, and unknown ones are ignored.",
-                        "a `first` that offers `no-such`",
+                        "an opening batch that offers the unknown extension `no-such`",
                         "204 with no extensions; the stream works",
                         Batches::negotiated,
                         Precondition.PUSH),
@@ -152,7 +155,7 @@ final class Batches {
                         Section.BATCHES,
                         "Under backpressure, the reader still responds but accepts no new bytes.",
                         "up to 20,000 messages while Raft is blocked",
-                        "202 within 1.5 s, 409 `offset mismatch` for new bytes, and eventually 204 for all messages",
+                        "202 within 1.5 s; 409 `offset mismatch` for new bytes; 204 once Raft resumes",
                         opened(Batches::backpressured),
                         Precondition.PUSH,
                         Precondition.NODE));

@@ -36,7 +36,7 @@ final class BlockStreams {
                 passes(
                         "cut",
                         CRC32C,
-                        "frames split across two blocks each",
+                        "frames that each span two blocks",
                         (blocks, frame) -> Frames.join(
                                 blocks.plain(Arrays.copyOf(frame, 5)),
                                 blocks.plain(Arrays.copyOfRange(frame, 5, frame.length)))),
@@ -75,7 +75,11 @@ final class BlockStreams {
                             return blocks.plain(frame);
                         }),
                 closesStream(
-                        "unknown-kind", wrong, CRC32C, "a block of kind 3", (blocks, frame) -> blocks.block(3, frame)),
+                        "unknown-kind",
+                        wrong,
+                        CRC32C,
+                        "a block of the undefined kind 3",
+                        (blocks, frame) -> blocks.block(3, frame)),
                 closesStream("empty", wrong, CRC32C, "an empty block", (blocks, frame) -> blocks.plain(Checks.EMPTY)),
                 closesStream(
                         "too-long",
@@ -87,7 +91,7 @@ final class BlockStreams {
                         "not-negotiated",
                         wrong,
                         CRC32C,
-                        "a compressed block without `zstd`",
+                        "a compressed block on a stream that did not negotiate `zstd`",
                         (blocks, frame) -> blocks.compressed(Blocks.SMALL, frame)),
                 closesStream(
                         "invalid-zstd",
@@ -99,7 +103,7 @@ final class BlockStreams {
                         "bomb",
                         wrong,
                         ZSTD,
-                        "a block of kind 1 with more than 16,384 bytes of frames",
+                        "a block of kind 1 that decompresses to more than 16,384 bytes",
                         (blocks, frame) -> blocks.compressed(
                                 Blocks.SMALL,
                                 Frames.join(Collections.nCopies(Blocks.SMALL_BYTES / frame.length + 1, frame)

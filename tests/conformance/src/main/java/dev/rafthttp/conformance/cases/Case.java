@@ -31,8 +31,8 @@ public record Case(
         /**
          * Sends the input and verifies the implementation's behavior.
          *
-         * @throws BrokenRuleException if the implementation violates the rule
-         * @throws NotOfferedException if the case tests an optional feature that the implementation lacks
+         * @throws ProtocolViolationException if the implementation violates the rule
+         * @throws UnsupportedFeatureException if the case tests an optional feature that the implementation lacks
          * @throws IOException if the implementation closes a connection unexpectedly or does not respond
          */
         void run(Subject subject) throws ProtocolViolationException, IOException, InterruptedException;

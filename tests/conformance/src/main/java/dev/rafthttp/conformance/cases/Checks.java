@@ -22,7 +22,7 @@ final class Checks {
     /** Time allowed for the implementation to close a corrupt stream. */
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(3);
 
-    /** Builds the bytes to send from the subject's member IDs. */
+    /** Builds the bytes to send, using the member IDs of the test run. */
     @FunctionalInterface
     interface Bytes extends Function<Subject, byte[]> {}
 
@@ -46,7 +46,7 @@ final class Checks {
         }
     }
 
-    /** Returns a frame whose message carries the given mark. */
+    /** Returns a frame whose message carries the given mark, a unique number that identifies it on delivery. */
     static byte[] marked(Subject subject, StreamKind kind, long mark) {
         return kind == StreamKind.MSGAPP
                 ? Frames.msgApp(subject.app(mark).bytes())
@@ -138,7 +138,7 @@ final class Checks {
         }
     }
 
-    /** Sends a marked message and asserts that it is the next one delivered. */
+    /** Sends a uniquely numbered message and asserts that it is the next one delivered. */
     static void expectNothingBefore(Subject subject, Feed feed, StreamKind kind)
             throws ProtocolViolationException, IOException, InterruptedException {
         long mark = subject.nextMark();

@@ -37,7 +37,7 @@ final class Extensions {
                         "extension.unknown",
                         Section.NEGOTIATION,
                         unknown,
-                        "a stream that offers `no-such, full-acks-9`",
+                        "a stream that offers the unknown extensions `no-such` and `full-acks-9`",
                         "no extensions in the response, and 8-byte acknowledgements",
                         subject -> base(subject, offer(subject, "no-such, full-acks-9")),
                         Precondition.PUSH),
@@ -45,7 +45,7 @@ final class Extensions {
                         "extension.full-acks",
                         Section.NEGOTIATION,
                         "The response lists the active extensions.",
-                        "with `full-acks`: two valid messages, one misaddressed message and three link heartbeats",
+                        "two valid messages, one misaddressed message and three link heartbeats, with `full-acks`",
                         "`full-acks` in the response, and " + counted,
                         subject -> full(subject, FULL_ACKS),
                         Precondition.PUSH),
@@ -53,7 +53,7 @@ final class Extensions {
                         "extension.list",
                         Section.NEGOTIATION,
                         unknown,
-                        "messages, offering `no-such` in one header and `other,Full-Acks , third` in another",
+                        "a stream that offers `no-such` in one header and `other,Full-Acks , third` in another",
                         "only `full-acks` in the response, and " + counted,
                         Extensions::listed,
                         Precondition.PUSH),
@@ -68,7 +68,7 @@ final class Extensions {
                 Case.of(
                         "extension.quiet",
                         Section.NEGOTIATION,
-                        "An idle msgapp stream with `quiet` remains open and is still acknowledged.",
+                        "With the `quiet` extension, an idle msgapp stream remains open and is still acknowledged.",
                         "a message and a link heartbeat, then silence, then a message",
                         "an acknowledgement within 3 s of silence; both messages are delivered",
                         Extensions::quiet,
@@ -190,7 +190,9 @@ final class Extensions {
             }
         }
         if (!Arrays.equals(numbers, new long[] {delivered, rejected, heartbeat})) {
-            throw new ProtocolViolationException("unexpected acknowledgement: " + Arrays.toString(numbers));
+            throw new ProtocolViolationException(
+                    "unexpected acknowledgement counts (delivered, rejected, link heartbeats): "
+                            + Arrays.toString(numbers));
         }
     }
 }

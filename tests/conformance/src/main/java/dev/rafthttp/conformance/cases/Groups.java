@@ -31,8 +31,8 @@ final class Groups {
                 Case.of(
                         "group.needs-full-acks",
                         Section.NEGOTIATION,
-                        "`groups` requires `full-acks`.",
-                        "a stream that offers only `groups`",
+                        "The `groups` extension requires the `full-acks` extension.",
+                        "a stream that offers only the `groups` extension",
                         "no extensions in the response",
                         Groups::alone,
                         Precondition.PUSH),
@@ -40,23 +40,23 @@ final class Groups {
                         "group.repeat",
                         Section.NEGOTIATION,
                         "Each repeated heartbeat is delivered and acknowledged.",
-                        "a stored heartbeat in each of two groups, then a repeat frame for both",
+                        "a stored heartbeat in each of two groups, then a REPEAT frame for both",
                         "four heartbeats are delivered and acknowledged",
                         Groups::repeated,
                         Precondition.PUSH),
                 Case.of(
                         "group.append",
                         Section.NEGOTIATION,
-                        "Each slot has its own msgappv2 state.",
+                        "Each group slot has its own msgappv2 codec state.",
                         "a full MsgApp in each of two groups, then an AppEntries frame in the first",
                         "the last message is delivered with the first group's replica IDs and term",
                         Groups::appended,
                         Precondition.PUSH),
                 closesStream("unbound", "a message in an unbound slot", "1100"),
-                closesStream("gap", "a bind frame for slot 1 before slot 0", "100107"),
-                closesStream("zero", "a bind frame for group 0", "100000"),
-                closesStream("empty-slot", "a repeat frame for a slot without a stored heartbeat", "100007130100"),
-                closesStream("long-run", "a repeat frame for more slots than are bound", "1000071302"));
+                closesStream("gap", "a BIND frame for slot 1 while slot 0 is unbound", "100107"),
+                closesStream("zero", "a BIND frame for group 0", "100000"),
+                closesStream("empty-slot", "a REPEAT frame for a slot without a stored heartbeat", "100007130100"),
+                closesStream("long-run", "a REPEAT frame for more slots than are bound", "1000071302"));
     }
 
     private static byte[] hex(String bytes) {

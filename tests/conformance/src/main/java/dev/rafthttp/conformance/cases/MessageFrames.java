@@ -58,14 +58,14 @@ final class MessageFrames {
                         "message.length",
                         Section.LIMITS,
                         LENGTHS,
-                        "a frame of 2^63 bytes",
+                        "a frame that declares a length of 2^63 bytes",
                         "the stream is closed",
                         Checks.closesStream(MESSAGE, ignored -> Frames.u64(1L << 63))),
                 Case.of(
                         "message.length-limit",
                         Section.LIMITS,
                         LENGTHS,
-                        "a frame of 512 MiB + 1 byte",
+                        "a frame that declares a length of 512 MiB + 1 byte",
                         "the stream is closed",
                         Checks.closesStream(MESSAGE, ignored -> Frames.u64((512L << 20) + 1))),
                 Case.of(
@@ -107,7 +107,7 @@ final class MessageFrames {
                 Case.of(
                         "message.forwarded",
                         Section.MESSAGES,
-                        "Raft forwards some messages without changing their `from`.",
+                        "Raft forwards some messages without changing their `from` field.",
                         "a MsgReadIndex from a third member",
                         "the message is delivered",
                         Checks.delivers(
@@ -120,7 +120,7 @@ final class MessageFrames {
                 Case.of(
                         "message.short-context",
                         Section.MESSAGES,
-                        "Contexts are opaque.",
+                        "The transport treats the message context as opaque.",
                         "a MsgHeartbeatResp with a context of one byte",
                         "the message is delivered and the process does not crash",
                         Checks.delivers(

@@ -36,7 +36,7 @@ final class MsgAppFrames {
                         "msgapp.heartbeat",
                         Section.MSGAPP_FRAMES,
                         "A link heartbeat never reaches Raft.",
-                        "a zero byte",
+                        "a link heartbeat (a single zero byte)",
                         "the message is discarded and the stream remains usable",
                         Checks.ignores(MSGAPP, ignored -> new byte[] {0})),
                 Case.of(
@@ -78,7 +78,7 @@ final class MsgAppFrames {
                         "msgapp.gap",
                         Section.MESSAGES,
                         "The transport does not validate Raft semantics.",
-                        "a MsgApp with entry indexes 9 and 5, following an entry in the member's log",
+                        "a MsgApp whose entries have the out-of-order indexes 9 and 5",
                         "the message is delivered and the process does not crash",
                         Checks.delivers(MSGAPP, MsgAppFrames::unordered)),
                 Case.of(
@@ -92,7 +92,7 @@ final class MsgAppFrames {
                         "msgapp.unknown-frame",
                         Section.LIMITS,
                         CORRUPT,
-                        "a frame of type 3",
+                        "a frame of the undefined type 3",
                         "the stream is closed",
                         Checks.closesStream(MSGAPP, ignored -> Frames.join(new byte[] {3}, Frames.u64(0)))),
                 Case.of(
@@ -113,21 +113,21 @@ final class MsgAppFrames {
                         "msgapp.length",
                         Section.LIMITS,
                         LENGTHS,
-                        "a MsgApp frame of 2^63 bytes",
+                        "a MsgApp frame that declares a length of 2^63 bytes",
                         "the stream is closed",
                         Checks.closesStream(MSGAPP, ignored -> Frames.join(new byte[] {2}, Frames.u64(HUGE_LENGTH)))),
                 Case.of(
                         "msgapp.length-limit",
                         Section.LIMITS,
                         LENGTHS,
-                        "a MsgApp frame of 512 MiB + 1 byte",
+                        "a MsgApp frame that declares a length of 512 MiB + 1 byte",
                         "the stream is closed",
                         Checks.closesStream(MSGAPP, ignored -> Frames.join(new byte[] {2}, Frames.u64(LIMIT + 1)))),
                 Case.of(
                         "msgapp.entry-length",
                         Section.LIMITS,
                         LENGTHS,
-                        "an entry of 2^63 bytes",
+                        "an entry that declares a length of 2^63 bytes",
                         "the stream is closed",
                         Checks.closesStream(
                                 MSGAPP, ignored -> Frames.join(Frames.appEntriesHeader(1), Frames.u64(HUGE_LENGTH)))),
@@ -135,14 +135,14 @@ final class MsgAppFrames {
                         "msgapp.count",
                         Section.LIMITS,
                         LENGTHS,
-                        "an AppEntries frame of 2^60 entries",
+                        "an AppEntries frame that declares 2^60 entries",
                         "the stream is closed",
                         Checks.closesStream(MSGAPP, ignored -> Frames.appEntriesHeader(1L << 60))),
                 Case.of(
                         "msgapp.count-negative",
                         Section.LIMITS,
                         LENGTHS,
-                        "an AppEntries frame of 2^64 - 1 entries",
+                        "an AppEntries frame that declares 2^64 - 1 entries",
                         "the stream is closed",
                         Checks.closesStream(MSGAPP, ignored -> Frames.appEntriesHeader(-1))),
                 Case.of(

@@ -23,7 +23,7 @@ final class Posts {
                 Case.of(
                         "post.message",
                         Section.POSTS,
-                        "204 means that Raft accepted the message.",
+                        "A 204 response means that Raft accepted the message.",
                         "a MsgHeartbeat",
                         "204; the message is delivered",
                         Posts::delivered),
@@ -51,7 +51,7 @@ final class Posts {
                 Case.of(
                         "post.encoded",
                         Section.CHECKS,
-                        "Posts do not support content encodings.",
+                        "`POST /raft` does not support content encodings.",
                         "a message with `Content-Encoding: gzip`",
                         "415",
                         Checks.responds(
@@ -62,7 +62,7 @@ final class Posts {
                 Case.of(
                         "post.too-long",
                         Section.POSTS,
-                        "A post is at most 64 MiB.",
+                        "A posted message is limited to 64 MiB.",
                         "`Content-Length: 99999999999`",
                         "413 before the body is sent",
                         subject -> Checks.expect(
@@ -138,7 +138,7 @@ final class Posts {
                 Case.of(
                         "post.digest",
                         Section.POSTS,
-                        "A post is accepted only if it matches its checksum.",
+                        "A posted message is accepted only if it matches its checksum.",
                         "a MsgHeartbeat with a wrong `Content-Digest`, then one with a correct digest",
                         "400 `checksum mismatch`, then 204; only the second message is delivered",
                         Posts::digest,
@@ -177,7 +177,7 @@ final class Posts {
         Request request = request(subject).with("Content-Digest", Hash.crc32c(message));
         Response damaged = subject.exchange(request.with(Request.LENGTH, Integer.toString(other.length)), other);
         if (damaged.status() == 204) {
-            throw new UnsupportedFeatureException("post checksums");
+            throw new UnsupportedFeatureException("checksums on posted messages");
         }
         Checks.expect(damaged, 400, "checksum mismatch");
         Checks.expect(

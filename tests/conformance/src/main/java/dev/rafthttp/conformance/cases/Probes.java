@@ -37,7 +37,7 @@ final class Probes {
                         Section.PROBES,
                         "The etcd leader queries the version of every member.",
                         "`GET /version`",
-                        "200 with `etcdserver` and `etcdcluster`",
+                        "200 with the JSON fields `etcdserver` and `etcdcluster`",
                         json(
                                 "/version",
                                 (document, subject) -> isVersion(document, "etcdserver")
@@ -48,7 +48,7 @@ final class Probes {
                         Section.PROBES,
                         "A joining member fetches the member list.",
                         "`GET /members`",
-                        "200 with this member's decimal `id` and its `peerURLs`",
+                        "200 with a list that includes this member's decimal ID and peer URLs",
                         json("/members", Probes::containsSelf),
                         Precondition.MEMBER),
                 Case.of(

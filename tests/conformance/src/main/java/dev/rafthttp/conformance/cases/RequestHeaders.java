@@ -40,7 +40,7 @@ final class RequestHeaders {
     private static List<Case> ofEndpoint(
             String group, String what, Function<Subject, Request> good, List<Precondition> preconditions) {
         String clusters = "Requests from another cluster are rejected.";
-        String versions = "A member rejects a version below its minimum and a minimum above its version.";
+        String versions = "A member rejects requests from peers with an incompatible version.";
         return List.of(
                 rejected(
                         group + ".other-cluster",
@@ -68,7 +68,7 @@ final class RequestHeaders {
                         preconditions),
                 rejected(
                         group + ".no-version",
-                        "A missing version means 2.0.0.",
+                        "A missing server version is treated as 2.0.0.",
                         what + " without `X-Server-Version`",
                         good,
                         request -> request.without(Request.VERSION),
@@ -84,7 +84,7 @@ final class RequestHeaders {
                         preconditions),
                 rejected(
                         group + ".malformed-version",
-                        "A version is `major.minor.patch`.",
+                        "A version must have the form `major.minor.patch`.",
                         what + " with `X-Server-Version: x`",
                         good,
                         request -> request.with(Request.VERSION, "x"),
@@ -115,7 +115,8 @@ final class RequestHeaders {
                         "a stream request from an unknown member",
                         "404 `error sender not found`",
                         Checks.responds(
-                                // If the request included URLs, the sender could be accepted as a remote.
+                                // Omit the peer URLs, or the implementation could accept the unknown sender as a
+                                // remote.
                                 subject -> from(subject, "abc123").without("X-PeerURLs"),
                                 ignored -> Checks.EMPTY,
                                 404,

@@ -46,7 +46,7 @@ final class Sending {
                         "send.msgapp",
                         Section.MSGAPP_FRAMES,
                         "Messages arrive unchanged, even if an AppEntries frame cannot represent them.",
-                        "four MsgApps from the node: two consecutive, one with a context and one with a new term",
+                        "two consecutive MsgApps, one MsgApp with a context and one with a new term",
                         "the peer receives the messages unchanged",
                         Sending::exact,
                         Precondition.NODE),
@@ -54,7 +54,7 @@ final class Sending {
                         "send.blocks",
                         Section.NEGOTIATION,
                         "A writer uses the extensions that the reader selected.",
-                        "four MsgApps from the node, after the peer selects the offered checksum and `zstd` extensions",
+                        "four MsgApps on a stream with checksums and compression enabled",
                         "the peer receives the messages unchanged, in blocks",
                         Sending::inBlocks,
                         Precondition.PUSH,
@@ -135,7 +135,7 @@ final class Sending {
 
     private static void inBlocks(Subject subject) throws IOException, ProtocolViolationException, InterruptedException {
         if (!subject.peer().switchToBlocks(subject.limit(TIMEOUT))) {
-            throw new UnsupportedFeatureException("blocks");
+            throw new UnsupportedFeatureException("the checksum or compression extensions");
         }
         exact(subject);
     }

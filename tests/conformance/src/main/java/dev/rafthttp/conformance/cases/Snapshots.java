@@ -24,12 +24,12 @@ final class Snapshots {
 
     static List<Case> all() {
         String lengths = "The body starts with the message length.";
-        String rules = "Only a MsgSnap from the sender to this member is accepted.";
+        String rules = "The message must be a MsgSnap from the requesting peer to this member.";
         return List.of(
                 Case.of(
                         "snapshot.data",
                         Section.SNAPSHOTS,
-                        "204 means that the snapshot data is stored and Raft accepted the message.",
+                        "A 204 response means that the snapshot data is stored and Raft accepted the message.",
                         "a MsgSnap with 100,000 bytes of data",
                         "204; the MsgSnap is delivered",
                         subject -> delivered(subject, SNAPSHOT_DATA)),
@@ -52,7 +52,11 @@ final class Snapshots {
                         lengths,
                         "a message shorter than its declared length",
                         subject -> Frames.join(Frames.u64(1_000_000), snap(subject))),
-                rejected("snapshot.absurd-length", lengths, "a message of 2^63 bytes", subject -> Frames.u64(1L << 63)),
+                rejected(
+                        "snapshot.absurd-length",
+                        lengths,
+                        "a declared message length of 2^63 bytes",
+                        subject -> Frames.u64(1L << 63)),
                 rejected("snapshot.no-message", lengths, "an empty body", subject -> Checks.EMPTY),
                 rejected(
                         "snapshot.corrupt",

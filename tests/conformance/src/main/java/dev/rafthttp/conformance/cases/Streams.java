@@ -41,7 +41,7 @@ final class Streams {
                         Section.TIMEOUTS,
                         alive,
                         "a request for the msgapp stream, then silence",
-                        "a zero byte within 5 s",
+                        "a link heartbeat (a zero byte) within 5 s",
                         heartbeat(StreamKind.MSGAPP),
                         Precondition.ETCD),
                 Case.of(
@@ -49,7 +49,7 @@ final class Streams {
                         Section.TIMEOUTS,
                         alive,
                         "a request for the message stream, then silence",
-                        "a frame with a MsgHeartbeat from 0 to 0 within 5 s",
+                        "a link heartbeat (a MsgHeartbeat from 0 to 0) within 5 s",
                         heartbeat(StreamKind.MESSAGE),
                         Precondition.ETCD),
                 Case.of(
@@ -64,7 +64,7 @@ final class Streams {
                         "stream.replaced-push",
                         Section.STREAMS,
                         newest,
-                        "two `POST /raft/stream/message`",
+                        "two `POST /raft/stream/message` requests",
                         "the first stream is closed, and the second one works",
                         Streams::replacedPush,
                         Precondition.PUSH),

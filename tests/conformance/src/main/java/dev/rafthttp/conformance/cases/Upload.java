@@ -43,7 +43,8 @@ final class Upload implements AutoCloseable {
     }
 
     /**
-     * Replaces the trailing message with one of a higher term. The snapshot index is already committed on all members.
+     * Replaces the MsgSnap that follows the data with one of a higher term. Uses a snapshot index that all members have
+     * already committed.
      */
     void useMessage(long to, long snapshotTerm) {
         message = RaftMessage.of(MessageType.MsgSnap, subject.ids().peer(), to)
@@ -62,12 +63,12 @@ final class Upload implements AutoCloseable {
         return Arrays.copyOfRange(content, from, to);
     }
 
-    /** Returns an offer without {@code Upload-Length}. */
+    /** Returns an upload offer without an {@code Upload-Length} header. */
     Request offer() {
         return request("POST", PATH, 0).with("Upload-Complete", "?0").with("X-Rafthttp-Snapshot", term + "-1");
     }
 
-    /** Sends an offer with {@code Upload-Length} and asserts that the receiver reports {@code stored} bytes. */
+    /** Sends an upload offer with {@code Upload-Length} and verifies the stored length in the response. */
     Response begin(int stored) throws IOException, ProtocolViolationException {
         return begin(offer().with("Upload-Length", Integer.toString(content.length)), stored);
     }
@@ -83,8 +84,8 @@ final class Upload implements AutoCloseable {
         String offset = response.headers().field("upload-offset");
         String digest = response.headers().field("x-rafthttp-stored-digest");
         if (!offset.equals(Integer.toString(stored)) || !digest.contains(sha256(bytes(0, stored)))) {
-            throw new ProtocolViolationException(
-                    "unexpected offset " + offset + " or digest `" + digest + "` after " + stored + " bytes");
+            throw new ProtocolViolationException("offer response does not match the " + stored
+                    + " stored bytes: offset " + offset + ", digest `" + digest + "`");
         }
         return response;
     }
@@ -94,7 +95,7 @@ final class Upload implements AutoCloseable {
         Response response = pollUntilDone(offer);
         if (List.of(404, 405, 501).contains(response.status())
                 && !response.text().matches("(?s)(error sender|invalid from).*")) {
-            throw new UnsupportedFeatureException("uploads");
+            throw new UnsupportedFeatureException("resumable snapshot uploads");
         }
         return response;
     }
@@ -112,7 +113,7 @@ final class Upload implements AutoCloseable {
     int beginWithZstd() throws IOException, ProtocolViolationException {
         Headers accepted = begin(offer(), 0).headers();
         if (!accepted.field("accept-encoding").toLowerCase(Locale.ROOT).contains("zstd")) {
-            throw new UnsupportedFeatureException("compressed parts");
+            throw new UnsupportedFeatureException("compressed upload parts");
         }
         return Integer.parseInt(accepted.field("upload-limit").replaceAll(".*max-append-size=(\\d+).*", "$1"));
     }

@@ -23,15 +23,15 @@ final class Uploads {
     }
 
     static List<Case> all() {
-        String offers = "An offer is validated before anything is stored.";
+        String offers = "An upload offer is validated before anything is stored.";
         String inOrder = "Each byte is appended once, in order.";
         String intact = "A part is stored only if it is complete and matches its checksum.";
-        String messages = "The message must be a MsgSnap to this member for the offered snapshot.";
+        String messages = "The uploaded MsgSnap must match the recipient and snapshot in the offer.";
         return List.of(
                 of(
                         "whole",
-                        "A 204 for the completion means that the data is stored and Raft accepted the message.",
-                        "an offer, three parts and the completion",
+                        "An upload completes with 204 once the data is stored and Raft has accepted the message.",
+                        "an offer, three parts and a completion request",
                         DELIVERED,
                         upload -> {
                             upload.begin(0);
@@ -65,7 +65,7 @@ final class Uploads {
                 of(
                         "no-space",
                         offers,
-                        "an offer of a petabyte",
+                        "an offer that declares a 1 PB snapshot",
                         "507 `not enough space for the snapshot`",
                         upload -> Checks.expect(
                                 upload.offered(upload.offer().with("Upload-Length", "999999999999999")),
@@ -74,7 +74,7 @@ final class Uploads {
                 of(
                         "resumed",
                         "A new offer returns the stored length and digest and invalidates the old upload ID.",
-                        "a part, a new offer, a part to the old ID, and the rest with a message of a later term",
+                        "an upload resumed by a new offer, plus a late part for the old upload ID",
                         "404 `no such upload` for the old ID; " + DELIVERED,
                         Uploads::resumed),
                 of(
@@ -99,7 +99,7 @@ final class Uploads {
                 of(
                         "repeated-part",
                         inOrder,
-                        "the first part twice, and the rest",
+                        "the first part twice, then the remaining parts",
                         "409 `offset mismatch`; " + DELIVERED,
                         upload -> {
                             beginWithPart(upload);
@@ -116,7 +116,7 @@ final class Uploads {
                         "cut-part",
                         intact,
                         "half of a part, a disconnect, then a new offer",
-                        "the offset is the start of the truncated part",
+                        "the upload resumes at the start of the truncated part",
                         Uploads::cut),
                 of(
                         "long-part",
@@ -126,8 +126,8 @@ final class Uploads {
                         Uploads::tooLong),
                 of(
                         "early-completion",
-                        "The completion's offset must equal the stored length.",
-                        "the completion after the first part",
+                        "The offset of a completion request must equal the stored length.",
+                        "a completion request after only the first part",
                         "409 `offset mismatch`",
                         upload -> {
                             beginWithPart(upload);
@@ -136,13 +136,13 @@ final class Uploads {
                 of(
                         "wrong-digest",
                         "Content that does not match its digest is deleted and not delivered.",
-                        "a completion with a wrong digest, then a new offer",
-                        "400 `digest mismatch`, and offset 0",
+                        "a completion request with a wrong digest, then a new offer",
+                        "400 `digest mismatch`; the new upload starts at offset 0",
                         Uploads::wrongDigest),
                 of(
                         "repeated-completion",
                         "The completion request is idempotent.",
-                        "the completion twice",
+                        "the same completion request twice",
                         "204 twice; the MsgSnap is delivered once",
                         Uploads::repeated),
                 of(
@@ -162,8 +162,8 @@ final class Uploads {
                 of(
                         "canceled",
                         "A cancellation deletes the stored bytes.",
-                        "a part, `DELETE`, and a new offer",
-                        "204, and offset 0",
+                        "a part, a `DELETE` request, then a new offer",
+                        "204; the new upload starts at offset 0",
                         upload -> {
                             beginWithPart(upload);
                             Checks.expect(upload.cancel(), 204, "");
@@ -171,7 +171,7 @@ final class Uploads {
                         }),
                 of(
                         "zstd",
-                        "Each part is optionally and independently compressed. Offsets refer to uncompressed content.",
+                        "Each part may be compressed independently. Offsets refer to uncompressed content.",
                         "a compressed part, a new offer, another compressed part, and a plain one",
                         DELIVERED,
                         upload -> {
@@ -258,7 +258,8 @@ final class Uploads {
         Matcher found = LIMIT.matcher(header);
         long limit = found.find() ? Long.parseLong(found.group(1)) : 0;
         if (limit < PART) {
-            throw new ProtocolViolationException("missing or too small part size in `Upload-Limit: " + header + "`");
+            throw new ProtocolViolationException(
+                    "`Upload-Limit: " + header + "` does not allow parts of " + PART + " bytes");
         }
         Request part = upload.part(0).with(Request.LENGTH, Long.toString(limit + 1));
         Checks.expect(upload.subject.exchange(part, Checks.EMPTY), 413, "");

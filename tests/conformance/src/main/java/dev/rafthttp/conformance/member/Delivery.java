@@ -8,11 +8,11 @@ import java.util.Optional;
 /**
  * A message that the implementation delivered to Raft.
  *
- * @param mark the number that identifies the message to the suite, or 0 if the message is unmarked
- * @param value the text form of the message, or empty if only marks are observable
+ * @param mark the unique number that the suite embedded in the message, or 0 if there is none
+ * @param value the text form of the message, or empty if the message content is not observable
  */
 public record Delivery(long mark, String value) {
-    /** Large enough that no real log index is mistaken for a mark. */
+    /** The first number used to identify test messages. Large enough to differ from any real log index. */
     static final long FIRST_MARK = 1L << 40;
 
     /** Creates an instance from an encoded message. */
@@ -21,7 +21,7 @@ public record Delivery(long mark, String value) {
         return new Delivery(mark, message.length == 0 ? "a link heartbeat" : RaftMessage.describe(message));
     }
 
-    /** Extracts the mark that Raft echoes in a response. Returns empty if the message contains no mark. */
+    /** Identifies a delivered test message from Raft's response. Returns empty if the response is unrelated. */
     static Optional<Delivery> ofResponse(byte[] message) {
         long mark = markOf(message, MessageType.MsgHeartbeatResp, MessageType.MsgAppResp);
         return mark == 0 ? Optional.empty() : Optional.of(new Delivery(mark, ""));
@@ -40,6 +40,6 @@ public record Delivery(long mark, String value) {
 
     @Override
     public String toString() {
-        return value.isEmpty() ? "the message with mark " + mark : value;
+        return value.isEmpty() ? "test message " + mark : value;
     }
 }

@@ -4,7 +4,7 @@ import java.io.IOException;
 
 /** Observes the messages that the implementation delivers to Raft. */
 public interface Raft extends AutoCloseable {
-    /** Returns true if complete messages are observable, or false if only their marks are. */
+    /** Returns whether message contents are observable. If not, the suite can detect only the delivery itself. */
     boolean exposesMessages();
 
     /**

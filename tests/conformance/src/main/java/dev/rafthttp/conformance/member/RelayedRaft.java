@@ -18,8 +18,10 @@ final class RelayedRaft implements Raft {
     private final List<StreamFollower> followers = new ArrayList<>();
 
     /**
-     * @param port the port of the relay's member proxy for the peer
-     * @param request builds the member's request for a stream from the peer
+     * Opens both streams through the relay.
+     *
+     * @param port the relay port that the member dials to reach the peer
+     * @param request builds the stream request for each stream kind
      */
     RelayedRaft(int port, Function<StreamKind, Request> request, Ids ids, Consumer<Delivery> delivered)
             throws IOException, InterruptedException {

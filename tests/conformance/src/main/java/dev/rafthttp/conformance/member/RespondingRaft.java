@@ -83,7 +83,7 @@ final class RespondingRaft implements Raft {
         try (Feed feed = peer.claim(StreamKind.MSGAPP, START_TIMEOUT)) {
             feed.write(Frames.msgApp(message));
             isOtherRemoved = true;
-            // The member responds before it applies the entry.
+            // Wait briefly, because the member responds before it applies the entry.
             feed.endsWithin(Duration.ofMillis(500));
         }
     }

@@ -42,7 +42,7 @@ final class StreamFollower implements AutoCloseable {
                 opened.send(request);
                 read(opened);
             } catch (IOException ended) {
-                // Retry: the request was rejected, the server is still starting, or it closed all streams.
+                // Retry after a pause. Failures are expected while the server is starting or closing its streams.
                 pause();
             }
         }

@@ -28,7 +28,7 @@ import java.util.function.Consumer;
  * a case crashes the process, it is restarted with a new data directory. Not thread-safe.
  */
 public final class Subject implements AutoCloseable {
-    /** Identifies all requests as coming from one process, so that they are not mistaken for duplicate members. */
+    /** Instance ID sent with every request, so that the simulated peer is not mistaken for a duplicate member. */
     private static final String INSTANCE = UUID.randomUUID().toString();
 
     /** High enough to exceed any term that the implementation reaches through its own elections. */
@@ -166,7 +166,7 @@ public final class Subject implements AutoCloseable {
         return request("GET", kind.pullPath(fixture.ids().peer()));
     }
 
-    /** Returns a stream request from the third member, whose streams have no competing reader. */
+    /** Returns a stream request from the third member, whose streams the suite does not otherwise read. */
     public Request pullAsOther(StreamKind kind) {
         return request("GET", kind.pullPath(ids().other())).with(Request.FROM, Long.toHexString(ids().other()));
     }
@@ -222,7 +222,7 @@ public final class Subject implements AutoCloseable {
         }
     }
 
-    /** Returns an unused mark. */
+    /** Returns a unique number for identifying a test message. */
     public long nextMark() {
         return ++marks;
     }
@@ -233,14 +233,14 @@ public final class Subject implements AutoCloseable {
         return term;
     }
 
-    /** Returns a marked MsgHeartbeat from the peer. */
+    /** Returns a MsgHeartbeat from the peer that carries {@code mark} as its context. */
     public RaftMessage heartbeat(long mark) {
         return RaftMessage.of(MessageType.MsgHeartbeat, ids().peer(), ids().member())
                 .term(nextTerm())
                 .context(mark);
     }
 
-    /** Returns a marked MsgApp from the peer. Its previous entry is missing from the implementation's log. */
+    /** Returns a MsgApp from the peer that carries {@code mark} as its index. No log contains that index. */
     public RaftMessage app(long mark) {
         long newTerm = nextTerm();
         return RaftMessage.of(MessageType.MsgApp, ids().peer(), ids().member())
@@ -249,7 +249,7 @@ public final class Subject implements AutoCloseable {
                 .index(mark);
     }
 
-    /** Waits for the marked message to be delivered and returns the unconsumed messages that preceded it. */
+    /** Waits for the message identified by {@code mark} and returns the unconsumed messages delivered before it. */
     public List<Delivery> awaitDelivery(long mark) throws IOException, InterruptedException {
         List<Delivery> before = new ArrayList<>();
         for (Delivery next = nextDelivery(); next.mark() != mark; next = nextDelivery()) {
@@ -274,7 +274,7 @@ public final class Subject implements AutoCloseable {
         return run.isAlive();
     }
 
-    /** Waits for in-flight messages and discards them. A crash is left for {@link #restartIfDead} to detect. */
+    /** Waits for in-flight messages and discards them. Ignores crashes, which {@link #restartIfDead} detects. */
     public void settle() throws InterruptedException {
         long mark = nextMark();
         try (Feed feed = feed(StreamKind.MESSAGE)) {
@@ -301,7 +301,7 @@ public final class Subject implements AutoCloseable {
         return next;
     }
 
-    /** Returns the messages that the peer received from the implementation through posts and push streams. */
+    /** Returns the messages that the peer received through POST requests and push streams. */
     public BlockingQueue<byte[]> arrivals() {
         return arrivals;
     }

@@ -46,7 +46,7 @@ public final class BlockReader extends InputStream {
             require(Arrays.equals(header, Blocks.header(kind, payload.length)), "header check bits mismatch");
             require(
                     payload.length > 0 && kind <= (hasZstd ? Blocks.LARGE : Blocks.PLAIN),
-                    "unsupported kind or length");
+                    "kind " + kind + " with length " + payload.length + " is not allowed");
             in.readFully(payload);
             checksum.update(header);
             checksum.update(payload);

@@ -16,7 +16,7 @@ public final class FrameReader {
     private static final long ENVELOPE =
             ByteBuffer.wrap("ENVELOPE".getBytes(StandardCharsets.US_ASCII)).getLong();
 
-    /** Marker that a sidecar writes before a MsgSnap with separate data, followed by the data size. */
+    /** Marker that precedes a MsgSnap whose snapshot data is transferred separately. The data size follows. */
     private static final long SEPARATE =
             ByteBuffer.wrap("SEPARATE".getBytes(StandardCharsets.US_ASCII)).getLong();
 

@@ -14,7 +14,7 @@ import java.util.List;
 
 /** Builds and compares encoded {@code raftpb.Message} values, including deliberately malformed ones. */
 public final class RaftMessage {
-    /** Longer byte strings are described by their length and a hash. */
+    /** Byte strings longer than this are summarized by their length and hash. */
     private static final int MAX_DESCRIBED_BYTES = 64;
 
     private final Message.Builder message = Message.newBuilder();

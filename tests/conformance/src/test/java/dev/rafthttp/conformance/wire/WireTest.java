@@ -17,7 +17,7 @@ class WireTest {
     }
 
     @Test
-    void shouldTreatZeroFieldsAsAbsent() {
+    void shouldTreatZeroValuedFieldsAsAbsent() {
         byte[] zeros = app().term(0).index(0).context(new byte[0]).bytes();
 
         assertThat(RaftMessage.describe(zeros))

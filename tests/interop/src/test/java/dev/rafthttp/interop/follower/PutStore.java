@@ -50,8 +50,8 @@ final class PutStore {
                 puts.put(text(fields, KEY), text(fields, VALUE));
             }
         } catch (InvalidProtocolBufferException v2Request) {
-            // etcd 3.4 publishes member attributes and the cluster version as v2 API requests, which it also recognizes
-            // by this parse failure. They contain no puts.
+            // etcd 3.4 also writes v2 API requests, which fail to parse here and contain no puts. etcd detects them the
+            // same way.
         }
     }
 
