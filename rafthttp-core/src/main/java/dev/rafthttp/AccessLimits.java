@@ -42,7 +42,7 @@ public record AccessLimits(
 
     private static final int DEFAULT_BODY_RATE = 1 << 10;
 
-    /** Ten times the dial rate of a rejected member. */
+    /** Ten times the rate at which a rejected member redials. */
     private static final int DEFAULT_REQUEST_RATE = 100;
 
     /** The lowest valid value of {@link #connections}. */

@@ -1,6 +1,9 @@
 package dev.rafthttp;
 
-/** The reason for dropping a message. Every undelivered message is counted under one of these, or as in doubt. */
+/**
+ * The reason for dropping a message. Every undelivered message is counted either under one of these reasons or as in
+ * doubt.
+ */
 public enum DropReason {
     /** The lane's queue was full. */
     QUEUE_FULL("queue_full"),
@@ -51,7 +54,9 @@ public enum DropReason {
     /** A sidecar could not parse a message from its node. */
     MALFORMED("malformed"),
 
-    /** The memory budget was exhausted, and the recipient was stalled or had one of the largest queues. */
+    /**
+     * The memory budget was exhausted. Messages are dropped for stalled recipients first, then from the largest queues.
+     */
     MEMORY_LIMIT("memory_limit"),
 
     /** A sidecar could not write a large MsgSnap from its node to the snapshot directory. */

@@ -20,7 +20,7 @@ public enum Lane {
         this.label = label;
     }
 
-    /** Returns the lane for a message type outside groups, assuming that all streams are attached. */
+    /** Returns the lane for an ungrouped message of the given type, assuming that all streams are attached. */
     public static Lane of(MessageType type) {
         return switch (type) {
             case MsgApp -> MSGAPP;

@@ -51,8 +51,8 @@ public interface RaftCallback {
 
     /**
      * Processes a MsgSnap that was sent with {@link RaftTransport#sendSnapshot}, after the snapshot receiver has stored
-     * its data. A MsgSnap without separate data is passed to {@link #process} instead. The contract is that of {@code
-     * process}, which the default implementation calls.
+     * its data. A MsgSnap sent with {@link RaftTransport#send} is passed to {@link #process} instead. This method has
+     * the same contract as {@code process}, which the default implementation calls.
      */
     default CompletionStage<Void> processSnapshot(Envelope snapshot) throws Exception {
         return process(snapshot);

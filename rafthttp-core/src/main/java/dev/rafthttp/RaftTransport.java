@@ -16,7 +16,10 @@ import java.util.function.Function;
  * implement this interface, because minor releases may add methods.
  */
 public interface RaftTransport extends AutoCloseable {
-    /** The lowest snapshot rate limit in bytes per second, at which transfers still meet the minimum body rate. */
+    /**
+     * The lowest valid snapshot rate limit, in bytes per second. A slower transfer could violate the receiver's minimum
+     * body rate.
+     */
     int MIN_SNAPSHOT_RATE = 32 << 10;
 
     /**
@@ -70,7 +73,7 @@ public interface RaftTransport extends AutoCloseable {
     void flush(Envelope envelope);
 
     /**
-     * Sends a snapshot with separate data on dedicated connections; etcd's {@code SendSnapshot}. Does not block. Each
+     * Sends a MsgSnap and streams its data on dedicated connections; etcd's {@code SendSnapshot}. Does not block. Each
      * group sends one snapshot at a time to a peer, subject to the {@linkplain #setSnapshotRate rate limit}, and queues
      * the others. The peer receives the message in {@link RaftCallback#processSnapshot}.
      *

@@ -22,7 +22,7 @@ public record TransportStatus(
      * @param usedBytes the memory for messages that are queued, being written or being decoded, and for buffers
      * @param limitBytes the size of the budget
      * @param maxMessageBytes the transport's message size limit
-     * @param pressure how long messages have been dropped or delayed for lack of memory; zero if they are not now
+     * @param pressure how long the budget has been under memory pressure, or zero if there is no pressure
      */
     public record Memory(long usedBytes, long limitBytes, int maxMessageBytes, Duration pressure) {}
 

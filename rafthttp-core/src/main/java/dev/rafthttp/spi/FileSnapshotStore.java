@@ -34,7 +34,7 @@ public final class FileSnapshotStore implements SnapshotReceiver {
     private static final Pattern NAME =
             Pattern.compile("(?:group-([0-9a-f]{16})-)?([0-9a-f]{16})-([0-9a-f]{16})\\.snap\\.db");
 
-    /** Exceeds the number of snapshots that can arrive while Raft reads one. */
+    /** The number of files whose sender is remembered. More than can arrive while Raft reads one snapshot. */
     private static final int MAX_SENDERS = 1024;
 
     private final Path directory;
@@ -117,7 +117,7 @@ public final class FileSnapshotStore implements SnapshotReceiver {
         });
     }
 
-    /** Returns true unless the file replaces data that Raft may still use. */
+    /** Moves the data to its final path. Returns false if it replaced data that Raft may still use. */
     private boolean store(Key key, Sender sender, Path data) throws IOException {
         synchronized (senders) {
             Sender earlier = Files.exists(path(key)) ? senders.get(key) : null;

@@ -107,7 +107,7 @@ public interface PeerListener {
     default void snapshotEnded(Direction direction, boolean succeeded, long bytes, long nanos) {}
 
     /**
-     * Called before the result of sending a MsgSnap, with or without separate data, is reported to Raft.
+     * Called before the result of sending any MsgSnap is reported to Raft.
      *
      * @param group the unsigned group ID, or 0 outside groups
      * @param failure the cause of the failure in human-readable form, or empty on success

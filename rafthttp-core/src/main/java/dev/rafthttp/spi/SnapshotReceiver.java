@@ -12,7 +12,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /**
- * Receives snapshots with separate data, like etcd's {@code snap.Snapshotter}. {@link FileSnapshotStore} is the
+ * Receives streamed snapshot data, like etcd's {@code snap.Snapshotter}. {@link FileSnapshotStore} is the
  * standard implementation.
  *
  * <p>The transport always writes the data to a file in {@link #directory} before it calls {@link #receive}, so

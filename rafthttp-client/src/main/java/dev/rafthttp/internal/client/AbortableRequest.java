@@ -25,8 +25,8 @@ final class AbortableRequest {
      */
     void send(Response.CompleteListener listener) {
         request.send(listener);
-        // send() writes sent and then reads the cause; abort() writes the cause and then reads sent. At least one of
-        // them therefore sees the other's write and aborts the request.
+        // This method sets the flag and then reads the cause, while abort() sets the cause and then reads the flag. At
+        // least one of them therefore sees the other's write and aborts the request.
         sent = true;
         Throwable cause = abortCause.get();
         if (cause != null) {

@@ -25,7 +25,7 @@ import org.eclipse.jetty.util.thread.Scheduler;
  * acknowledgements continuously, and dispatching them to the pool would require a thread per peer.
  */
 final class PeerHttpClient {
-    /** Two streams, up to 64 posts, the snapshot upload parts, and one probe. */
+    /** Allows for two streams, 64 posts, the parts of all snapshot uploads, and one probe. */
     private static final int MAX_CONNECTIONS_PER_PEER =
             2 + 64 + SnapshotDelivery.MAX_PER_GROUP * UploadRequest.MAX_PARTS + 1;
 

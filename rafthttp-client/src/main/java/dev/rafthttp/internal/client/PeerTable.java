@@ -55,7 +55,9 @@ public final class PeerTable implements PeerRegistry {
     private final UUID instance = UUID.randomUUID();
     private final Map<MemberId, PeerConnections> peers = new ConcurrentHashMap<>();
 
-    /** Remotes added automatically on first contact. They count toward a limit and expire when idle. */
+    /**
+     * Remotes that were added automatically on first contact. They count toward the remote limit and expire when idle.
+     */
     private final Set<MemberId> introduced = new HashSet<>();
 
     /** Removed members, which the default remote policy rejects. */
@@ -279,7 +281,10 @@ public final class PeerTable implements PeerRegistry {
         setReceiving(true).forEach(each -> each.startReceiving(isRunning()));
     }
 
-    /** Returns the existing peers. Peers that are added later inherit the new value. */
+    /**
+     * Sets whether messages are received, and returns the existing peers. Peers that are added later inherit the new
+     * value.
+     */
     private synchronized List<PeerConnections> setReceiving(boolean value) {
         receiving = value;
         return List.copyOf(peers.values());

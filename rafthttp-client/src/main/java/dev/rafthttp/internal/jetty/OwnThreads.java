@@ -1,6 +1,6 @@
 package dev.rafthttp.internal.jetty;
 
-/** Identifies the threads that run a transport's tasks, which closing the transport waits for. Thread-safe. */
+/** Identifies the threads that run a transport's tasks. Closing the transport waits for these threads. Thread-safe. */
 final class OwnThreads {
     @SuppressWarnings("ThreadLocalUsage") // Per transport: one transport's callback may close another.
     private final ThreadLocal<Boolean> marked = ThreadLocal.withInitial(() -> false);

@@ -23,7 +23,8 @@ public final class TrustSweep implements Consumer<TlsMaterial> {
     private static final Logger LOG = LoggerFactory.getLogger(TrustSweep.class);
 
     /**
-     * Sweeps per reload. A handshake that started with the old files may complete later, but none outlasts this many.
+     * Sweeps per reload. Repeated sweeps catch handshakes that started with the old files and completed after the
+     * reload.
      */
     private static final int SWEEPS = 10;
 

@@ -27,7 +27,7 @@ import java.util.Optional;
  * thread-safe, and unusable after an exception.
  */
 public final class CaptureDecoder implements AutoCloseable {
-    /** Group frames need a sender for their envelopes, which the listener never sees. */
+    /** A placeholder sender for the envelopes of group frames. It is never passed to the listener. */
     private static final MemberId ANY_SENDER = new MemberId(1);
 
     private final FrameDecoder frames;

@@ -37,7 +37,7 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
 
     private static final VarHandle U64 = MethodHandles.byteBufferViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
-    /** Messages up to this length cannot exceed a stream's uncharged memory when decoded, so they are not scanned. */
+    /** Messages up to this length skip the heap estimate, because they always fit in a stream's uncharged memory. */
     private static final int UNSCANNED_BYTES = 128;
 
     /** Larger bodies take too long to parse on an event loop. */

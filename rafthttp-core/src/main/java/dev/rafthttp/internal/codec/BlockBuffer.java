@@ -51,7 +51,7 @@ final class BlockBuffer {
         }
     }
 
-    /** Releases the charge, but does not recycle the buffer, because it may still be in use. */
+    /** Releases the memory charge. The buffer is not recycled, because it may still be in use. */
     synchronized void close() {
         closed = true;
         detach();

@@ -26,7 +26,9 @@ public final class CompressionPolicy {
     /** Caps the measured time per piece. Longer times are GC pauses or scheduling delays, which would skew a trial. */
     private static final long MAX_PIECE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-    /** A trial fills the socket buffer of a slow link, so the pause doubles after each failed trial. */
+    /**
+     * The pause between trials doubles after each failed trial, because a trial fills the socket buffer of a slow link.
+     */
     private static final long MIN_TRIAL_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(4);
 
     private static final long MAX_TRIAL_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(4);

@@ -46,7 +46,7 @@ public final class FrameBuffer {
      */
     static final int PIECE_BYTES = 128 << 10;
 
-    /** Enough for two batches of 1 MiB in small entries. */
+    /** The pool holds enough pages for two 1 MiB batches of small entries. */
     private static final ArrayPool<Page> POOL = new ArrayPool<>(40, Page::new);
 
     private static final byte[] NO_ARRAY = {};

@@ -10,7 +10,7 @@ import dev.rafthttp.internal.memory.MessageSize;
  *     byte to 1 GiB, which fits in an array and in protobuf's int sizes
  */
 public record FrameLimits(int maxFrameBytes) {
-    /** The default limit for this heap. */
+    /** The default limit, derived from the JVM's heap size. */
     public static final FrameLimits DEFAULT =
             new FrameLimits(MemoryBudget.ofProcess().maxMessageBytes());
 

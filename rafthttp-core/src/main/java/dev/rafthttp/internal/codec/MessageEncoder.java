@@ -12,7 +12,7 @@ import dev.rafthttp.raftpb.SnapshotMetadata;
  * <p>A link heartbeat is a Message {@code {type MsgHeartbeat, from 0, to 0}}.
  */
 public final class MessageEncoder implements FrameEncoder {
-    // WIRE: byte-identical to etcd's, which encodes every scalar field and an empty snapshot.
+    // WIRE: byte-identical to etcd's link heartbeat, which includes every scalar field and an empty snapshot.
     private static final Message LINK_HEARTBEAT = Message.newBuilder()
             .setType(MessageType.MsgHeartbeat)
             .setTo(0)

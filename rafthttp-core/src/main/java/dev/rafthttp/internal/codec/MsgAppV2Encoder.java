@@ -8,8 +8,8 @@ import dev.rafthttp.raftpb.Snapshot;
 import dev.rafthttp.raftpb.SnapshotMetadata;
 
 /**
- * Writes the msgappv2 stream; etcd's {@code msgAppV2Encoder}. While a leader replicates steadily, a message takes 17
- * bytes, and 8 bytes more per entry than the entry itself.
+ * Writes the msgappv2 stream; etcd's {@code msgAppV2Encoder}. While a leader replicates steadily, the framing
+ * overhead is 17 bytes per message plus 8 bytes per entry.
  *
  * <table>
  * <caption>Frames; integers are big-endian u64</caption>
@@ -103,8 +103,8 @@ public final class MsgAppV2Encoder implements FrameEncoder {
     }
 
     /**
-     * Returns whether the AppEntries frame is guaranteed to fit the limit. It uses 8 bytes per entry length where
-     * protobuf uses 2 to 6, so with many small entries the frame can exceed the limit although the message does not.
+     * Returns whether the AppEntries frame is guaranteed to fit within the size limit. The frame can be larger than the
+     * message, because it uses 8 bytes per entry length where protobuf uses 2 to 6.
      */
     private boolean fitsAppEntries(Message message) {
         long atMost = message.getSerializedSize() + (long) Long.BYTES * message.getEntriesCount();

@@ -5,19 +5,19 @@ import java.time.Duration;
 /**
  * The timeouts and intervals of a transport. Users set the first six; {@link #of} derives the others.
  *
- * @param unreachableTimeout silence after which a peer is reported as unreachable
- * @param streamTimeout silence after which a push stream is closed
- * @param snapshotTimeout time without progress after which a snapshot fails
- * @param proxiedStreamAge age before which a push stream through an HTTP proxy is renewed
- * @param closeTimeout bound for closing the transport
- * @param slowDelay added latency that makes a peer slow
- * @param dialTimeout time to connect and to have a stream accepted
- * @param readTimeout silence after which a post or a stream of etcd's dialect fails
- * @param linkHeartbeatInterval between link heartbeats on a push stream
- * @param ackInterval longest pause between acknowledgements while messages flow
- * @param ackIdleInterval longest pause between acknowledgements on an idle stream
- * @param probeInterval between probes of a peer
- * @param redial the pauses between dials
+ * @param unreachableTimeout how long a peer may be silent before it is reported as unreachable
+ * @param streamTimeout how long a push stream may be silent before it is closed
+ * @param snapshotTimeout how long a snapshot may make no progress before it fails
+ * @param proxiedStreamAge the maximum age of a push stream that passes through an HTTP proxy
+ * @param closeTimeout the time limit for closing the transport
+ * @param slowDelay the added latency at which a peer is considered slow
+ * @param dialTimeout the time limit for connecting and having a stream accepted
+ * @param readTimeout how long a post, or a stream in etcd's dialect, may be silent before it fails
+ * @param linkHeartbeatInterval the interval between link heartbeats on a push stream
+ * @param ackInterval the maximum interval between acknowledgements on a busy stream
+ * @param ackIdleInterval the maximum interval between acknowledgements on an idle stream
+ * @param probeInterval the interval between probes of a peer
+ * @param redial the delays between dials
  */
 public record Timers(
         Duration unreachableTimeout,
@@ -40,7 +40,10 @@ public record Timers(
     public static final Duration DEFAULT_CLOSE_TIMEOUT = Duration.ofSeconds(5);
     public static final Duration DEFAULT_SLOW_DELAY = Duration.ofMillis(40);
 
-    /** WIRE: etcd's {@code ConnReadTimeout}. Each end derives its link heartbeats from it, so both must agree. */
+    /**
+     * WIRE: etcd's {@code ConnReadTimeout}. Both ends derive their link heartbeat interval from this value, so they
+     * must agree on it.
+     */
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(5);
 
     private static final Duration PROBE_INTERVAL = Duration.ofSeconds(3);
@@ -93,7 +96,7 @@ public record Timers(
                 Redial.DEFAULT);
     }
 
-    /** Returns the inactivity after which a remote may expire: 30 s by default, which outlasts several elections. */
+    /** Returns the idle time after which a remote may expire. The default of 30 s outlasts several elections. */
     public Duration remoteIdleTime() {
         return streamTimeout.multipliedBy(6);
     }

@@ -13,10 +13,10 @@ import java.util.concurrent.atomic.AtomicInteger;
  * and uploads are not compressed. Thread-safe.
  */
 public final class CompressionContexts {
-    /** About the native memory of a zstd context with a window of 1 MiB. */
+    /** Approximate native memory of a zstd context with a 1 MiB window. */
     private static final int CONTEXT_BYTES = 2 << 20;
 
-    /** Both lanes of one peer, in both directions, and a snapshot. */
+    /** Enough for one peer: both lanes in both directions, plus a snapshot. */
     private static final int MIN_CONTEXTS = 5;
 
     private final RateLimitedLogger warnings = new RateLimitedLogger(CompressionContexts.class);
@@ -38,7 +38,7 @@ public final class CompressionContexts {
         return available;
     }
 
-    /** Returns the same algorithm, with its contexts counted until they are closed. */
+    /** Wraps an algorithm so that its open contexts count toward the limit. */
     public Compression counted(Compression algorithm) {
         return new Compression() {
             @Override

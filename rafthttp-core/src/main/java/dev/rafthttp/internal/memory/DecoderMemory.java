@@ -7,15 +7,15 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Grants memory to the streams of one type, for the messages that they are decoding or that Raft has not accepted yet.
- * A stream that is denied memory stops reading until it is granted. Thread-safe.
+ * Grants memory to the streams of one type, for messages that are being decoded or are waiting for Raft. A stream that
+ * is denied memory pauses reading. Thread-safe.
  *
- * <p>A frame does not announce its total size, so a stream asks for more while it holds memory, and streams could
- * deadlock. To prevent that, they share only a small pool, and one <i>privileged</i> stream at a time may exceed it.
- * That stream can always complete its message. The privilege then passes to the stream that has waited longest.
+ * <p>A frame does not announce its total size, so a stream requests more memory while it already holds some. To prevent
+ * deadlock, the streams share only a small pool, and one <i>privileged</i> stream at a time may exceed it. That stream
+ * can always complete its message. The privilege then passes to the stream that has waited longest.
  */
 public final class DecoderMemory {
-    /** The part of each message that is not charged, so that heartbeats and votes never wait. */
+    /** The uncharged bytes per message, so that heartbeats and votes never wait for memory. */
     public static final int FREE_BYTES = 16 << 10;
 
     private final MemoryBudget budget;
@@ -32,9 +32,9 @@ public final class DecoderMemory {
     }
 
     /**
-     * Opens the reservation of one stream.
+     * Opens a reservation for one stream.
      *
-     * @param onGranted runs when a denied request should be repeated. Called on any thread; must not block
+     * @param onGranted runs when a denied request should be retried. Called on any thread; must not block
      */
     public Reservation open(Runnable onGranted) {
         return new Reservation(onGranted);
@@ -43,7 +43,7 @@ public final class DecoderMemory {
     private boolean grant(Reservation stream) {
         if (!stream.equals(privileged)) {
             long pooled = pooledBytes - stream.granted + stream.requested;
-            // A stream must leave as much in the pool as it holds, so that large messages cannot lock out small ones.
+            // A stream must leave as many pool bytes free as it holds, so that large messages cannot starve small ones.
             if (pooled + stream.requested <= poolBytes) {
                 pooledBytes = pooled;
             } else if (privileged == null) {
@@ -76,11 +76,11 @@ public final class DecoderMemory {
         }
 
         /**
-         * Reserves memory for the current message. After a denial, the caller repeats the request when it is notified,
-         * and also periodically, because memory that other consumers release causes no notification.
+         * Reserves memory for the current message. If the request is denied, the caller must retry when notified. It
+         * must also retry periodically, because other consumers release memory without a notification.
          *
-         * @param totalBytes including what is already reserved
-         * @return whether the caller may use that much
+         * @param totalBytes the total size of the reservation, including bytes already reserved
+         * @return whether the memory was granted
          */
         public boolean tryReserve(long totalBytes) {
             long needed = totalBytes - FREE_BYTES;
@@ -101,7 +101,7 @@ public final class DecoderMemory {
                 }
                 missing = needed - charged;
             }
-            // The two privileged streams can need the whole budget, so neither may depend on what the pools hold.
+            // The two privileged streams may need the whole budget, so the pools are not counted against them.
             long limit = budget.maxBytes() + 2 * (poolBytes + MessageSize.HEAP_ALLOWANCE);
             return budget.reclaim(limit - missing, 0) && chargeGranted();
         }
@@ -160,7 +160,7 @@ public final class DecoderMemory {
             woken.forEach(stream -> stream.onGranted.run());
         }
 
-        /** Returns whether this stream holds memory while another waits for it. */
+        /** Returns whether this stream holds memory while another stream is waiting for memory. */
         public boolean isContended() {
             if (!inUse) {
                 return false;

@@ -15,9 +15,9 @@ import java.util.function.ToLongFunction;
  * Bounds the memory that traffic occupies in a process: queued messages, messages being written or decoded, request
  * bodies and buffers. Thread-safe.
  *
- * <p>A consumer that can discard messages registers as a {@link Reclaimable}. Other consumers ask first: a stream waits
- * for its {@link DecoderMemory}, and a request fails if its {@link Quota} is exhausted. When memory is short, it is
- * reclaimed in this order:
+ * <p>A consumer that can discard messages registers as a {@link Reclaimable}. Other consumers reserve in advance: a
+ * stream waits for its {@link DecoderMemory}, and a request fails if its {@link Quota} is exhausted. Under pressure,
+ * memory is reclaimed in this order:
  *
  * <ol>
  *   <li>Messages that are queued for stalled receivers.
@@ -34,13 +34,13 @@ public final class MemoryBudget {
     /** The other half of the heap is for connections, transient copies and the garbage collector. */
     private static final MemoryBudget PROCESS = new MemoryBudget(HEAP_BYTES / 2);
 
-    /** etcd's limit for a message. */
+    /** etcd's message size limit. */
     private static final int MAX_MESSAGE_BYTES = 512 << 20;
 
-    /** Limits the peers, whose connections and small buffers are not charged: up to 350 KiB, in half of the heap. */
+    /** Heap required per peer: about twice the 350 KiB that its uncharged connections and small buffers may use. */
     private static final long HEAP_BYTES_PER_PEER = 768 << 10;
 
-    /** Likewise for the servers, the classes and the metrics, which need about 10 MiB. */
+    /** Heap required without peers: about twice the 10 MiB that the servers, classes and metrics use. */
     private static final long BASE_HEAP_BYTES = 24 << 20;
 
     private final long maxBytes;
@@ -52,20 +52,20 @@ public final class MemoryBudget {
     private final Quota snapshots;
     private final CompressionContexts compressionContexts;
 
-    /** Separate, so that a stream with heartbeats never waits for entries that Raft has not accepted yet. */
+    /** Each stream type has its own pool, so that heartbeats never wait for memory held by entries. */
     private final DecoderMemory msgAppStreams;
 
     private final DecoderMemory messageStreams;
 
     /** A consumer that can release memory by discarding messages. Its methods are called without a lock. */
     public interface Reclaimable {
-        /** Returns how much it can release now. */
+        /** Returns the memory that this consumer can currently release. */
         Usage usage();
 
-        /** Drops queued messages of at least this size in total, or as many as it may. */
+        /** Drops queued messages until the given number of bytes is released or no droppable message remains. */
         void dropQueued(long bytes);
 
-        /** Aborts the writes in flight, and releases their memory before it returns. */
+        /** Aborts the writes in flight and releases their memory before returning. */
         void abortWrites();
     }
 
@@ -121,9 +121,9 @@ public final class MemoryBudget {
     }
 
     /**
-     * Returns a configured message size limit.
+     * Validates and returns a configured message size limit.
      *
-     * @throws IllegalArgumentException if it exceeds {@link #maxMessageBytes}
+     * @throws IllegalArgumentException if the limit exceeds {@link #maxMessageBytes}
      */
     public int checkMessageLimit(long bytes) {
         if (bytes > maxMessageBytes()) {
@@ -134,27 +134,30 @@ public final class MemoryBudget {
         return (int) bytes;
     }
 
-    /** Returns how many bytes of heartbeats, votes and responses each queue may keep, however short memory is. */
+    /** Returns how many bytes of heartbeats, votes and responses each queue may keep even under memory pressure. */
     public long urgentBytesPerQueue() {
         return maxBytes / 16 / peers();
     }
 
-    /** Returns how long memory has been short without interruption, or zero if it is not short now. */
+    /** Returns how long the budget has been under continuous memory pressure, or zero if there is no pressure. */
     public Duration pressure() {
         return pressure.duration(System.nanoTime());
     }
 
-    /** Returns the quota for the bodies of requests on the peer port. */
+    /** Returns the quota for request bodies on the peer port. */
     public Quota requests() {
         return requests;
     }
 
-    /** Returns the quota for the messages of snapshots that are being sent with separate data. */
+    /** Returns the quota for the MsgSnap messages of outbound snapshot transfers. */
     public Quota snapshots() {
         return snapshots;
     }
 
-    /** Returns the limit for native compression state, which may be as large again as this budget. */
+    /**
+     * Returns the limiter for native compression memory, which has a separate allowance of the same size as this
+     * budget.
+     */
     public CompressionContexts compressionContexts() {
         return compressionContexts;
     }
@@ -164,7 +167,7 @@ public final class MemoryBudget {
         return type == StreamType.MSGAPP ? msgAppStreams : messageStreams;
     }
 
-    /** Returns the number of peers that share this budget, and at least 1. */
+    /** Returns the number of peers that share this budget, or 1 if there are none. */
     public int peers() {
         return Math.max(1, peers.get());
     }
@@ -172,7 +175,7 @@ public final class MemoryBudget {
     /**
      * Checks that the heap is large enough for more peers.
      *
-     * @throws IllegalStateException if it is not
+     * @throws IllegalStateException if the heap is too small
      */
     public void checkPeerLimit(int additionalPeers) {
         long total = (long) peers.get() + additionalPeers;
@@ -210,8 +213,8 @@ public final class MemoryBudget {
     }
 
     /**
-     * Enforces the limit after a message was queued and charged. This may drop that message, but not those of a
-     * healthy receiver with a smaller queue.
+     * Enforces the limit after a message was queued and charged. The new message may be dropped. Healthy receivers
+     * whose queues are smaller than that message are spared.
      *
      * @return whether the limit was exceeded
      */
@@ -226,10 +229,11 @@ public final class MemoryBudget {
     }
 
     /**
-     * Reclaims memory until at most {@code limit} bytes are used. Healthy receivers lose nothing unless that succeeds.
+     * Reclaims memory until at most {@code limit} bytes are used. Messages for healthy receivers are dropped only if
+     * that is enough to reach the limit.
      *
-     * @param minQueueBytes the queues of healthy receivers are spared below this size
-     * @return whether it succeeded
+     * @param minQueueBytes the queue size below which a healthy receiver is spared
+     * @return whether usage is now within the limit
      */
     boolean reclaim(long limit, long minQueueBytes) {
         if (usedBytes.get() > limit) {
@@ -245,7 +249,7 @@ public final class MemoryBudget {
         pressure.record(System.nanoTime());
     }
 
-    /** Returns the consumers that are not stalled. */
+    /** Reclaims memory from stalled consumers, and returns the healthy ones. */
     private List<Candidate> reclaimFromStalled(long limit) {
         recordPressure();
         List<Candidate> stalled = new ArrayList<>();

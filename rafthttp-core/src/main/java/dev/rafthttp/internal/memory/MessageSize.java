@@ -24,37 +24,37 @@ import org.jspecify.annotations.Nullable;
 /**
  * Defines the size of a message, to which senders and receivers apply their limits.
  *
- * <p>The size is the encoded length, unless the decoded message occupies more than twice that on the heap; then it is
- * half of the heap. The encoded length alone would not protect the heap: a two-byte entry becomes an object of sixty
- * bytes, and a two-byte unknown field becomes six objects.
+ * <p>The size is the encoded length, unless the decoded message occupies more than twice that on the heap; then it
+ * is half of that heap usage. The encoded length alone would not protect the heap: a two-byte entry becomes an object
+ * of sixty bytes, and a two-byte unknown field becomes six objects.
  *
  * <p>A sender measures the decoded message, and a receiver scans the encoded one before it parses it. Both count the
  * same objects, so a receiver accepts every message whose size is within its limit. The estimates are upper bounds for
  * a JVM with compressed references.
  */
 public final class MessageSize {
-    /** Heap that is exempt from the size, so that a few hundred tiny entries do not inflate it. */
+    /** Heap bytes that do not count toward the size, so that a few hundred tiny entries do not inflate it. */
     public static final int HEAP_ALLOWANCE = 64 << 10;
 
-    /** An Entry, and its place in a list that has grown by half each time. */
+    /** Heap size of an Entry and its list slot, including the list's spare capacity. */
     public static final int ENTRY_BYTES = 72;
 
-    /** A ByteString, the header of its array, and padding; without the content. */
+    /** Heap size of a ByteString and its array header, including padding but excluding the content. */
     public static final int DATA_BYTES = 56;
 
-    /** An UnknownFieldSet and its TreeMap. */
+    /** Heap size of an UnknownFieldSet and its TreeMap. */
     private static final int UNKNOWN_SET_BYTES = 128;
 
-    /** One unknown field: the tree node, the field, its list and a boxed number. */
+    /** Heap size of one unknown field: the tree node, the field, its list and a boxed number. */
     private static final int UNKNOWN_BYTES = 160;
 
-    /** A further value of an unknown field, which only needs a list slot. */
+    /** Heap size of each additional value of an unknown field, which needs only a list slot. */
     private static final int UNKNOWN_AGAIN_BYTES = 24;
 
-    /** Any other message, plus its list slot. */
+    /** Heap size of any other protobuf message and its list slot. */
     private static final int MESSAGE_BYTES = 200;
 
-    /** An element of a repeated integer field, including spare capacity. */
+    /** Heap size of an element of a repeated integer field, including spare capacity. */
     private static final int NUMBER_BYTES = 16;
 
     /** Protobuf's default recursion limit. */
@@ -77,9 +77,9 @@ public final class MessageSize {
      * estimate covers the part that protobuf parses before it fails.
      *
      * @param descriptor one of the types in {@code raftpb.Message}
-     * @param before the heap for earlier parts of the same frame
+     * @param before the heap usage of earlier parts of the same frame
      * @param limit the heap limit for the whole frame
-     * @return the heap for the whole frame, including {@code encoded}
+     * @return the heap usage of the whole frame, including {@code encoded}
      * @throws FrameTooLargeException as soon as the estimate exceeds the limit
      */
     public static long heapBytesToParse(Descriptor descriptor, ByteString encoded, long before, long limit) {
@@ -109,7 +109,7 @@ public final class MessageSize {
         return (int) Math.min(Integer.MAX_VALUE, Math.max(message.getSerializedSize(), half));
     }
 
-    /** Returns the most heap that a message of this size can occupy. */
+    /** Returns the maximum heap usage of a message of the given size. */
     public static long maxHeapBytes(int size) {
         return 2L * size + HEAP_ALLOWANCE;
     }

@@ -3,9 +3,9 @@ package dev.rafthttp.internal.memory;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/** Measures how long memory has been short. Thread-safe. */
+/** Measures the duration of memory pressure. Thread-safe. */
 final class Pressure {
-    /** Shortages belong to one period unless they are further apart. Raft retries dropped entries much sooner. */
+    /** A longer gap between shortages ends a period of pressure. Raft retries dropped entries much sooner. */
     private static final long MAX_GAP_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private boolean recorded;

@@ -14,10 +14,13 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 public final class Quota {
-    /** The part of each request that is not charged, and the unit in which more is charged. */
+    /** The uncharged bytes per request. Charges also grow in steps of this size. */
     public static final int FREE_BYTES = 64 << 10;
 
-    /** Enough for a heartbeat or a vote. For quotas with thousands of concurrent charges. */
+    /**
+     * The uncharged bytes per request for quotas with thousands of concurrent requests. Enough for a heartbeat or a
+     * vote.
+     */
     private static final int SMALL_FREE_BYTES = 4 << 10;
 
     private final MemoryBudget budget;
@@ -45,21 +48,25 @@ public final class Quota {
         this.freeBytes = freeBytes;
     }
 
-    /** Sized so that the quota of each sender holds the largest decoded message. */
+    /** Creates the request quota, sized so that each sender's share fits the largest decoded message. */
     static Quota forRequests(MemoryBudget budget) {
         long perSender = budget.maxBytes() / 2 + MessageSize.HEAP_ALLOWANCE + FREE_BYTES;
         return new Quota(budget, "requests", perSender / 2 * 3);
     }
 
-    /** Sized for the largest message and its encoded copy. Thousands of snapshots can be queued, so little is free. */
+    /**
+     * Creates the snapshot quota, sized for the largest message and its encoded copy. The uncharged allowance is small,
+     * because thousands of snapshots can be queued.
+     */
     static Quota forSnapshots(MemoryBudget budget) {
         return new Quota(budget, null, "outgoing snapshots", budget.maxBytes() / 2 + FREE_BYTES, SMALL_FREE_BYTES);
     }
 
     /**
-     * Returns the quota of one sender, which is two thirds of this one.
+     * Returns a sender's quota, which is two thirds of this quota.
      *
-     * @param member empty for all senders whose identity no certificate proves, because anyone can claim a member's ID
+     * @param member the sender, or empty if no certificate authenticates it. Unauthenticated senders share one quota,
+     *     because anyone can claim a member's ID
      */
     public Quota of(Optional<MemberId> member) {
         return senders.computeIfAbsent(
@@ -78,7 +85,7 @@ public final class Quota {
         senders.values().forEach(quota -> quota.forget(member));
     }
 
-    /** Opens the charge of one request. */
+    /** Opens a charge for one request. */
     public Charge open() {
         return new Charge();
     }
@@ -94,7 +101,7 @@ public final class Quota {
     private void acquire(long bytes, long requestBytes) {
         long before;
         do {
-            // Checked before it is added, so that a rejected request does not cause another to be rejected.
+            // Check before adding, so that a rejected request cannot cause another to be rejected.
             before = usedBytes.get();
             check(bytes, before);
         } while (!usedBytes.compareAndSet(before, before + bytes));
@@ -146,8 +153,8 @@ public final class Quota {
         /**
          * Reserves memory for the request.
          *
-         * @param totalBytes including what is already reserved
-         * @throws MemoryLimitException if it is not available. The earlier reservation remains
+         * @param totalBytes the total size of the reservation, including bytes already reserved
+         * @throws MemoryLimitException if the memory is not available. The earlier reservation is kept
          */
         public void reserve(long totalBytes) {
             if (totalBytes <= reserved) {
@@ -164,11 +171,11 @@ public final class Quota {
         }
 
         /**
-         * Checks an announced length against the quota without reserving it, so that a client cannot occupy memory by
-         * sending only headers.
+         * Checks an announced length against the quota without reserving memory, so that a client cannot occupy memory
+         * by sending only headers.
          *
-         * @param totalBytes negative if the length is unknown
-         * @throws MemoryLimitException if it would not fit now
+         * @param totalBytes the announced length, or a negative number if it is unknown
+         * @throws MemoryLimitException if that length does not currently fit in the quota
          */
         public void expect(long totalBytes) {
             for (Quota quota = Quota.this; quota != null && totalBytes > reserved; quota = quota.parent) {
@@ -176,7 +183,7 @@ public final class Quota {
             }
         }
 
-        /** Releases everything that is reserved. */
+        /** Releases all reserved memory. */
         public void release() {
             if (reserved > freeBytes) {
                 reserved = freeBytes;
@@ -188,7 +195,7 @@ public final class Quota {
             Quota.this.release(charged.getAndSet(0));
         }
 
-        /** Releases everything, including later reservations. */
+        /** Releases all reserved memory. Later reservations are released immediately. */
         @Override
         public void close() {
             closed = true;

@@ -1,4 +1,4 @@
-/** The memory budget that bounds everything that traffic can grow. See docs/adr/0004. */
+/** The memory budget, which bounds all memory that grows with traffic. See docs/adr/0004. */
 @NullMarked
 package dev.rafthttp.internal.memory;
 

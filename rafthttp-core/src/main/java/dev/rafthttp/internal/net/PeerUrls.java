@@ -23,7 +23,7 @@ public final class PeerUrls {
      * Checks the URLs of one peer.
      *
      * @return an immutable copy, with the schemes in lower case
-     * @throws IllegalArgumentException if there is none, or one is not of the form {@code http(s)://host:port}
+     * @throws IllegalArgumentException if the list is empty or contains an invalid URL
      */
     public static List<URI> check(List<URI> urls) {
         if (urls.isEmpty()) {

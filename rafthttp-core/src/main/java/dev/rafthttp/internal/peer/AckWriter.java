@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AckWriter {
 
-    /** Maximum acknowledgements per write. Any further link heartbeats share the last one. */
+    /** Maximum acknowledgements per write. Any further link heartbeats share the last acknowledgement. */
     private static final int MAX_ACKS = 16;
 
     /**

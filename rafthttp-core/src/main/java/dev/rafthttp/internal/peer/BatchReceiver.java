@@ -46,7 +46,7 @@ public final class BatchReceiver {
     /** Charged to the budget. */
     private ByteBuffer unread = NO_BYTES;
 
-    /** Whether the receiver has paused and has not consumed the remaining input yet. */
+    /** Whether the stream receiver has paused with unconsumed input. */
     private boolean paused;
 
     private @Nullable Throwable closeCause;

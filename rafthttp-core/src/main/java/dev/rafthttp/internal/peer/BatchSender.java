@@ -43,7 +43,10 @@ public final class BatchSender implements DialedStream, StreamSink {
 
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-    /** Maximum polling interval under backpressure. Our receiver holds each poll for longer, so this adds no delay. */
+    /**
+     * Maximum polling interval under backpressure. This adds no delay with a rafthttp receiver, which holds each poll
+     * for longer.
+     */
     private static final long MAX_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     /** Sends the batches of one stream. */
@@ -110,8 +113,7 @@ public final class BatchSender implements DialedStream, StreamSink {
     public BatchSender(
             PeerEnvironment environment, Peer peer, StreamType type, Transport transport, Listener listener) {
         this.scheduler = environment.scheduler();
-        // A stream holds up to three batches, which are not charged. All of them together stay below a fifth of the
-        // budget.
+        // A stream holds up to three uncharged batches. This share keeps the total below a fifth of the budget.
         long share = environment.memory().maxBytes() / 16 / environment.memory().peers();
         this.maxBatchBytes = (int) Math.max(INITIAL_BYTES, Math.min(Protocol.MAX_BATCH_BYTES, share));
         this.peer = peer;

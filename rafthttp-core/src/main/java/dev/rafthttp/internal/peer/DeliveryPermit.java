@@ -3,8 +3,8 @@ package dev.rafthttp.internal.peer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The right to deliver the messages of one lane to Raft. The lane's streams share it, so that a new stream cannot
- * overtake the last message of the stream that it replaces. Only the newest stream waits for it, because older ones are
+ * The right to deliver one lane's messages to Raft. The lane's streams share the permit, so that a new stream cannot
+ * overtake the last message of its predecessor. Only the newest stream waits for the permit, because older streams are
  * closed. Thread-safe.
  */
 final class DeliveryPermit {

@@ -13,14 +13,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One dial and the stream that it opens. Its events and timers run in the peer's mailbox, which owns the state, and are
- * discarded once it has ended.
+ * One dial and the stream that it opens. The peer's mailbox owns the state and runs all events and timers. Events are
+ * discarded once the dial has ended.
  */
 final class Dial {
     enum State {
         DIALING,
         OPEN,
-        /** Open, while the peer is asked whether it accepts a replacement. */
+        /** Open, while this member checks whether the peer accepts a replacement stream. */
         RENEWING,
         /** Closing gracefully. */
         FINISHING,

@@ -49,8 +49,8 @@ public final class DuplicateMemberDetector {
     }
 
     /**
-     * Returns the process in whose favor a stream request must be rejected. If there is none, the lane is assigned to
-     * the caller.
+     * Assigns a lane to the requesting process. If another process has priority, returns that process instead, and the
+     * request must be rejected.
      */
     public synchronized Optional<StreamOrigin> claimStream(StreamType type, StreamOrigin origin) {
         StreamOrigin holder = otherHolder(type, origin);
@@ -74,7 +74,8 @@ public final class DuplicateMemberDetector {
     }
 
     /**
-     * Returns the process in whose favor a post must be rejected. This only affects a sender whose stream was rejected.
+     * Returns the process that has priority over a post's sender, or empty if the post is allowed. Posts are rejected
+     * only if the sender's stream was rejected.
      */
     public synchronized Optional<StreamOrigin> checkPost(StreamOrigin origin) {
         return origin.isSameProcessAs(lastRejected) && !isProbed(origin)

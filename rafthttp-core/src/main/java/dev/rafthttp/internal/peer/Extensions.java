@@ -30,7 +30,8 @@ public record Extensions(
     public static final Extensions NONE = new Extensions(false, false, false, Optional.empty(), Optional.empty());
 
     /**
-     * Multiplies the link heartbeat interval of an idle, quiet msgapp stream. The message stream still proves liveness.
+     * The factor by which an idle msgapp stream in quiet mode extends its link heartbeat interval. The message stream
+     * still proves liveness.
      */
     private static final int IDLE_FACTOR = 4;
 

@@ -67,7 +67,7 @@ public final class InboundLane {
     /**
      * Accepts a stream in place of the current one. If a later dial has overtaken it, the new stream is closed instead.
      *
-     * @param timeout the silence after which the stream is closed
+     * @param timeout the idle timeout of the stream
      * @throws PeerUnreachableException if the peer has been removed
      */
     public StreamReceiver accept(InboundStream stream, Duration timeout, DialNumber dial, Extensions extensions) {
@@ -114,7 +114,7 @@ public final class InboundLane {
         return open() != null;
     }
 
-    /** Returns whether the open stream has delivered anything recently. Any thread. */
+    /** Returns whether the open stream has delivered anything recently. Thread-safe. */
     boolean isAlive() {
         long interval = environment.config().timers().linkHeartbeatInterval().toNanos();
         StreamReceiver receiver = open();
@@ -122,7 +122,7 @@ public final class InboundLane {
                 && receiver.isAlive(environment.scheduler().nanoTime(), MAX_MISSED_HEARTBEATS * interval);
     }
 
-    /** Closes the open stream if no Raft node is attached. Any thread. */
+    /** Closes the open stream if no Raft node is attached. Thread-safe. */
     void closeIfNotReceiving() {
         StreamReceiver receiver = open();
         if (receiver != null && !inbox.isReceiving()) {

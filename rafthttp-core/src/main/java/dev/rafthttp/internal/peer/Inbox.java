@@ -71,15 +71,15 @@ public final class Inbox {
      *     was rejected and counted
      */
     @Nullable CompletionStage<Void> take(Lane lane, Envelope envelope) {
-        // The streams are closed later, in the mailbox. By then a successor of this peer may have delivered newer
-        // messages.
+        // This check covers a closed peer, whose streams stay open until its mailbox runs. A replacement peer may
+        // already have delivered newer messages.
         DropReason rejected = rejection(lane, envelope);
         if (rejected != null) {
             dropped(lane, envelope, rejected);
             return null;
         }
         if (envelope.group() != Envelope.NO_GROUP) {
-            // The backlog can drop a message long after its acknowledgement, so it accounts for all its drops itself.
+            // The backlog counts its own drops, because it can drop a message long after the acknowledgement.
             dispatcher.dispatch(envelope);
             return RaftCallback.ACCEPTED;
         }

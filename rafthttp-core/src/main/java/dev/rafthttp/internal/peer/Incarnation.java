@@ -17,9 +17,9 @@ public final class Incarnation {
         this.dialect = dialect;
     }
 
-    /** Returns null if it is unknown, in which case any incarnation accepts a post. */
+    /** Returns the incarnation, or null if it is unknown. Any incarnation accepts a post without this value. */
     public @Nullable String get() {
-        // Streams in etcd's dialect do not announce it, so it would be stale after every restart.
+        // Streams in etcd's dialect do not announce the incarnation, so it would be stale after every restart.
         return dialect == Dialect.PUSH ? value : null;
     }
 

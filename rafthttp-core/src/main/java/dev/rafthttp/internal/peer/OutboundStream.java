@@ -73,7 +73,10 @@ public final class OutboundStream {
     private final long idleHeartbeatNanos;
     private final long idleAllowanceNanos;
 
-    /** How long after a message a link heartbeat may wait to share a packet with the next one. Zero unless quiet. */
+    /**
+     * How soon after the last batch a due link heartbeat is deferred to share a packet with the next batch. Zero unless
+     * in quiet mode.
+     */
     private final long piggybackNanos;
 
     private final long timeoutNanos;
@@ -92,7 +95,7 @@ public final class OutboundStream {
     private final Yielder yielder = new Yielder();
     private final Completion completion = new Completion();
 
-    /** Acknowledgements are cumulative, so only the newest waits for the mailbox. */
+    /** The latest unprocessed acknowledgement. Acknowledgements are cumulative, so older ones are discarded. */
     private final AtomicReference<@Nullable Acknowledgement> newest = new AtomicReference<>();
 
     /** Start time of the last confirmed post; null unless the stream is batched. */
@@ -236,7 +239,7 @@ public final class OutboundStream {
                 encodeOrDrop(messages.get(next++));
             }
         } finally {
-            // Nonempty only if the encoder has failed.
+            // The remainder is nonempty only if the encoder has failed.
             messages.subList(next, messages.size()).forEach(lost -> drop(lost.envelope(), DropReason.STREAM_LOST));
         }
     }
@@ -354,8 +357,8 @@ public final class OutboundStream {
     }
 
     /**
-     * Sets the earliest start for round-trip measurements. A link heartbeat waits up to one round trip for the
-     * preceding post, which would make a stable high-latency link look slow. Thread-safe.
+     * Sets the earliest start time for round-trip measurements. This excludes the time that a link heartbeat waits for
+     * the preceding post, which would make a high-latency link look slow. Thread-safe.
      */
     void posted(long nanos) {
         postedNanos = nanos;
@@ -380,7 +383,10 @@ public final class OutboundStream {
         listener.changed();
     }
 
-    /** An acknowledgement does not say which messages were rejected, so any snapshot that it covers may be one. */
+    /**
+     * Reports the acknowledged snapshots. An acknowledgement does not identify rejected messages, so after a rejection
+     * all snapshots that it covers are reported as failed.
+     */
     private void reportAcknowledged(Acknowledgement ack) {
         boolean hasRejections = ack.rejected() > rejected;
         rejected = ack.rejected();

@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Routes each message for one member to a lane; etcd's {@code peer} and, without streams, {@code remote}. It also
- * creates and closes the other parts of the link, which callers use directly. None of them does I/O or has a thread, so
+ * creates and closes the link's other components, which callers use directly. No component does I/O or has a thread, so
  * the same code runs on Jetty and in the simulation.
  *
  * <p>Thread-safe. Attach, close, timer, acknowledgement and write completion are events, which a {@link Mailbox} runs
@@ -94,7 +94,7 @@ public final class Peer {
 
     /**
      * @param remote whether the member is a remote, which is initially neither probed nor dialed
-     * @throws IllegalArgumentException if there is no URL, or one is not of the form {@code http://host:port}
+     * @throws IllegalArgumentException if {@code urls} is empty or contains an invalid URL
      */
     public Peer(
             PeerEnvironment environment, MemberId id, List<URI> urls, Dialect dialect, boolean remote, Poster poster) {
@@ -216,7 +216,7 @@ public final class Peer {
             return Lane.inGroup(type);
         }
         if (isClosed()) {
-            // Only decides where the drop is counted.
+            // The lane only determines where the drop is counted.
             return remote ? Lane.PIPELINE : Lane.of(type);
         }
         if (type == MessageType.MsgApp && msgApp.isUsable()) {
@@ -239,7 +239,10 @@ public final class Peer {
         return bytes > maxBytes(lane) ? DropReason.TOO_LARGE : null;
     }
 
-    /** A stream applies the peer's limit itself, because it may change before the message is written. */
+    /**
+     * Returns the size limit for queuing on a lane. Streams check the peer's limit when writing, because it may change
+     * while a message is queued.
+     */
     int maxBytes(Lane lane) {
         int own = environment.config().maxMessageBytes();
         return lane == Lane.PIPELINE ? Math.min(own, peerLimits.maxMessageBytes()) : own;
@@ -265,7 +268,7 @@ public final class Peer {
         stats.droppedReceived(lane, envelope.group(), envelope.message(), DropReason.BACKLOG_FULL);
     }
 
-    // The streams that routing depends on.
+    // Streams.
 
     /** Sets the peer's limits for streams that are attached from now on. */
     public void limitsAnnounced(StreamLimits limits) {
@@ -309,7 +312,7 @@ public final class Peer {
         message.expectDial();
     }
 
-    /** Detaches a lane after a failed dial, and moves on to the peer's next URL. */
+    /** Detaches a lane after a failed dial, and switches to the peer's next URL. */
     void dialFailed(StreamType type, URI url, RaftTransportException cause) {
         incarnation.requestFailed(cause);
         urls.unreachable(url);
@@ -414,7 +417,7 @@ public final class Peer {
                         : Optional.of(new MessageLimits(environment.config().maxMessageBytes(), peerMaxBytes)));
     }
 
-    // Parts.
+    // Components.
 
     public MemberId id() {
         return id;

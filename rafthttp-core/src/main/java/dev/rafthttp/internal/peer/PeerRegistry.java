@@ -24,11 +24,12 @@ public interface PeerRegistry {
      */
     boolean introduced(MemberId id, List<URI> urls, Dialect dialect);
 
-    /** Returns how often this member has stopped receiving because its Raft node detached. */
+    /** Returns how many times this member has stopped receiving because its Raft node detached. */
     int receiveEpoch();
 
     /**
-     * Records the valid URLs that a peer advertises, as a fallback if it has moved and the remote policy allows them.
+     * Records the valid URLs that a peer advertises. If the remote policy allows them, they are a fallback in case the
+     * peer has moved.
      */
     default void advertised(Peer peer, List<URI> urls) {}
 

@@ -45,7 +45,7 @@ final class Pipeline {
     private final Mailbox mailbox;
     private final Flusher flusher;
 
-    /** Also read for the status. */
+    /** Atomic because status queries read it outside the mailbox. */
     private final AtomicInteger inFlight = new AtomicInteger();
 
     private int bulkInFlight;
@@ -93,7 +93,7 @@ final class Pipeline {
             return false;
         }
         while (inFlight.get() < maxInFlight && queue.messages() > 0) {
-            // Counted before it leaves the queue, so that the status never misses it.
+            // Count the message before dequeuing it, so that the status never misses it.
             inFlight.incrementAndGet();
             CompletableFuture<Throwable> aborted = new CompletableFuture<>();
             MessageQueue.Batch batch = queue.poll(0, bulkInFlight < Math.max(1, maxInFlight - 1), aborted::complete);

@@ -3,15 +3,15 @@ package dev.rafthttp.internal.peer;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Tracks the maximum age of a proxied stream. Two streams lost at the same age suggest a proxy timeout below the
- * configured age. The learned limit expires, because it may be a coincidence or the timeout may be raised. Owned by the
- * peer's mailbox.
+ * Tracks the maximum age of a proxied stream. If two streams are lost at the same age, a proxy timeout is assumed and
+ * the maximum age is lowered. The lower limit expires, because the match may be a coincidence or the proxy may be
+ * reconfigured. Owned by the peer's mailbox.
  */
 final class ProxiedStreamAge {
     /** Proxy timeouts are assumed to be longer than this. */
     private static final long MIN_AGE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** Confirming that a limit still applies costs a stream, so each confirmation doubles the expiry time. */
+    /** Each confirmation of the learned limit doubles its validity period, because confirming it loses a stream. */
     private static final long FIRST_EXPIRY_NANOS = TimeUnit.MINUTES.toNanos(5);
 
     private static final long MAX_EXPIRY_NANOS = TimeUnit.HOURS.toNanos(24);
@@ -24,7 +24,7 @@ final class ProxiedStreamAge {
     private long learnedAgeNanos;
     private long learnedAtNanos;
 
-    /** Validity period of the learned age; 0 if none has been learned. */
+    /** Validity period of the learned maximum age; 0 if none has been learned. */
     private long expiryNanos;
 
     ProxiedStreamAge(long configuredNanos) {

@@ -20,7 +20,10 @@ import org.slf4j.LoggerFactory;
 final class ProxyDetector {
     private static final Logger LOG = LoggerFactory.getLogger(ProxyDetector.class);
 
-    /** The interval between trials doubles. Reconfiguring a proxy takes minutes. */
+    /**
+     * The interval between trials doubles from this minimum. Frequent trials are pointless, because reconfiguring a
+     * proxy takes minutes.
+     */
     private static final long MIN_TRIAL_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(15);
 
     private static final long MAX_TRIAL_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(4);
@@ -60,7 +63,7 @@ final class ProxyDetector {
         if (dial.isBatched || dial.isProxied()) {
             scheduleTrial(dial);
         } else {
-            // If a later dial is merely slow and falls back to batches, the next trial must not be minutes away.
+            // Reset the trial schedule, so that a later fallback to batches after a slow dial is retested promptly.
             nextTrialNanos = dial.openedNanos;
             trialIntervalNanos = MIN_TRIAL_INTERVAL_NANOS;
             recordPassage(dial.url, Passage.CLEAR);
@@ -82,7 +85,7 @@ final class ProxyDetector {
         }
     }
 
-    /** Returns to streams if the response suggests that the peer no longer supports batches. */
+    /** Switches back to streams if the response suggests that the peer no longer supports batches. */
     void rejected(RaftTransportException cause) {
         if (cause.getCause() instanceof RejectionResponse response
                 && !isRejectedByMember(cause)

@@ -10,7 +10,7 @@ import dev.rafthttp.internal.queue.MessageQueue;
 final class QueueAge {
     private final MessageQueue queue;
 
-    /** Total messages enqueued at the mark. Once as many have been dequeued, no message predates the mark. */
+    /** Total messages enqueued when the last sample was taken. Once as many have been dequeued, a new sample starts. */
     private long queuedAtMark;
 
     private long markNanos;

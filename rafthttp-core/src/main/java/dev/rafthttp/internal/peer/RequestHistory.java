@@ -18,17 +18,20 @@ public final class RequestHistory<R> {
     /** Sequence numbers tracked per sender process, in 8 KiB. An older request counts as a repeat. */
     static final int WINDOW = 1 << 16;
 
-    /** Far more processes than a cluster has. The least recently active one is forgotten. */
+    /** Maximum tracked sender processes, far more than any cluster has. The least recently active one is evicted. */
     static final int MAX_SENDERS = 512;
 
-    /** Proxies retry within moments. A later repeat is still detected, but its response is no longer known. */
+    /**
+     * Maximum cached responses, enough for prompt proxy retries. Later duplicates are still detected, but their
+     * responses are unknown.
+     */
     static final int MAX_RESPONSES = 4096;
 
     /**
      * Identifies a request.
      *
      * @param instance the sender's process
-     * @param sequence not negative, and higher for each request of that process
+     * @param sequence a nonnegative number that increases with each request of that process
      */
     public record RequestId(MemberId member, String instance, long sequence) {}
 

@@ -51,8 +51,8 @@ public final class SnapshotDelivery {
     /**
      * Admits a snapshot, which the caller then transfers.
      *
-     * @param inGroup the group's snapshots that are already being sent to the peer
-     * @param total the same for all groups
+     * @param inGroup the number of the group's snapshots that are already being sent to the peer
+     * @param total the number of such snapshots across all groups
      * @throws RaftTransportException if the snapshot is dropped, which has been counted and reported
      */
     public static SnapshotDelivery begin(Peer peer, long group, Message m, int inGroup, int total) {
@@ -108,7 +108,10 @@ public final class SnapshotDelivery {
         return meter;
     }
 
-    /** Charges a buffer to the memory budget until the delivery ends. The caller sizes it to fit. */
+    /**
+     * Charges a buffer to the memory budget until the delivery ends. The caller must choose a size that fits in the
+     * budget.
+     */
     public void chargeBuffer(int size) {
         memory.charge(size);
         bufferBytes.addAndGet(size);
@@ -198,7 +201,7 @@ public final class SnapshotDelivery {
         return isFirst;
     }
 
-    /** Returns whether this is the first outcome. */
+    /** Records the end of the transfer, and returns whether this is the first outcome. */
     private boolean end(boolean succeeded) {
         boolean isFirst = markEnded();
         if (isFirst) {

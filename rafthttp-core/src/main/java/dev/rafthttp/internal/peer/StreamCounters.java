@@ -6,7 +6,10 @@ import dev.rafthttp.internal.stats.PeerStats;
 
 /** Counts the sent, written and acknowledged messages of one stream. Owned by the lane's mailbox. */
 final class StreamCounters {
-    /** More link heartbeats are in flight only under backpressure. The older ones then yield no round-trip sample. */
+    /**
+     * The number of link heartbeat send times to keep. More are in flight only under backpressure, and the older ones
+     * then yield no round-trip sample.
+     */
     private static final int TIMED_HEARTBEATS = 16;
 
     private final PeerStats stats;

@@ -38,13 +38,16 @@ final class StreamDialer {
     /** Limits a dial to 4 s by default, so that a peer that has moved is found within 5 s. */
     private static final int MAX_TIMEOUT_MULTIPLIER = 4;
 
-    /** How long to use an advertised URL before retrying the configured ones. Most members catch up sooner. */
+    /**
+     * How long to use an advertised URL before retrying the configured ones. Most members learn the new membership
+     * sooner.
+     */
     private static final long URL_FALLBACK_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /** What happens when the current dial ends. */
     private enum Mode {
         REDIAL,
-        /** Nothing, because the relay's coupler requests each dial. */
+        /** No further dial, because the relay's coupler requests each one. */
         ON_REQUEST,
         /** One more dial, which the coupler has requested. */
         REQUESTED,
@@ -65,8 +68,8 @@ final class StreamDialer {
     private Cancellable redialTimer = Cancellable.NONE;
 
     /**
-     * Doubles after a dial times out. With a fixed timeout, an overloaded peer would only accept dials that were
-     * already aborted.
+     * Doubles after a dial times out. With a fixed timeout, every dial to an overloaded peer could be aborted before it
+     * is accepted.
      */
     private int timeoutMultiplier = 1;
 
@@ -79,7 +82,7 @@ final class StreamDialer {
         this.peer = peer;
         this.type = type;
         this.mode = environment.coupler().isAutoDial(peer.id(), type) ? Mode.REDIAL : Mode.ON_REQUEST;
-        // Jitter halves a delay at most, so etcd's dialect never redials faster than etcd does.
+        // Jitter can halve a delay, so double the minimum in etcd's dialect to avoid redialing faster than etcd.
         long min = peer.dialect() == Dialect.PUSH
                 ? timers.redial().min().toNanos()
                 : 2 * timers.redial().pull().toNanos();
@@ -292,7 +295,7 @@ final class StreamDialer {
         }
     }
 
-    /** Returns whether the last dial reached a server other than the peer. Any thread. */
+    /** Returns whether the last dial reached a server other than the peer. Thread-safe. */
     boolean isMisdirected() {
         return isMisdirected;
     }
@@ -343,8 +346,8 @@ final class StreamDialer {
     }
 
     /**
-     * Stops redialing and closes the lane's outbound stream gracefully. The stage completes when the peer has confirmed
-     * that.
+     * Stops redialing and closes the lane's outbound stream gracefully. The stage completes when the peer confirms the
+     * close.
      */
     CompletionStage<Void> finish() {
         mode = Mode.CLOSED;

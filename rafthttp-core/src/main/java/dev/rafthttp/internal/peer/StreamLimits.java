@@ -22,7 +22,8 @@ public record StreamLimits(int maxMessageBytes, int groupSlots) {
     private static final int MIN_SLOTS = 16;
 
     /**
-     * A peer has four tables with slots of about 256 bytes, and all tables together may equal a quarter of the budget.
+     * Budget required per slot. Each peer has four tables with about 256 bytes per slot, and all tables together may
+     * use a quarter of the budget.
      */
     private static final int BUDGET_BYTES_PER_SLOT = 4 * 256 * 4;
 

@@ -41,10 +41,12 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
      */
     private static final int MAX_LINK_HEARTBEATS = 10_000;
 
-    /** A few bytes can repeat any number of heartbeats, so this many count as a long step. */
+    /**
+     * Repeated heartbeats to deliver before yielding the thread. A few input bytes can repeat any number of heartbeats.
+     */
     private static final int REPEATS_PER_STEP = 16_384;
 
-    /** While other streams wait for its memory, a stream must receive this much per second. */
+    /** Minimum bytes per second that a stream must receive while other streams are waiting for its memory. */
     private static final int MIN_CONTENDED_BYTES = 64 << 10;
 
     private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -74,7 +76,10 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     private final long timeoutNanos;
     private final DecoderMemory.Reservation memory;
 
-    /** A relay charges a backpressured message to the queue of the next hop, so it must not stay charged here. */
+    /**
+     * Whether a message stays charged while it waits for Raft. False in a relay, which charges it to the next hop's
+     * queue.
+     */
     private final boolean retainsMessages;
 
     private final AtomicReference<@Nullable Throwable> closeCause = new AtomicReference<>();
@@ -102,10 +107,10 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     /** Owned by the mailbox. */
     private Mark inputMark;
 
-    /** The value of a counter at some time, from which a rate is measured. */
+    /** A counter value and its timestamp, used as the starting point for measuring a rate. */
     private record Mark(long count, long nanos) {}
 
-    /** @param timeoutNanos the silence after which the stream is closed */
+    /** @param timeoutNanos the idle timeout of the stream */
     StreamReceiver(
             PeerEnvironment environment,
             Inbox inbox,
@@ -140,7 +145,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         return writer;
     }
 
-    /** Announces that the stream is in use, which its first input also does. Called by the reading thread. */
+    /** Marks the stream as in use. The first input does so implicitly. Called by the reading thread. */
     public void begin() {
         if (!begun) {
             begun = true;
@@ -345,7 +350,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         }
     }
 
-    /** Closes the stream. Raft receives no further message, except one that is being delivered. Any thread. */
+    /** Closes the stream. A delivery in progress may complete, but Raft receives no further messages. Thread-safe. */
     public void close(Throwable cause) {
         if (closeCause.compareAndSet(null, cause)) {
             try {

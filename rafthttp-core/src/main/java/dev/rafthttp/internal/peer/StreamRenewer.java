@@ -19,8 +19,8 @@ import org.slf4j.LoggerFactory;
  * reordering messages (ADR 6). The old stream stays open unless the peer accepts the new certificates. The peer's
  * mailbox owns the state.
  *
- * <p>A push stream is closed gracefully once a probe has verified the certificates. In etcd's dialect only the peer can
- * close a stream without loss, which it does on accepting another, so the successor is dialed first.
+ * <p>A push stream is closed gracefully once a probe has verified the certificates. In etcd's dialect, only the peer
+ * can close a stream without loss. The successor is therefore dialed first, which makes the peer close the old stream.
  */
 final class StreamRenewer {
     private static final Logger LOG = LoggerFactory.getLogger(StreamRenewer.class);
@@ -78,14 +78,16 @@ final class StreamRenewer {
         checksToSkip = 0;
     }
 
-    /** The stream repeats this call until it has been replaced. */
+    /** Starts a renewal because the TLS key limit is near. Called repeatedly until the stream has been replaced. */
     void nearKeyLimit(Dial dial) {
         if (dial.state == State.OPEN) {
             renew(dial, Duration.ZERO);
         }
     }
 
-    /** The periodic check. If new connections would use other certificates, starts a renewal after a random delay. */
+    /**
+     * Starts a renewal after a random delay if new connections would use different certificates. Called periodically.
+     */
     void renewIfOutdated(Dial dial, Duration maxDelay) {
         renewServed();
         Certificates latest = connector.certificates(peer.urls().pick());
@@ -129,8 +131,8 @@ final class StreamRenewer {
             return;
         }
         served = dialed;
-        // etcd never renews a stream. Other readers do, but a relay cannot wait for that, because it would close both
-        // halves.
+        // etcd never renews its streams. Other readers do, but a relay must not wait for them, because their renewal
+        // would close both halves of the coupled stream.
         if (peer.duplicates().isDialedByEtcd(type) || !environment.coupler().isAutoDial(peer.id(), type)) {
             LOG.info("closing the {} stream to peer {} so that it redials using {}", type.label(), peer.id(), dialed);
             peer.writer(type).finish();

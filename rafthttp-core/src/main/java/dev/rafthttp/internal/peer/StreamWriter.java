@@ -38,7 +38,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class StreamWriter {
 
-    /** Consecutive writes, of at most 128 KiB each, before the thread is released to other lanes or to the sender. */
+    /**
+     * Maximum consecutive writes, of at most 128 KiB each, before the thread is released to other lanes or to the
+     * sender.
+     */
     private static final int WRITES_PER_TURN = 4;
 
     /** An event loop offloads encoding to another thread above this queue size. */
@@ -51,8 +54,8 @@ final class StreamWriter {
         /** Messages are written to the stream. */
         ATTACHED,
         /**
-         * New messages are rejected and queued ones are dropped. If the peer dials this lane, the phase applies
-         * whenever no stream is attached, except for one dial timeout after a graceful close.
+         * New messages are rejected and queued ones are dropped. A lane that the peer dials is in this phase whenever
+         * no stream is attached. After a graceful close, it first waits for one dial timeout.
          */
         DETACHED
     }
@@ -73,7 +76,7 @@ final class StreamWriter {
 
     private final Runnable deferredFlush = this::flushDeferred;
 
-    // Written in the mailbox, and read by senders and for the status.
+    // Written in the mailbox, and read by senders and status queries.
     private volatile Phase phase;
     private volatile long lastWriteNanos;
     private volatile long inFlight;
@@ -203,7 +206,7 @@ final class StreamWriter {
                 flusher.signal();
                 return false;
             }
-            // Counted before they leave the queue, so that the status never misses them.
+            // Count the messages before dequeuing them, so that the status never misses them.
             inFlight = stream.inFlight() + queue.messages();
             try {
                 stream.fill(queue);

@@ -17,7 +17,7 @@ public final class TrustChecks {
         return () -> checks.remove(check);
     }
 
-    /** Call when the peer's URLs, its name or the TLS files may have changed. */
+    /** Runs all checks. Call when the peer's URLs, its name or the TLS files may have changed. */
     public void runAll() {
         checks.forEach(Runnable::run);
     }

@@ -5,14 +5,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when to dial a peer at a URL that it advertises instead of a configured one. Thread-safe.
+ * Decides when to dial a peer at its advertised URL instead of a configured one. Thread-safe.
  *
- * <p>In the push dialect, a member that has missed the leader's move responds to the old URL, and so never receives the
- * entry with the new one. But the URLs also differ when a proxy is in between, which must not be bypassed. So the
- * fallback is off from the moment a configured URL works until the peer advertises other URLs than before.
+ * <p>In the push dialect, a member that missed the leader's URL change sends its responses to the old URL, and so never
+ * receives the entry with the new one. However, the URLs also differ if the peer is behind a proxy, which must not be
+ * bypassed. The fallback is therefore disabled once a configured URL works, until the peer's advertised URLs change.
  */
 final class UrlFallback {
-    /** Two for each stream. One may have been dialed before the peer was listening. */
+    /** Failed dials before falling back: two per stream, because the first dial may precede the peer's startup. */
     static final int FAILURES = 4;
 
     private List<URI> advertised = List.of();
@@ -34,7 +34,7 @@ final class UrlFallback {
         }
     }
 
-    /** Records a stream at a configured URL. */
+    /** Records a successful dial to a configured URL. */
     synchronized void reached() {
         isConfigurationProven = true;
         reset();

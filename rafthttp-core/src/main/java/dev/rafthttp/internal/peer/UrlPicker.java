@@ -18,7 +18,7 @@ public final class UrlPicker {
         }
     }
 
-    /** @throws IllegalArgumentException if there is no URL, or one is not of the form {@code http://host:port} */
+    /** @throws IllegalArgumentException if {@code urls} is empty or contains an invalid URL */
     public UrlPicker(List<URI> urls) {
         choice = new AtomicReference<>(new Choice(PeerUrls.check(urls), 0));
     }

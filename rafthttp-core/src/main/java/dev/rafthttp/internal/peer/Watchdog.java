@@ -88,7 +88,7 @@ final class Watchdog {
             message.tick(now, mayTimeOut);
             peer.stats().evaluate();
         });
-        // Last, because this thread may end up writing entries.
+        // Tick the msgapp lane last, because doing so may make this thread write entries.
         peer.writer(StreamType.MSGAPP).tick(now, mayTimeOut, isPeerSending);
     }
 

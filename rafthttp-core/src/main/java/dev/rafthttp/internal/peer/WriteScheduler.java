@@ -36,7 +36,7 @@ public final class WriteScheduler {
     private int senderWrites;
     private long lastWriteNanos;
 
-    /** @param maxThreads 1 or more */
+    /** @param maxThreads the maximum number of writer threads, at least 1 */
     public WriteScheduler(Executor executor, int maxThreads, Clock clock) {
         this.threads = new LimitedExecutor(executor, maxThreads);
         this.lastWriteNanos = clock.nanoTime() - BUSY_WITHIN_NANOS;

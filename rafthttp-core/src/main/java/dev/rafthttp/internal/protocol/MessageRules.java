@@ -157,7 +157,7 @@ public final class MessageRules {
         };
     }
 
-    /** Protobuf reports MsgHup (0) also if the type is missing or unknown, so this distinguishes the three cases. */
+    /** Distinguishes a real MsgHup from a missing or unknown type, which protobuf also reports as MsgHup (0). */
     private @Nullable DropReason checkHup(Message m) {
         if (m.getSerializedSize() == 0) {
             return DropReason.EMPTY;

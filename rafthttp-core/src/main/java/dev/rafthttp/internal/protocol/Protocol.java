@@ -11,7 +11,10 @@ public final class Protocol {
     public static final String PIPELINE_PATH = "/raft";
     /** Accepts a {@code POST} with a snapshot message followed by its data. */
     public static final String SNAPSHOT_PATH = "/raft/snapshot";
-    /** Extension: a {@code POST} here offers a resumable upload. Each upload is at this path, a slash and its ID. */
+    /**
+     * Extension: a {@code POST} to this path offers a resumable upload. The upload's own path appends a slash and the
+     * upload ID.
+     */
     public static final String UPLOADS_PATH = SNAPSHOT_PATH + "/uploads";
 
     /** Health probe endpoint. */

@@ -47,7 +47,7 @@ public enum RejectionReason {
     NOT_A_MEMBER(502, "the next hop is not a member of this cluster"),
     DUPLICATE_MEMBER(503, "two processes say that they are this member"),
     TOO_MANY_CONNECTIONS(503, "too many connections of this member"),
-    // WIRE: etcd never encodes a body, and would misinterpret an encoded one.
+    // WIRE: etcd never applies a content encoding to a body, and would misinterpret an encoded one.
     BODY_ENCODED(415, "Unsupported Media Type"),
     // WIRE: the only 403. In etcd the server, not the transport, rejects such a post, with a different status and text.
     POST_FROM_REMOVED_MEMBER(403, "cannot process message from removed member", Meaning.REMOVED),
@@ -66,7 +66,7 @@ public enum RejectionReason {
     POST_NOT_PROCESSED(500, "error processing raft message"),
     SNAPSHOT_OUT_OF_MEMORY(503, "no memory for the snapshot's message"),
     SNAPSHOTS_TOO_MANY(503, "too many snapshots are being received"),
-    // WIRE: for these, etcd adds the cause in parentheses.
+    // WIRE: etcd appends the cause in parentheses to the following texts.
     SNAPSHOT_NO_MESSAGE(400, "failed to decode raft message"),
     SNAPSHOT_NOT_SAVED(500, "failed to save KV snapshot"),
     SNAPSHOT_CLOSING(503, "closing, takes no raft message"),

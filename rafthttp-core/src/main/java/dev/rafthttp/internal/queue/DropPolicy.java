@@ -8,8 +8,8 @@ import java.util.List;
  * Chooses the flows that lose messages when a {@link FairQueue} has to shrink.
  *
  * <p>Dropping from the longest flow is not enough: thousands of stalled or flooding groups, each with a small backlog,
- * would displace one healthy group with large entries. So flows that keep losing messages lose first, and among the
- * others a standing backlog loses before a new one.
+ * would displace one healthy group with large entries. Flows with recent drops are therefore chosen first. Among the
+ * others, older backlogs are chosen before newer ones.
  */
 final class DropPolicy {
     private DropPolicy() {}
@@ -27,7 +27,7 @@ final class DropPolicy {
                 .thenComparingDouble(flow -> -relativeAge(flow, sequence)));
     }
 
-    /** Returns the backlog size such that flows of at least this size hold half of all bytes. */
+    /** Returns the byte-weighted median backlog size: flows of at least this size hold half of all bytes. */
     private static long medianBacklog(List<Flow> flows) {
         long[] sizes = flows.stream().mapToLong(Flow::bytes).sorted().toArray();
         long remaining = Arrays.stream(sizes).sum() / 2;
@@ -40,7 +40,10 @@ final class DropPolicy {
         return 0;
     }
 
-    /** Flows are served by bytes, so large messages wait longer even in a healthy flow. */
+    /**
+     * Returns the backlog's age relative to its average message size. Flows are served by bytes, so large messages wait
+     * longer even in a healthy flow.
+     */
     private static double relativeAge(Flow flow, long sequence) {
         return (double) (sequence - flow.backlogStart) * flow.messages() / flow.bytes();
     }

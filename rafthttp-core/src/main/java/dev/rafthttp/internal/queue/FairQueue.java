@@ -22,10 +22,12 @@ import org.jspecify.annotations.Nullable;
 public final class FairQueue {
     private static final int QUANTUM_BYTES = 4 << 10;
 
-    /** Approximate framing overhead, so that empty messages are not free. */
+    /** Approximate framing overhead per message, so that even empty messages have a cost. */
     static final int FRAME_BYTES = 16;
 
-    /** Idle flows are kept for their losses and deficits: this many, plus one for each KiB in the queue. */
+    /**
+     * The number of idle flows whose loss scores and deficits are retained. One more is retained for each queued KiB.
+     */
     private static final int MIN_IDLE_FLOWS = 64;
 
     private final LongSupplier clock;
@@ -38,7 +40,7 @@ public final class FairQueue {
 
     private Map<Flow.Key, Flow> flows = new HashMap<>();
 
-    /** Saves the lookup for consecutive messages of one flow. */
+    /** The most recently used flow, which saves a lookup for consecutive messages. */
     private @Nullable Flow recent;
 
     private int flowsAfterSweep;
@@ -57,7 +59,7 @@ public final class FairQueue {
 
         private Deque<Flow> turns = new ArrayDeque<>(1);
 
-        /** How far this priority is ahead of the others, in weighted bytes. */
+        /** How much more service this priority has received than the others, in weighted bytes. */
         private long lead;
 
         RoundRobin(Priority priority, int weight) {
@@ -65,7 +67,7 @@ public final class FairQueue {
             this.weight = weight;
         }
 
-        /** Returns the flow whose turn it is. Flows that are empty, held or demoted leave when their turn comes. */
+        /** Returns the next flow to serve. Empty, held and demoted flows are removed when they reach the front. */
         @Nullable Flow current() {
             for (Flow flow = turns.peek(); flow != null; flow = turns.peek()) {
                 if (flow.priority.compareTo(priority) > 0 || (flow.deficit > 0 && !flow.isReady())) {
@@ -87,12 +89,12 @@ public final class FairQueue {
         }
     }
 
-    /** @param clock nanoseconds, as {@link System#nanoTime} */
+    /** @param clock a nanosecond clock such as {@link System#nanoTime} */
     public FairQueue(LongSupplier clock) {
         this.clock = clock;
     }
 
-    /** Adds a message unless its flow already has {@code maxFlowMessages}, which counts as a loss. */
+    /** Adds a message, or records a loss and returns false if its flow already has {@code maxFlowMessages}. */
     public boolean offer(QueuedMessage message, int maxFlowMessages) {
         Flow flow = flowOf(message.envelope());
         if (flow.messages() >= maxFlowMessages) {
@@ -110,7 +112,8 @@ public final class FairQueue {
         if (flow.messages() == 0) {
             flow.backlogStart = sequence;
             if (flow.key.group() != Envelope.NO_GROUP) {
-                // Otherwise, after one large entry, a group would wait until thousands of others have sent as much.
+                // Reset the deficit. Otherwise, after one large entry, a group would wait until thousands of other
+                // groups had sent as many bytes.
                 flow.deficit = QUANTUM_BYTES;
             }
         }
@@ -141,7 +144,10 @@ public final class FairQueue {
         return poll(Integer.MAX_VALUE, true);
     }
 
-    /** Removes the next message, unless it is larger than {@code maxSize} or is an unwanted bulk message. */
+    /**
+     * Removes the next message. Returns null if that message exceeds {@code maxSize}, or is a bulk message while {@code
+     * bulk} is false.
+     */
     @Nullable QueuedMessage poll(int maxSize, boolean bulk) {
         RoundRobin round = nextRound();
         if (round == null) {
@@ -162,7 +168,10 @@ public final class FairQueue {
         return message;
     }
 
-    /** Returns the ready priority that has had the least service. The urgent one costs nothing, so it always wins. */
+    /**
+     * Returns the ready priority that has received the least service. The urgent priority has zero cost, so it is
+     * always served first.
+     */
     private @Nullable RoundRobin nextRound() {
         RoundRobin next = null;
         for (RoundRobin round : rounds) {
@@ -192,8 +201,8 @@ public final class FairQueue {
     /**
      * Drops the newest messages of the flows that the {@link DropPolicy} chooses.
      *
-     * @param targetBytes how much to drop, if possible
-     * @param keptUrgentBytes urgent messages are dropped only while they exceed this in total
+     * @param targetBytes the number of bytes to drop, if possible
+     * @param keptUrgentBytes the total size below which urgent messages are not dropped
      */
     public List<QueuedMessage> drop(long targetBytes, long keptUrgentBytes) {
         long now = clock.getAsLong();
@@ -217,7 +226,7 @@ public final class FairQueue {
         return dropped;
     }
 
-    /** Removes all messages. Those of each flow are in order. */
+    /** Removes and returns all messages, preserving the order within each flow. */
     public List<QueuedMessage> drain() {
         List<QueuedMessage> drained = new ArrayList<>(messages);
         for (Flow flow : flows.values()) {
@@ -289,7 +298,7 @@ public final class FairQueue {
         return messages;
     }
 
-    /** Returns the heap that the messages occupy. */
+    /** Returns the heap usage of the queued messages. */
     public long bytes() {
         return bytes;
     }

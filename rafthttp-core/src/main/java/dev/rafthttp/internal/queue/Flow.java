@@ -5,12 +5,15 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The bulk or the urgent messages of one peer and group, in order. Guarded by the lock of its {@link FairQueue}. */
+/**
+ * An ordered queue of either the bulk or the urgent messages of one peer and group. Guarded by the lock of its {@link
+ * FairQueue}.
+ */
 final class Flow {
-    /** The loss score halves in this time. Raft retries several times meanwhile, so the losses of a flood add up. */
+    /** The half-life of the loss score. Raft retries several times within this period, so repeated drops accumulate. */
     private static final long HALF_LIFE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** A single loss is forgotten after two half-lives. */
+    /** Chosen so that the score of a single drop decays to zero after two half-lives. */
     private static final int SCORE_PER_LOSS = 3;
 
     record Key(long peer, long group, boolean bulk) {
@@ -25,26 +28,26 @@ final class Flow {
         }
     }
 
-    /** In order of decreasing service. */
+    /** Scheduling priorities, from highest to lowest. */
     enum Priority {
         URGENT,
         NORMAL,
-        /** Has recently lost messages in this queue. */
+        /** This queue has recently dropped some of the flow's messages. */
         CONGESTED,
-        /** Has recently lost messages at the receiver. */
+        /** The receiver has recently dropped some of the flow's messages. */
         STALLED
     }
 
     final Key key;
     Priority priority;
 
-    /** Whether its consumer is still processing the previous message. */
+    /** Whether the consumer is still processing this flow's previous message. */
     boolean held;
 
-    /** The bytes that it may still send in its turn. Negative after a large message. */
+    /** The bytes that this flow may still send in its turn. Negative after a large message. */
     long deficit;
 
-    /** Whether it is in one of the round-robin lists. */
+    /** Whether this flow is in a round-robin list. */
     boolean scheduled;
 
     /** The queue's sequence number when the flow last became nonempty. */
@@ -127,7 +130,7 @@ final class Flow {
         return lossScore;
     }
 
-    /** Counts a loss, and lowers the priority. Urgent messages outside of groups always stay first. */
+    /** Records a dropped message and lowers the priority. Ungrouped urgent flows are never demoted. */
     void recordLoss(Priority demoted, long nowNanos) {
         decayLosses(nowNanos);
         lossScore += SCORE_PER_LOSS;
@@ -136,7 +139,7 @@ final class Flow {
         }
     }
 
-    /** Updates the loss score, and restores the priority when it reaches zero. */
+    /** Decays the loss score, and restores the priority once the score reaches zero. */
     void decayLosses(long nowNanos) {
         long halvings = lossScore == 0 ? 0 : (nowNanos - lossScoreNanos) / HALF_LIFE_NANOS;
         lossScore >>= Math.min(halvings, Long.SIZE - 1);

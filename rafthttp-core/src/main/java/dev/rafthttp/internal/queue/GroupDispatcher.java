@@ -13,11 +13,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 
 /**
- * Delivers received messages to Raft groups, so that a group that applies backpressure delays no other. While the
- * handler processes a message, later messages of the same flow wait in a backlog, which drops what does not fit.
+ * Delivers received messages to Raft groups, so that backpressure from one group does not delay the others. While the
+ * handler processes a message, later messages of the same flow wait in a bounded backlog.
  *
- * <p>Thread-safe, but one thread at a time must dispatch the messages of a flow. No lock is held while the handler
- * runs, and none is acquired while it accepts every message immediately.
+ * <p>Thread-safe, but only one thread at a time may dispatch a flow's messages. No lock is held while the handler runs.
+ * As long as the handler accepts every message immediately, no lock is acquired at all.
  */
 public final class GroupDispatcher {
     /** Receives the messages. Its methods must not block or throw. */
@@ -85,13 +85,16 @@ public final class GroupDispatcher {
         return true;
     }
 
-    /** Keeps no reference to the message, which a stalled group would pin in memory. */
+    /**
+     * Resumes a flow when the stage completes. Keeps no reference to the message, which a stalled group would pin in
+     * memory.
+     */
     private void resumeAfter(CompletionStage<Void> processed, Flow flow) {
         processed.whenComplete((result, failure) -> {
             boolean hasMore = backlog.resume(flow);
             inProgress.decrementAndGet();
             if (hasMore) {
-                // The current thread is Raft's.
+                // Drain on the executor, because this thread belongs to Raft.
                 flusher.signalLater();
             }
         });

@@ -33,14 +33,17 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MessageQueue implements MemoryBudget.Reclaimable {
     /**
-     * A consumer that makes no progress for this long is stalled. Shorter than the time to fill many socket buffers.
+     * A consumer that makes no progress for this long is considered stalled. Short, so that a stall is detected before
+     * many socket buffers fill up.
      */
     private static final long STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-    /** A source is paused when its flow exceeds this. Enough to read one large message while others are written. */
+    /**
+     * A source is paused when its flow exceeds this size. Enough to read one large message while others are written.
+     */
     private static final long WINDOW_BYTES = 4 << 20;
 
-    /** A flow may always hold this much without pausing its source, so that heartbeats keep flowing. */
+    /** A flow may always hold this many bytes without pausing its source, so that heartbeats keep flowing. */
     private static final long MIN_WINDOW_BYTES = 16 << 10;
 
     private final MemoryBudget budget;
@@ -98,7 +101,7 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
     }
 
     /**
-     * Adds a message, and applies backpressure if its flow is full. The message is dropped only if memory is short.
+     * Adds a message, and applies backpressure if its flow is full. The message is dropped only under memory pressure.
      *
      * @return a stage that completes when the source may continue, because the message has been written or dropped
      */
@@ -218,14 +221,18 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
             return size;
         }
 
-        /** Returns the messages and forgets them, so that they are not kept beside their encoded form. */
+        /**
+         * Returns the messages and clears this batch's references, so that they can be garbage collected once encoded.
+         */
         public List<QueuedMessage> takeMessages() {
             List<QueuedMessage> taken = messages;
             messages = List.of();
             return taken;
         }
 
-        /** Releases the memory, and resumes the sources that wait for these messages. Idempotent; any thread. */
+        /**
+         * Releases the memory and resumes the sources that are waiting for these messages. Idempotent and thread-safe.
+         */
         public void release() {
             synchronized (MessageQueue.this) {
                 if (!inFlight.remove(this)) {
@@ -313,7 +320,7 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
         }
     }
 
-    /** Demotes groups whose messages the peer is dropping, so that other groups get the stream first. */
+    /** Demotes groups whose messages the peer is dropping, so that other groups are served first. */
     public synchronized void markStalled(MemberId peer, List<Long> groups, Lane lane) {
         groups.forEach(group -> queue.markStalled(new Flow.Key(peer.value(), group, lane == Lane.MSGAPP)));
     }
@@ -336,12 +343,15 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
         return flow.isReady();
     }
 
-    /** Unlike {@link #messages}, this acquires the lock, so a consumer that goes idle cannot miss a message. */
+    /**
+     * Returns whether the queue is empty. Unlike {@link #messages}, this method acquires the lock, so a consumer that
+     * is about to go idle cannot miss a message.
+     */
     public synchronized boolean isEmpty() {
         return queue.messages() == 0;
     }
 
-    /** Returns the number of queued messages, without those in batches. */
+    /** Returns the number of queued messages, excluding those in dequeued batches. */
     public int messages() {
         return messages.get();
     }
@@ -356,12 +366,12 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
         return pausedSources;
     }
 
-    /** Returns how many messages outside of groups have ever been queued. */
+    /** Returns the total number of ungrouped messages that have been enqueued. */
     public synchronized long ungroupedAdded() {
         return ungroupedAdded;
     }
 
-    /** Returns how many messages outside of groups have ever left the queue. */
+    /** Returns the total number of ungrouped messages that have been dequeued or dropped. */
     public synchronized long ungroupedRemoved() {
         return ungroupedRemoved;
     }

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A message in a {@link FairQueue}, measured once by the thread that sends or receives it. */
 public final class QueuedMessage {
-    /** The heap for this object, the envelope and a share of the flow. */
+    /** Heap overhead of this object, its envelope and its share of the flow. */
     private static final int OVERHEAD_BYTES = 128;
 
     private final Envelope envelope;
@@ -32,7 +32,7 @@ public final class QueuedMessage {
         this.bytes = heapBytes + OVERHEAD_BYTES;
     }
 
-    /** Adds the memory for an encoded copy that exists beside the message while it is written. */
+    /** Adds the size of an encoded copy to the charge, for a message that is copied before it is written. */
     public QueuedMessage withEncodedCopy() {
         bytes += envelope.message().getSerializedSize();
         return this;

@@ -159,7 +159,7 @@ final class InboundUpload {
         return received;
     }
 
-    /** Returns the time since the last request, or -1 during delivery, when the sender may be idle. */
+    /** Returns the time since the last request, or -1 during delivery, when the sender is allowed to be idle. */
     long idleNanos() {
         return phase == Phase.COMPLETING ? -1 : environment.scheduler().nanoTime() - lastRequestNanos;
     }
@@ -310,7 +310,7 @@ final class InboundUpload {
         environment.executor().execute(this::handOver);
     }
 
-    /** Runs on a background thread, which owns the file from now on. */
+    /** Delivers the snapshot. Runs on a background thread, which owns the file from now on. */
     private void handOver() {
         // Use the unauthenticated quota, because without TLS anyone can upload in the sender's name.
         Quota.Charge charge =
@@ -358,7 +358,7 @@ final class InboundUpload {
                 throw new SnapshotRejectedException(
                         RejectionReason.UNKNOWN_UPLOAD, "peer " + sender.id() + " has been removed or closed");
             }
-            // Renaming prevents any resume from this file, because Raft may now receive it.
+            // Rename the file so that no upload can resume from it once Raft may have received it.
             SafeFiles.rename(path, target);
             file.truncate(end - bytes);
             file.sync();
@@ -397,7 +397,8 @@ final class InboundUpload {
     }
 
     /**
-     * Fails the upload if the Raft node that it was sent to has detached. Its file stays, so a new attempt can resume.
+     * Fails the upload if the Raft node that it was sent to has detached. The file is kept, so that a new attempt can
+     * resume.
      */
     void abortIfNodeDetached() {
         if (phase != Phase.COMPLETING && sender.inbox().epoch() != epoch) {

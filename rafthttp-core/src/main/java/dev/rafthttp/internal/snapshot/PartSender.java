@@ -12,15 +12,15 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the parts for one accepted offer, after verifying that the bytes that the receiver already has match the data.
- * It is replaced whenever the upload resumes. The upload's executor owns the state.
+ * Sends the parts for one accepted offer, after verifying the receiver's stored bytes against the local data. A new
+ * instance is created whenever the upload resumes. The upload's executor owns the state.
  */
 final class PartSender {
     enum Result {
         IN_PROGRESS,
         /** The receiver has all of the content. */
         STORED,
-        /** The receiver's bytes differ from the data. */
+        /** The receiver's stored bytes differ from the local data. */
         MISMATCH,
         /** The receiver lacks bytes that cannot be read again. */
         CANNOT_REWIND

@@ -39,7 +39,7 @@ public final class SnapshotScheduler {
 
     private long bytesPerSecond;
 
-    /** The time up to which the rate has been reserved. */
+    /** The time until which bandwidth has been reserved. */
     private long usedUntilNanos;
 
     public SnapshotScheduler(TransportConfig config, Clock clock) {
@@ -69,12 +69,15 @@ public final class SnapshotScheduler {
         usedUntilNanos = clock.nanoTime();
     }
 
-    /** The share of a new peer. */
+    /** Creates the share for a new peer. */
     Share newShare() {
         return new Share();
     }
 
-    /** With very many peers, each gets fewer slots, so that even the smallest buffers fit in a third of the budget. */
+    /**
+     * Returns the slots per peer, reduced if necessary so that the smallest buffers of all peers fit in a third of the
+     * budget.
+     */
     private int slotsPerPeer() {
         long smallestBuffer = (UploadRequest.MAX_PARTS + 1L) * UploadRequest.MIN_PART_BYTES;
         return (int) Math.max(1, Math.min(maxSlotsPerPeer, memory.maxBytes() / 3 / memory.peers() / smallestBuffer));
@@ -84,7 +87,10 @@ public final class SnapshotScheduler {
         return Math.min(MAX_PIECE_NANOS, MAX_ROUND_NANOS / Math.max(1, running));
     }
 
-    /** Capped, so that a piece sized before the rate was lowered does not delay all others. */
+    /**
+     * Returns the time to send a piece. Capped, so that a piece sized before the rate was lowered does not delay all
+     * others.
+     */
     private long nanosOf(int bytes) {
         return Math.min(maxPieceNanos(), (long) (1e9 * bytes / bytesPerSecond));
     }
@@ -167,8 +173,8 @@ public final class SnapshotScheduler {
         }
 
         /**
-         * Reserves rate for one piece, and returns the delay in nanoseconds before it may be sent. Reserve one at a
-         * time.
+         * Reserves bandwidth for one piece, and returns the delay in nanoseconds before it may be sent. Reserve only
+         * one piece at a time.
          */
         public long reserve(int bytes) {
             synchronized (SnapshotScheduler.this) {

@@ -36,19 +36,23 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Drives one resumable upload: offers the snapshot, lets a {@link PartSender} send what the receiver lacks, and asks
- * the receiver to complete it. After a failure it aborts all requests, backs off and repeats the current step, until
- * the deadline passes.
+ * Drives one resumable upload: offers the snapshot, sends the missing bytes with a {@link PartSender}, and requests
+ * completion. After a failure, it aborts all requests and retries the current step with backoff until the deadline
+ * passes.
  *
- * <p>Thread-safe. {@link #owner} owns the state. It hashes megabytes, so it never runs on a caller's thread.
+ * <p>Thread-safe. The {@link #owner} executor owns the state. Its tasks hash megabytes of data, so they never run on a
+ * caller's thread.
  */
 final class SnapshotUpload implements SnapshotTransfer, UploadRequests.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotUpload.class);
 
-    /** Attempts per URL until the first offer is accepted. Raft should soon learn that a peer is down. */
+    /**
+     * Maximum attempts per URL before the first offer is accepted. Kept low, so that Raft quickly learns that a peer is
+     * down.
+     */
     private static final int MAX_INITIAL_ATTEMPTS = 3;
 
-    /** A receiver that reports that it is still working can extend the deadline by this many snapshot timeouts. */
+    /** Maximum deadline extension, in snapshot timeouts, while the receiver reports that it is still working. */
     private static final int MAX_EXTENSIONS = 19;
 
     private static final long MIN_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
@@ -62,7 +66,7 @@ final class SnapshotUpload implements SnapshotTransfer, UploadRequests.Listener 
         DONE
     }
 
-    /** What is known about the request to complete the upload, which hands the message to Raft. */
+    /** The state of the completion request, which delivers the message to Raft. */
     private enum Completion {
         NOT_REQUESTED,
         REQUESTED,
@@ -95,8 +99,8 @@ final class SnapshotUpload implements SnapshotTransfer, UploadRequests.Listener 
     private @Nullable RaftTransportException lastError;
 
     /**
-     * @param fallback takes over, with the data unread, if the peer does not support uploads. This transfer then never
-     * completes
+     * @param fallback called before any data is read if the peer does not support uploads. This transfer then never
+     *     completes
      */
     SnapshotUpload(
             PeerEnvironment environment,
@@ -179,7 +183,7 @@ final class SnapshotUpload implements SnapshotTransfer, UploadRequests.Listener 
 
     private void onAccepted(Accepted accepted) {
         if (completion != Completion.NOT_REQUESTED && accepted.offset() != buffer.end()) {
-            // Sending it again could deliver it twice.
+            // Uploading again could deliver the snapshot twice.
             fail(error("the peer lost the upload while completing it, so its outcome is unknown", null));
             return;
         }
@@ -229,7 +233,7 @@ final class SnapshotUpload implements SnapshotTransfer, UploadRequests.Listener 
         });
     }
 
-    // The deadline.
+    // Deadline handling.
 
     private long timeoutNanos() {
         return environment.config().timers().snapshotTimeout().toNanos();
@@ -281,7 +285,8 @@ final class SnapshotUpload implements SnapshotTransfer, UploadRequests.Listener 
                 retry(RetryReason.BUSY, cause);
             default -> {
                 delivery.begun();
-                // A rejected retry says nothing about the request whose response was lost.
+                // If a completion response was lost, the snapshot may have been delivered even though the retry is
+                // rejected.
                 if (completion != Completion.RESPONSE_LOST) {
                     delivery.rejected(cause);
                 }
@@ -336,7 +341,7 @@ final class SnapshotUpload implements SnapshotTransfer, UploadRequests.Listener 
             delivery.meter().enter(SnapshotProgress.State.RESUMING);
         }
         delivery.meter().retried(reason, String.valueOf(cause.getMessage()));
-        // An outage has its own warning, so only corruption gets one here.
+        // Warn only about corruption, because outages are logged separately.
         Level level = reason == RetryReason.DAMAGED
                 ? Level.WARN
                 : delivery.group() == Envelope.NO_GROUP ? Level.INFO : Level.DEBUG;

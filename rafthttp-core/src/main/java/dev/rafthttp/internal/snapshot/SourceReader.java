@@ -25,7 +25,7 @@ public final class SourceReader {
     private final SnapshotSource source;
     private final Executor executor;
 
-    // Set by the constructor. A failure is kept for the first read, so that it is reported like any other.
+    // Set by the constructor. If reading the size fails, the first read reports the failure.
     private long size = SnapshotSource.UNKNOWN_SIZE;
     private @Nullable IOException sizeFailure;
 

@@ -37,7 +37,10 @@ import java.util.stream.Stream;
  * <p>Thread-safe; all methods block. The lock only prevents a file from being deleted while it is acquired.
  */
 final class StagingDirectory {
-    /** Ample, because Raft retries a snapshot within seconds, or within minutes if the leader restarts. */
+    /**
+     * How long an unused partial file is kept. Raft retries a snapshot within seconds, or within minutes if the leader
+     * restarts.
+     */
     static final Duration MAX_AGE = Duration.ofHours(1);
 
     /** Bytes written between syncs and between free space checks. */

@@ -19,7 +19,7 @@ final class UploadBuffer {
     /** Bounded because the JDK caches a direct buffer as large as each thread's largest read. */
     private static final int READ_BYTES = 128 << 10;
 
-    /** An upload that has to restart more often is unlikely ever to finish. */
+    /** An upload that restarts more often than this is unlikely to finish. */
     private static final int MAX_REWINDS = 3;
 
     private final SourceReader data;

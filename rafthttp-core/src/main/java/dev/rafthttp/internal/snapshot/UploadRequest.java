@@ -35,7 +35,7 @@ public sealed interface UploadRequest {
      *
      * @param group the snapshot's group, or {@link dev.rafthttp.Envelope#NO_GROUP}
      * @param length the content length in bytes, or -1 if unknown
-     * @param inline whether the data is the message's own {@code snapshot.data}, rather than separate data
+     * @param inline whether the data is the message's own {@code snapshot.data}, rather than an accompanying file
      */
     record Offer(long group, long term, long index, long length, boolean inline) implements UploadRequest {}
 

@@ -21,8 +21,8 @@ import java.util.function.Supplier;
  */
 final class UploadRequests {
     /**
-     * Bounds the polling of a receiver that is still working. Ours holds each request for the maximum, so it adds no
-     * delay.
+     * The polling interval while the receiver is still working. This adds no delay with a rafthttp receiver, which
+     * holds each request for the maximum interval.
      */
     private static final long MIN_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
@@ -47,7 +47,7 @@ final class UploadRequests {
     private final Listener listener;
     private final Backoff polls;
 
-    /** An event whose key is no longer here has been aborted, and is ignored. */
+    /** Pending requests and timers. An event whose key is missing has been aborted and is ignored. */
     private final Map<Object, Cancellable> outstanding = new LinkedHashMap<>();
 
     private int inFlight;
@@ -128,9 +128,7 @@ final class UploadRequests {
         });
     }
 
-    /**
-     * Returns whether no request in flight got a response in time. If so, the timeout is doubled until a part succeeds.
-     */
+    /** Returns whether the requests in flight have timed out. If so, the timeout is doubled until a part succeeds. */
     boolean timeOut(long timeoutNanos) {
         boolean isExpired = inFlight > 0 && scheduler.nanoTime() - lastActivityNanos > timeoutMultiplier * timeoutNanos;
         timeoutMultiplier = isExpired ? 2 : timeoutMultiplier;

@@ -35,7 +35,8 @@ import org.slf4j.event.Level;
  * Manages inbound resumable uploads. A finished upload is remembered for the snapshot timeout, in case the sender
  * missed the response.
  *
- * <p>Thread-safe. {@link #owner} owns the state. It writes to disk, so it never runs on a caller's thread.
+ * <p>Thread-safe. The {@link #owner} executor owns the state. Its tasks write to disk, so they never run on a caller's
+ * thread.
  */
 public final class Uploads {
     private static final Logger LOG = LoggerFactory.getLogger(Uploads.class);
@@ -45,7 +46,7 @@ public final class Uploads {
 
     private static final int MAX_SMALL = 64;
 
-    /** The limit across all groups. A rejoining member receives a snapshot for each group. */
+    /** Maximum small uploads per sender across all groups. A rejoining member receives a snapshot for each group. */
     private static final int MAX_SMALL_OF_GROUPS = 2 * SnapshotDelivery.MAX_PER_PEER;
 
     private static final long EXPIRY_PERIOD_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -209,8 +210,8 @@ public final class Uploads {
     }
 
     /**
-     * A sender runs fewer uploads than it has slots. If all are occupied, it has abandoned some, for example by
-     * restarting.
+     * Suspends the sender's longest-idle upload if all its slots are occupied. A sender never uses all slots, so it
+     * must have abandoned some uploads, for example in a restart.
      */
     private static void freeSlot(Peer sender, List<InboundUpload> active) throws SnapshotRejectedException {
         if (active.size() >= SnapshotDelivery.MAX_PER_GROUP) {

@@ -9,7 +9,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks since when a peer has been active; etcd's {@code peerStatus}. A peer is active while a stream is attached or,
+ * Tracks when a peer became active; etcd's {@code peerStatus}. A peer is active while a stream is attached or,
  * without streams, from a successful post until the next failed one.
  *
  * <p>Thread-safe. Changes are reported in order and outside the lock. If another thread is already reporting, that

@@ -18,7 +18,7 @@ public final class FailureDetector {
     /** A segment that is lost three times arrives after 1 + 2 + 4 retransmission timeouts. */
     private static final int RETRANSMISSION_TIMEOUTS = 7;
 
-    /** TCP handshake, TLS 1.2 handshake and the request. */
+    /** Round trips for the TCP handshake, the TLS 1.2 handshake and the request. */
     private static final int ROUND_TRIPS_OF_A_DIAL = 4;
 
     /** Caps the margin, so that one very slow response cannot inflate the timeouts indefinitely. */

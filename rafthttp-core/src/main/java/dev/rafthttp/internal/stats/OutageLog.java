@@ -27,10 +27,10 @@ import org.slf4j.event.Level;
 final class OutageLog {
     private static final Logger LOG = LoggerFactory.getLogger(OutageLog.class);
 
-    /** Outages logged per interval of a {@link LogLimiter}, in case a link flaps. */
+    /** Maximum outages logged per {@link LogLimiter} interval, in case a link flaps. */
     private static final int MAX_OUTAGES = 3;
 
-    /** Distinct rejections logged per outage. A peer may word every response differently. */
+    /** Maximum distinct rejections logged per outage, because every response may have a different text. */
     private static final int MAX_REJECTIONS = 4;
 
     /**
@@ -84,7 +84,10 @@ final class OutageLog {
         dropped.increment();
     }
 
-    /** A peer that has closed its stream gracefully either opens another one or is shutting down. */
+    /**
+     * Sets whether a shutdown is expected. A peer that closes its stream gracefully is either about to open another one
+     * or shutting down.
+     */
     synchronized void expectShutdown(boolean isExpected) {
         if (isShutdownExpected && !isExpected) {
             // The peer has restarted within the grace period.
@@ -110,7 +113,10 @@ final class OutageLog {
         }
     }
 
-    /** A rejection is also logged during an outage, because it shows a peer that is running but misconfigured. */
+    /**
+     * Logs a failed dial. Rejections are logged even during an outage, because they indicate a running but
+     * misconfigured peer.
+     */
     synchronized void dialFailed(StreamType type, RaftTransportException cause) {
         failedStreams.add(type);
         String line = cause.getMessage() + "; retrying";
@@ -129,7 +135,8 @@ final class OutageLog {
             if (cause instanceof RejectionResponse response) {
                 return !RejectionReason.meansUnavailable(response.status());
             }
-            // Other TLS errors also occur when a peer stops during the handshake.
+            // Count only certificate errors and alerts. Other TLS errors also occur when a peer stops during the
+            // handshake.
             if (cause instanceof SSLException
                     && (cause.getCause() instanceof GeneralSecurityException
                             || String.valueOf(cause.getMessage()).contains("fatal alert"))) {

@@ -311,7 +311,7 @@ public class PeerStats {
         posted(Envelope.NO_GROUP, m);
     }
 
-    /** Overload for a post or upload in any group. */
+    /** Like the overload without a group, for a post or upload in the given group. */
     public void posted(long group, Message m) {
         counters(Lane.PIPELINE).delivered(1);
         activity.posted();
@@ -327,7 +327,7 @@ public class PeerStats {
         postRejected(Envelope.NO_GROUP, m, cause);
     }
 
-    /** Overload for a post or upload in any group. */
+    /** Like the overload without a group, for a post or upload in the given group. */
     public void postRejected(long group, Message m, RaftTransportException cause) {
         if (cause.getCause() instanceof RejectionResponse response && !response.isDefinite()) {
             inDoubt(Lane.PIPELINE, 1);
@@ -351,7 +351,7 @@ public class PeerStats {
         postFailed(Envelope.NO_GROUP, m, begun, cause);
     }
 
-    /** Overload for a post or upload in any group. */
+    /** Like the overload without a group, for a post or upload in the given group. */
     public void postFailed(long group, Message m, boolean begun, Throwable cause) {
         if (!closed && !activity.hasStreams()) {
             outageLog.failed("cannot post to peer " + peer + ": " + Failures.brief(cause));

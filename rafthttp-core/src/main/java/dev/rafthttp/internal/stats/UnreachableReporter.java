@@ -7,7 +7,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Reports an unreachable peer to Raft: at the start of an outage, and whenever messages are dropped or in doubt.
- * Reports are at least a second apart; a loss within that second is reported when it ends. Thread-safe.
+ * Reports are delayed if necessary, so that they are at least a second apart. Thread-safe.
  */
 final class UnreachableReporter {
     private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -32,7 +32,7 @@ final class UnreachableReporter {
         this.nextReportNanos = scheduler.nanoTime();
     }
 
-    /** Records a failed dial. It loses no message, so it is reported only if it starts an outage. */
+    /** Records a failed dial. No message is lost, so the failure is reported only if it starts an outage. */
     void dialFailed() {
         if (!inOutage.get()) {
             lost();

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Starts tasks in order, on at most a given number of another executor's threads. Thread-safe. */
+/** Starts tasks in order on another executor, with a limit on concurrency. Thread-safe. */
 public final class LimitedExecutor implements Executor {
 
     private static final Logger LOG = LoggerFactory.getLogger(LimitedExecutor.class);
@@ -22,7 +22,7 @@ public final class LimitedExecutor implements Executor {
      * Creates an executor whose queue is unbounded.
      *
      * @param executor must not throw
-     * @param maxThreads 1 or more
+     * @param maxThreads the concurrency limit, at least 1
      */
     public LimitedExecutor(Executor executor, int maxThreads) {
         this.executor = executor;

@@ -26,8 +26,8 @@ public final class Mailbox implements Executor {
     private static final Logger LOG = LoggerFactory.getLogger(Mailbox.class);
 
     /**
-     * Well above the events that one action triggers, but low enough that other threads' work cannot monopolize a
-     * caller.
+     * Maximum events per turn. Well above the number that one action triggers, but low enough that other threads'
+     * events cannot monopolize a caller.
      */
     static final int TURN_EVENTS = 64;
 
