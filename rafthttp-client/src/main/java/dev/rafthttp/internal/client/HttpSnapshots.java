@@ -157,9 +157,9 @@ final class HttpSnapshots implements SnapshotClient {
         RaftTransportException cause = ResponseErrors.ofPost(headers.cluster(), peerId, url, response, text.toString());
         Optional<RejectionReason> rejection = RejectionReason.statedBy(
                         status, text.toString().strip())
-                .filter(refusal -> response.getHeaders().contains(Protocol.CLUSTER_ID)
-                        && refusal != RejectionReason.NOT_FOUND
-                        && refusal != RejectionReason.METHOD_NOT_ALLOWED);
+                .filter(stated -> response.getHeaders().contains(Protocol.CLUSTER_ID)
+                        && stated != RejectionReason.NOT_FOUND
+                        && stated != RejectionReason.METHOD_NOT_ALLOWED);
         if (status == HttpStatus.PAYLOAD_TOO_LARGE_413) {
             outcome.failed(new FrameTooLargeException(url + " rejected the request body as too large (413)"));
         } else if (rejection.isPresent()) {

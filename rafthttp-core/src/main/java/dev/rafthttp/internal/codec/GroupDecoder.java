@@ -141,7 +141,7 @@ public final class GroupDecoder implements FrameDecoder {
             number = checkRange("bind slot", value, 0, Math.min(slots.size(), maxSlots - 1));
             expected = Expected.GROUP;
         } else if (type == GroupFrames.KEEP && !(frames instanceof MessageDecoder)) {
-            throw corrupt("keep frame on the msgapp stream");
+            throw corrupt("unexpected KEEP frame on the msgapp stream");
         } else {
             number = checkRange("message slot", value, 0, slots.size() - 1);
             frames.enterGroup(slots.get(number).appends);

@@ -134,7 +134,7 @@ public final class BatchSender implements DialedStream, StreamSink {
         mailbox.execute(() -> {
             if (stream == null) {
                 end(new PeerUnreachableException(
-                        "peer " + peer.id() + " did not accept within " + timeoutMillis + " ms"));
+                        "peer " + peer.id() + " did not accept the stream within " + timeoutMillis + " ms"));
             }
         });
     }

@@ -408,7 +408,7 @@ final class InboundUpload {
 
     private static SnapshotRejectedException nodeDetached() {
         return new SnapshotRejectedException(
-                RejectionReason.NODE_DETACHED, "the snapshot was sent to its previous process");
+                RejectionReason.NODE_DETACHED, "the snapshot was sent to the node's previous process");
     }
 
     private void fail(Throwable cause) {

@@ -208,9 +208,7 @@ final class SnapshotUpload implements SnapshotTransfer, UploadRequests.Listener 
                         backoff.nextNanos(),
                         () -> requests.send(new Cancel(sender.id()), (response, nanos) -> offer()));
             }
-            case CANNOT_REWIND ->
-                fail(errorAfterRetries(
-                        "the upload cannot restart, because its data is a stream or it has restarted too often"));
+            case CANNOT_REWIND -> fail(errorAfterRetries("cannot rewind the snapshot data to restart the upload"));
         }
     }
 

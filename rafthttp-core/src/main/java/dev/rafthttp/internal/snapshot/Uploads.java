@@ -171,7 +171,7 @@ public final class Uploads {
         }
         if (offer.inline() && !(receiver instanceof InlineSnapshotReceiver)) {
             throw new SnapshotRejectedException(
-                    RejectionReason.NOT_FOUND, "this member does not accept uploads of inline data");
+                    RejectionReason.NOT_FOUND, "this member does not accept inline snapshot uploads");
         }
         Path path = directory.pathOf(sender.id(), offer);
         Optional<InboundUpload> active =

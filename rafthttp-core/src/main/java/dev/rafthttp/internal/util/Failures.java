@@ -34,7 +34,7 @@ public final class Failures {
     /** Describes a failure on one line. The text is stable across recurrences, and is never just a class name. */
     public static String brief(@Nullable Throwable failure) {
         if (failure == null) {
-            return "it ended";
+            return "no cause reported";
         }
         String fallback = null;
         for (Throwable each = failure; each != null; each = each.getCause()) {

@@ -270,7 +270,7 @@ class BatchSenderTest {
         sender.dialTimedOut(1000);
         respond(0, true);
 
-        assertThat(events).containsExactly("aborted", "refused: peer 2 did not accept within 1000 ms");
+        assertThat(events).containsExactly("aborted", "refused: peer 2 did not accept the stream within 1000 ms");
         assertThat(bench.status(Lane.MESSAGE).attached()).isFalse();
     }
 }

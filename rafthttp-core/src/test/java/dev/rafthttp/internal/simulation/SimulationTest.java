@@ -76,7 +76,7 @@ class SimulationTest {
                             "snapshot: stream",
                             "snapshot: beside a stalled peer",
                             "snapshot: not enough space",
-                            "snapshot: is a stream",
+                            "snapshot: cannot rewind",
                             "snapshot: was removed",
                             "snapshot: single post");
             assertThat(RetryReason.values())

@@ -22,7 +22,7 @@ final class Snapshots {
 
     /** Fragments of the error messages that the simulation should cover. */
     private static final List<String> ERRORS =
-            List.of("not enough space", "is a stream", "may or may not", "no progress", "was removed", "single post");
+            List.of("not enough space", "cannot rewind", "may or may not", "no progress", "was removed", "single post");
 
     private final World world;
     private final Checker checker;

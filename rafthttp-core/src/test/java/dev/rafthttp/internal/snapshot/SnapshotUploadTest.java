@@ -259,7 +259,7 @@ class SnapshotUploadTest {
         CompletableFuture<Void> second = send(1, data);
         receiver.pass(ofSeconds(1));
 
-        assertFailed(first, "the upload cannot restart");
+        assertFailed(first, "cannot rewind the snapshot data");
         assertThat(second).isCompleted();
         assertThat(receiver.received).containsExactly(data);
         assertReported(FAILURE, FINISH);
