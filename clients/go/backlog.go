@@ -34,8 +34,8 @@ func newPool[K comparable, T sized](limit int) pool[K, T] {
 	return pool[K, T]{limit: limit, byKey: map[K]*backlog[K, T]{}}
 }
 
-// weight returns the size that counts against the limit. It is capped so that an empty backlog accepts a message of any
-// size. The pool holds at most two such messages.
+// weight returns the message size that counts against the pool's limit. The size is capped at half the limit, so that
+// an empty backlog can accept a message of any size.
 func (p *pool[K, T]) weight(message T) int {
 	return min(message.size()+overheadBytes, p.limit/2)
 }
@@ -73,8 +73,8 @@ func (p *pool[K, T]) pop(b *backlog[K, T]) T {
 	return first
 }
 
-// shed frees at least the given number of bytes. It drops the newer half of the longest backlogs, skipping those below
-// half the average size. This spares healthy groups that have a few large entries or a burst of small ones.
+// shed frees at least the given number of bytes by dropping the newer half of the longest backlogs. Backlogs below half
+// the average size are skipped, which protects healthy groups.
 func (p *pool[K, T]) shed(bytes int) (dropped []T) {
 	target := max(0, p.bytes-bytes)
 	backlogs := slices.Collect(maps.Values(p.byKey))
@@ -91,7 +91,7 @@ func (p *pool[K, T]) shed(bytes int) (dropped []T) {
 	return dropped
 }
 
-// truncate shortens a backlog to its oldest kept messages and returns the removed ones.
+// truncate removes and returns the newest messages of a backlog. kept is the number of messages to retain.
 func (p *pool[K, T]) truncate(b *backlog[K, T], kept int) []T {
 	dropped := b.messages[kept:]
 	b.messages = append([]T(nil), b.messages[:kept]...)

@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-// A sidecar needs about a second to restart.
+// The reconnect backoff range. A sidecar needs about a second to restart.
 const (
 	minBackoff = 100 * time.Millisecond
 	maxBackoff = time.Second
@@ -42,8 +42,8 @@ type Config struct {
 	// The sidecar keeps forwarding messages until the client is closed or the grace period expires, so a leader should
 	// transfer leadership at this point. Draining must not block. It may be nil.
 	Draining func()
-	// SeparateSnapshotData enables separate snapshot data. If set, Step must check each MsgSnap with SeparateData and
-	// read the data with ReceiveSnapshot. By default, data sent with SendSnapshot is delivered inside the message.
+	// SeparateSnapshotData enables streaming of received snapshot data. If it is set, Step must check each MsgSnap with
+	// SeparateData and read the data with ReceiveSnapshot. By default, the data is delivered inside the message.
 	SeparateSnapshotData bool
 	// SnapshotProgress is called about once per second for each large snapshot that is being sent or received. It must
 	// not block. It may be nil.
@@ -101,8 +101,8 @@ type Codec[M any] interface {
 	Describe(M) Description
 }
 
-// SnapshotCodec is an optional extension of Codec that lets the client avoid copying large snapshot data. A copy
-// doubles memory use, blocks Send, and can stall all goroutines, because the garbage collector cannot preempt it.
+// SnapshotCodec is an optional extension of Codec that lets the client avoid copying large snapshot data. Copying
+// doubles memory use and blocks Send. A large copy also cannot be preempted, so it can stall garbage collection.
 type SnapshotCodec[M any] interface {
 	// SnapshotData returns the data of a MsgSnap, or nil for other messages.
 	SnapshotData(M) []byte
@@ -138,9 +138,9 @@ func (e *WrongSidecarError) Error() string {
 		e.URL, e.Member, e.Cluster, e.ExpectedMember, e.ExpectedCluster)
 }
 
-// Client sends a node's messages and delivers incoming messages to Raft. When the connection to the sidecar is lost, it
-// discards all queued messages, reports the losses to Raft, and reconnects after 100 ms to 1 s. All methods are safe
-// for concurrent use.
+// Client sends a node's messages and delivers incoming messages to Raft. When the connection to the sidecar is lost,
+// the client discards all queued messages, reports them to Raft as lost, and reconnects after 100 ms to 1 s. All
+// methods are safe for concurrent use.
 type Client[M any] struct {
 	config Config
 	codec  Codec[M]

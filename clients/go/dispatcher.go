@@ -16,7 +16,7 @@ type delivery struct {
 	from  route
 	bytes int
 	step  func()
-	// Called after step, or instead of it if the pool drops the message. May be nil.
+	// Called after the message is delivered or dropped. May be nil.
 	release func()
 }
 
@@ -28,8 +28,8 @@ func (d delivery) done() {
 	}
 }
 
-// A dispatcher delivers each sequence on its own goroutine, so that a blocked sequence does not delay the others. It
-// outlives sessions, so that a sequence never has two goroutines.
+// A dispatcher delivers each sequence on its own goroutine, so that a blocked sequence does not delay the others. The
+// dispatcher is shared across sessions, so a sequence never has two goroutines.
 type dispatcher struct {
 	mutex sync.Mutex
 	// A backlog exists while its goroutine runs.

@@ -40,7 +40,7 @@ type event struct {
 	Groups                []decimalID
 }
 
-// readEvents runs the session's GET /v1/events. It calls subscribed when the run event arrives.
+// readEvents reads the session's event stream. It invokes the subscribed callback when the "run" event arrives.
 func (s *session[M]) readEvents(subscribed func()) error {
 	response, err := s.api.do(s.ctx, http.MethodGet, "/v1/events", nil)
 	if err != nil {

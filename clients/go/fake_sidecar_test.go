@@ -24,7 +24,7 @@ const (
 
 var largeText = strings.Repeat("x", 1<<20)
 
-// A message is a minimal raftpb.Message. text is stored as the context, or as the snapshot data of a MsgSnap.
+// A message is a minimal raftpb.Message. Its text is stored as the context, or as the snapshot data of a MsgSnap.
 type message struct {
 	kind, to uint64
 	text     string
@@ -97,8 +97,8 @@ func enveloped(group, member uint64, m message) string {
 
 func word(value uint64) string { return string(binary.BigEndian.AppendUint64(nil, value)) }
 
-// A recorder is a node that records its calls. If a message's text starts with "blocked", Step blocks until unblock is
-// closed.
+// A recorder is a node that records its calls. For messages that start with "blocked", Step waits until the unblock
+// channel is closed.
 type recorder struct {
 	unblock          chan struct{}
 	steps, snapshots chan string

@@ -105,8 +105,8 @@ func joinSnapshot(message, data []byte) [][]byte {
 		slices.Concat(old.before, old.after, snapshot.after)}
 }
 
-// splitSnapshot separates an encoded MsgSnap from its data without copying the data. If the data is at most half of the
-// message, for example because a duplicate field overrides it, splitSnapshot returns the whole message and nil.
+// splitSnapshot separates an encoded MsgSnap from its snapshot data without copying the data. If the data is at most
+// half of the message, splitSnapshot returns the whole message and nil.
 func splitSnapshot(message []byte) (rest, data []byte) {
 	snapshot := cutField(message, fieldSnapshot)
 	cut := cutField(snapshot.contents, fieldData)
@@ -127,8 +127,8 @@ type field struct {
 	before, contents, after []byte
 }
 
-// cutField finds the first field with the given number. If the field is absent or the message is malformed, before
-// contains the whole message.
+// cutField finds the first field with the given number. If the field is absent or the message is malformed, the
+// result's before field contains the whole message.
 func cutField(message []byte, number uint64) field {
 	for rest := message; ; {
 		tag, n := binary.Uvarint(rest)

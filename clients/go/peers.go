@@ -81,7 +81,7 @@ type peerState struct {
 
 	// The remaining fields are reset for each session.
 	queue *sendQueue
-	// known contains the peers confirmed by the sidecar; missing contains the desired peers that are unconfirmed.
+	// The peers that the sidecar has confirmed, and the desired peers that it has not confirmed yet.
 	known, missing members
 	acknowledged   *peerSet
 }
@@ -119,7 +119,7 @@ func (p *peerState) await(ctx context.Context, condition func() bool) error {
 	}
 }
 
-// awaitMember blocks while member is desired but not yet confirmed by the sidecar.
+// awaitMember blocks while the member is a desired peer that the sidecar has not confirmed yet.
 func (p *peerState) awaitMember(ctx context.Context, member uint64) error {
 	return p.await(ctx, func() bool { _, isMissing := p.missing[member]; return !isMissing })
 }
@@ -181,7 +181,7 @@ func (p *peerState) reject(set *peerSet, known members, err error) {
 	})
 }
 
-// updatePeers sends the desired set whenever it is unacknowledged, one request at a time.
+// updatePeers sends the desired peer set until the sidecar acknowledges it, one request at a time.
 func (s *session[M]) updatePeers() error {
 	p := &s.peers
 	for retry := (backoff{}); ; {

@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// One backlog may use half of this, which is four times the recommended in-flight limit per follower.
+	// The limit for queued bulk messages. One backlog may use half, or four times the recommended in-flight limit.
 	maxBulkBytes = 64 << 20
 	// Holds a round of heartbeats from 100,000 groups to two followers.
 	maxUrgentBytes = 32 << 20

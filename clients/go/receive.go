@@ -12,7 +12,7 @@ import (
 
 const (
 	bufferBytes = 64 << 10
-	// Covers the usual MaxSizePerMsg of 1 MiB.
+	// The largest read buffer that is reused. Covers the usual MaxSizePerMsg of 1 MiB.
 	maxReusedBytes = 2 << 20
 	// The number of large group snapshots that may be queued for Raft. They do not count against the backlog's byte
 	// limit.
@@ -21,8 +21,8 @@ const (
 
 // A receiver holds the state shared by a session's two readers.
 type receiver struct {
-	// Held from the arrival of an ungrouped MsgApp or MsgSnap until Step returns. If entries overtook a snapshot that
-	// is being decoded, Raft would reject them and the leader would send the snapshot again.
+	// Held from the arrival of an ungrouped MsgApp or MsgSnap until Step returns. This prevents entries from overtaking
+	// a snapshot that is being decoded, which would make the leader resend the snapshot.
 	logOrder sync.Mutex
 	// Serializes the Step calls for ungrouped messages other than proposals.
 	stepping      sync.Mutex
@@ -86,8 +86,8 @@ func readHeader(in *bufio.Reader) (h header, err error) {
 	return h, err
 }
 
-// deliver passes a message to Raft. It waits for Raft only if the message is ungrouped and not a proposal. The caller
-// reuses the bytes unless they are a large snapshot.
+// deliver passes a message to Raft. It blocks only for ungrouped messages other than proposals. The caller reuses the
+// buffer unless it contains a large snapshot.
 func (s *session[M]) deliver(h header, message []byte) {
 	ctx, kind := s.ctx, typeOf(message)
 	if h.hasSeparateData {
@@ -165,7 +165,8 @@ func (s *session[M]) step(ctx context.Context, envelope Envelope[M]) {
 	}
 }
 
-// discardSeparateData drops a snapshot that Raft would otherwise restore without its data.
+// discardSeparateData drops a snapshot and deletes its separately stored data. Otherwise Raft would restore the
+// snapshot without data.
 func (s *session[M]) discardSeparateData(group uint64, message []byte) {
 	term, index := snapshotPosition(message)
 	path := snapshotPath(group, term, index)

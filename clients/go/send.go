@@ -33,7 +33,8 @@ func (c *Client[M]) SendGroups(envelopes []Envelope[M]) {
 	c.enqueue(s, frames)
 }
 
-// encode appends the message's frame to frames, unless the message is invalid or a large snapshot. s may be nil.
+// encode appends the message's frame to the given slice. Invalid messages are dropped, and large snapshots are queued
+// separately. The session may be nil.
 func (c *Client[M]) encode(s *session[M], frames []frame, envelope Envelope[M]) []frame {
 	to := addressOf(envelope, c.codec.Describe(envelope.Message))
 	var data []byte
@@ -100,7 +101,7 @@ func (c *Client[M]) drop(f frame, disconnected bool) {
 	}
 }
 
-// write runs the session's POST /v1/messages.
+// write streams the session's outgoing messages in one POST /v1/messages request.
 func (s *session[M]) write() error {
 	response, err := s.api.do(withCloseHook(s.ctx, s.queue.close), http.MethodPost, messagesPath, io.NopCloser(s.queue))
 	if err != nil {

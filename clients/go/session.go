@@ -33,12 +33,13 @@ type session[M any] struct {
 
 	queue          *sendQueue
 	largeSnapshots chan largeSnapshot
-	// A semaphore per member, for snapshots with separate data.
+	// A semaphore per member that limits concurrent snapshot uploads.
 	uploadSlots sync.Map
 	receiver
 }
 
-// runSession runs one session and returns the error that terminated it. It calls connected once all requests are open.
+// runSession runs one session and returns the error that terminated it. It invokes the callback once all requests are
+// open.
 func (c *Client[M]) runSession(connected func()) error {
 	s := &session[M]{Client: c, startTime: time.Now(), queue: newSendQueue(),
 		largeSnapshots: make(chan largeSnapshot, maxLargeSnapshots)}
@@ -105,7 +106,7 @@ func (s *session[M]) open() error {
 		bodies = append(bodies, response.Body)
 	}
 	s.peers.attach(s.queue, known)
-	// Send must work before the first message is delivered, or Raft's response would be dropped.
+	// Publish the session before delivering any message, so that Raft's responses are not dropped.
 	s.session.Store(s)
 	for _, body := range bodies {
 		s.spawn(func() error { return s.read(body) })

@@ -44,8 +44,8 @@ func (c *Client[M]) enqueueLargeSnapshot(s *session[M], snapshot largeSnapshot) 
 	c.drop(frame{snapshot: snapshot.pendingSnapshot}, false)
 }
 
-// writeLargeSnapshots posts one snapshot at a time. The sidecar spools each to disk, so a slow peer does not delay the
-// next.
+// writeLargeSnapshots posts one snapshot at a time. The sidecar spools each snapshot to disk, so a slow peer does not
+// delay later snapshots.
 func (s *session[M]) writeLargeSnapshots() error {
 	for {
 		select {
@@ -84,8 +84,8 @@ func (s *session[M]) writeLargeSnapshot(snapshot largeSnapshot) error {
 	return nil
 }
 
-// SendSnapshot sends a MsgSnap with separate data, which need not fit in memory. It returns when the sidecar has read
-// the data. ReportSnapshot is called exactly once, even if SendSnapshot returns an error.
+// SendSnapshot sends a MsgSnap and streams its data from a reader, so the data need not fit in memory. It returns when
+// the sidecar has read the data. ReportSnapshot is called exactly once, even if SendSnapshot returns an error.
 func (c *Client[M]) SendSnapshot(ctx context.Context, message M, snapshotData io.Reader) error {
 	return c.SendGroupSnapshot(ctx, Envelope[M]{Message: message}, snapshotData)
 }
@@ -144,8 +144,7 @@ func (c *Client[M]) sendSeparately(ctx context.Context, snapshot Envelope[M], po
 	return err
 }
 
-// upload waits for a free upload slot, then calls post with a context that is also canceled when the session
-// terminates.
+// upload waits for a free upload slot and then runs the request. The request is canceled if the session terminates.
 func (s *session[M]) upload(ctx context.Context, f frame, post func(context.Context, frame) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -174,8 +173,8 @@ func (c *Client[M]) postSnapshot(ctx context.Context, path string, body io.Reade
 
 type separateDataKey struct{}
 
-// SeparateData reports whether the MsgSnap passed to Step has separate data, and returns its size in bytes. step must
-// be the context passed to Step. It requires Config.SeparateSnapshotData.
+// SeparateData reports whether the data of a received MsgSnap is stored at the sidecar, and returns the data size in
+// bytes. The argument must be the context passed to Step. SeparateData requires Config.SeparateSnapshotData.
 func SeparateData(step context.Context) (bytes int64, ok bool) {
 	bytes, ok = step.Value(separateDataKey{}).(int64)
 	return bytes, ok

@@ -60,7 +60,7 @@ type store struct {
 	state   state
 	applied uint64
 	lead    uint64
-	// Closed and replaced when the leader is lost, because proposals forwarded to it may be lost too.
+	// Closed and replaced when the leader changes, because proposals forwarded to the old leader may be lost.
 	leaderLost chan struct{}
 }
 

@@ -27,7 +27,7 @@ log = logging.getLogger("node")
 
 TICK_SECONDS = 0.1
 SNAPSHOT_EVERY = 1000  # entries
-# Raft aborts a leadership transfer after one election timeout. The sidecar's default grace period is 5 s.
+# Longer than the election timeout, after which Raft aborts a transfer, and shorter than the sidecar's grace period.
 HANDOVER_SECONDS = 2
 # A supervisor should not restart the node after this exit status.
 EXIT_STOPPED = 3

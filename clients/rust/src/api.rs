@@ -98,7 +98,7 @@ impl Api {
     }
 }
 
-/// Returns the URL path of a received snapshot's separate data.
+/// Returns the URL path of a received snapshot's data.
 pub(crate) fn snapshot_path(group: u64, term: u64, index: u64) -> String {
     match group {
         0 => format!("/v1/snapshots/{term}-{index}"),

@@ -21,7 +21,7 @@ use crate::snapshot::Snapshots;
 ///
 /// The client maintains one session with the sidecar on a dedicated thread. If any request in the
 /// session terminates, or the process is suspended for 4 s, the client discards its queues in both
-/// directions, reports the losses to Raft, and reconnects after 100 ms to 1 s. All methods are
+/// directions, reports the lost messages to Raft, and reconnects after 100 ms to 1 s. All methods are
 /// thread-safe.
 pub struct Client {
     pub(crate) shared: Arc<Shared>,
@@ -136,7 +136,7 @@ impl Client {
         self.shared.peers.set(peers.into_iter().collect(), removed.into_iter().collect())
     }
 
-    /// Sends a MsgSnapshot with separate data, which need not fit in memory.
+    /// Sends a MsgSnapshot and streams its data, which need not fit in memory.
     ///
     /// Blocks until the sidecar has read all the data. The node receives exactly one snapshot
     /// report, even if the upload fails. Do not call this from the node's thread or an async task.
@@ -175,7 +175,7 @@ impl Client {
         self.snapshots.set_rate(bytes_per_second)
     }
 
-    /// Passes a snapshot's separate data to `read`, then deletes the data from the sidecar.
+    /// Passes a received snapshot's data to `read`, then deletes the data from the sidecar.
     ///
     /// Call this once for each `SeparateSnapshot`, with the `term` and `index` from the snapshot
     /// metadata. If `read` fails, the sidecar keeps the data and the call can be retried. Do not

@@ -30,9 +30,8 @@ pub struct Config {
     /// forwarding messages until the client is dropped or the grace period expires, so a leader
     /// should transfer leadership at this point.
     pub draining: Option<SyncSender<()>>,
-    /// Enables separate snapshot data. A MsgSnapshot whose data is stored at the sidecar is sent to
-    /// this channel instead of the node, or dropped if the channel is full. By default, the data is
-    /// delivered inside the message.
+    /// Receives each MsgSnapshot whose data is stored at the sidecar. The snapshot is dropped if
+    /// the channel is full. By default, the data is delivered to the node inside the message.
     pub separate_snapshots: Option<SyncSender<SeparateSnapshot>>,
     /// The logger for outages and dropped messages. Warnings are rate-limited.
     pub log: Logger,

@@ -60,6 +60,6 @@ pub struct Arrivals {
 pub struct SeparateSnapshot {
     /// The MsgSnapshot and its addressing.
     pub envelope: Envelope,
-    /// The size of the separate data in bytes.
+    /// The size of the snapshot data in bytes.
     pub data_bytes: u64,
 }

@@ -104,8 +104,8 @@ impl FairQueue {
         dropped
     }
 
-    /// Drops the newer half of the longest flows, skipping flows below half the average size. This
-    /// spares healthy flows that contain a few large entries or a burst of small ones.
+    /// Drops the newer half of the longest flows. Flows below half the average size are skipped,
+    /// which protects healthy groups.
     fn shed_to(&mut self, bytes: usize) -> Vec<QueuedMessage> {
         let mut dropped = Vec::new();
         while self.usage.bytes > bytes {

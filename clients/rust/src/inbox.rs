@@ -18,8 +18,8 @@ use crate::throttled_log::ThrottledLog;
 
 const MAX_BYTES: usize = 64 << 20;
 const MAX_PROPOSAL_BYTES: usize = 32 << 20;
-/// If the process is suspended for longer, received messages are discarded, because a stale
-/// forwarded proposal could overwrite newer writes.
+/// The longest tolerated process suspension. After a longer one, received messages are discarded,
+/// because a stale proposal could overwrite newer writes.
 const MAX_SUSPENSION: Duration = Duration::from_secs(4);
 
 pub(crate) struct Inbox {

@@ -92,8 +92,8 @@ impl Outbox {
         });
     }
 
-    /// Discards the queues and reports the losses. Written messages are also reported, because they
-    /// may still have been buffered.
+    /// Discards the queues and reports every recipient as unreachable. Messages that were already
+    /// written may also be lost in socket buffers.
     pub fn end_session(&self) {
         let Some(queues) = self.queues.lock().unwrap().take() else { return };
         let discarded = queues.urgent.len() + queues.bulk.len() + queues.large_snapshots.len();

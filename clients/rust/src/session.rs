@@ -26,12 +26,12 @@ use crate::peers::Peers;
 use crate::throttled_log::ThrottledLog;
 
 const MESSAGES: &str = "/v1/messages";
-/// A sidecar restarts in about a second.
+/// The initial reconnect delay. A sidecar restarts in about a second.
 const MIN_BACKOFF: Duration = Duration::from_millis(100);
 const MAX_BACKOFF: Duration = Duration::from_secs(1);
 /// The polling interval for detecting process suspension.
 const TICK: Duration = Duration::from_millis(250);
-/// The sidecar sends the `run` event immediately.
+/// How long to wait for the `run` event, which the sidecar sends immediately.
 const RUN_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The session's tasks. The session terminates as soon as any task returns.

@@ -1,4 +1,4 @@
-//! Uploads and downloads separate snapshot data, which need not fit in memory.
+//! Streams snapshot data to and from the sidecar, so that the data need not fit in memory.
 
 use std::collections::HashMap;
 use std::error::Error as AnyError;

@@ -12,7 +12,7 @@ import (
 
 const (
 	maxGroups = 100_000
-	// A replica ID is the group ID followed by one byte for the member's position.
+	// The maximum number of members. The low byte of a replica ID is the member's index, and the rest is the group ID.
 	positions = 256
 )
 

@@ -19,11 +19,11 @@ import (
 const (
 	// Leaders send heartbeats on every tick.
 	tick = 100 * time.Millisecond
-	// The number of ticks between campaigns by a new group's initial leader, until the other members are up.
+	// The interval, in ticks, at which a new group's initial leader campaigns until the other members are up.
 	campaignTicks = 10
 	// The index and term of the empty snapshot that every replica starts from. The snapshot lists the voters.
 	initial uint64 = 1
-	// The log is compacted when it exceeds twice its last compacted size plus this margin, which bounds write
+	// The log is compacted when it exceeds twice its last compacted size plus this margin. This bounds write
 	// amplification.
 	compactionBytes = 1 << 20
 	// The in-flight limit per follower. It is divided among the groups because they share the sidecar's queue. The
@@ -47,7 +47,7 @@ type store struct {
 	layout
 	wal  *wal.Log // Accessed only by run.
 	wake chan struct{}
-	// An unresponsive replica is sent only every nth heartbeat, which amounts to five per election timeout.
+	// Only every nth heartbeat is sent to an unresponsive replica, so that it receives five per election timeout.
 	heartbeatDivisor int
 
 	// Serializes leadership transfers. SIGTERM and the draining event may arrive together, and a second transfer would
@@ -103,7 +103,7 @@ func (s *store) newStorage(group uint64) *raft.MemoryStorage {
 	return storage
 }
 
-// with invokes call on a group's Raft node under the lock and schedules the replica for the next round.
+// with runs a function on a group's Raft node under the lock and schedules the replica for the next round.
 func (s *store) with(group uint64, call func(*raft.RawNode) error) error {
 	if group < 1 || group > s.groups {
 		return fmt.Errorf("unknown group %d (valid groups are 1 to %d)", group, s.groups)
@@ -264,7 +264,7 @@ func (s *store) begin() round {
 }
 
 // isSurplus reports whether a heartbeat should be dropped. Raft has no flow control for heartbeats, so a slow member
-// would otherwise fall further and further behind until all groups hold elections.
+// would otherwise accumulate an ever-growing backlog.
 func (s *store) isSurplus(m *raftpb.Message) bool {
 	if m.GetType() != raftpb.MsgHeartbeat {
 		return false

@@ -63,8 +63,8 @@ impl Disk {
         Ok(self.file.sync_data()?)
     }
 
-    /// Rewrites the file with the snapshot, the last `kept` entries before it, and all later
-    /// entries.
+    /// Rewrites the file with the snapshot and all later entries. `kept` is the number of earlier
+    /// entries to retain.
     pub fn compact(&mut self, snapshot: Snapshot, kept: u64) -> Result<()> {
         let (index, term) = (snapshot.get_metadata().index, snapshot.get_metadata().term);
         if self.term(index) != Ok(term) {

@@ -15,8 +15,8 @@ use crate::{Result, parse_id};
 /// By default, raft-rs sends heartbeats every 2 ticks and starts an election after 20 to 40.
 const TICK: Duration = Duration::from_millis(50);
 pub const TIMEOUT: Duration = Duration::from_secs(5);
-/// Raft aborts a leadership transfer after one election timeout. The sidecar's default grace period
-/// is 5 s.
+/// Longer than the election timeout, after which Raft aborts a transfer, and shorter than the
+/// sidecar's 5 s grace period.
 const TRANSFER_TIMEOUT: Duration = Duration::from_secs(2);
 /// The number of entries between snapshots. A tenth of them are retained for lagging followers.
 const SNAPSHOT_EVERY: u64 = 1000;

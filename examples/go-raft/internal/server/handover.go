@@ -8,7 +8,8 @@ import (
 	"go.etcd.io/raft/v3/tracker"
 )
 
-// Raft aborts a leadership transfer after one election timeout. The sidecar's default grace period is 5 s.
+// Longer than the election timeout, after which Raft aborts a transfer, and shorter than the sidecar's 5 s grace
+// period.
 const handOverTimeout = 2 * time.Second
 
 // Successor returns the most up-to-date active follower. It returns raft.None if this member is not the leader or has

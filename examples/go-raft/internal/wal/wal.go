@@ -67,7 +67,7 @@ func Open(dir string, groups map[uint64]*raft.MemoryStorage) (*Log, error) {
 	if l.file, err = os.OpenFile(l.path, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600); err != nil {
 		return nil, err
 	}
-	// Sync, because the previous process may have been killed between a write and its fsync.
+	// Sync the file, because the previous process may have been killed between a write and its fsync.
 	return l, errors.Join(l.file.Truncate(int64(l.size)), l.file.Sync(), syncDir(dir))
 }
 

@@ -40,7 +40,9 @@ final class MessageReader implements NodeFrameDecoder.Sink, GroupDispatcher.Hand
     private final GroupDispatcher groups;
     private final GroupDispatcher proposals;
 
-    /** The size of the next message's separate data. Accessed only by the reading thread. */
+    /**
+     * The size of the next snapshot's data, if the data is stored at the sidecar. Accessed only by the reading thread.
+     */
     private OptionalLong separateDataBytes = OptionalLong.empty();
 
     /**

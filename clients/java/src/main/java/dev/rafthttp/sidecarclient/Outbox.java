@@ -139,8 +139,8 @@ final class Outbox {
     }
 
     /**
-     * Queues an overflow frame unless an identical one is pending. The size limit is reached only if the sidecar stops
-     * reading.
+     * Queues an overflow frame unless an identical one is pending. The number of pending frames is bounded in case the
+     * sidecar stops reading.
      */
     void sendOverflow(long group, MemberId member) {
         lock.lock();
@@ -154,7 +154,10 @@ final class Outbox {
         }
     }
 
-    /** Replaces the set of members whose new messages are held, and releases held messages to all other members. */
+    /**
+     * Replaces the set of members whose messages are held. Releases the held messages of members that are no longer in
+     * the set.
+     */
     void hold(Set<MemberId> members) {
         lock.lock();
         try {
@@ -214,8 +217,8 @@ final class Outbox {
     }
 
     /**
-     * Discards the queues and reports the losses. Written messages are also reported, because they may still have been
-     * buffered.
+     * Discards the queues and reports every recipient as unreachable. Messages that were already written may also be
+     * lost in socket buffers.
      */
     void close() {
         lock.lock();

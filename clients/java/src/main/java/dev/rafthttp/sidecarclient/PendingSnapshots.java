@@ -44,8 +44,8 @@ final class PendingSnapshots {
     }
 
     /**
-     * Reports a failure for a snapshot that will receive no event. If another snapshot's event was already attributed
-     * to this one, reports the other snapshot instead.
+     * Reports a snapshot as failed when the sidecar will send no status event for it. If an earlier event was matched
+     * to this snapshot by mistake, fails the replica's oldest pending snapshot instead.
      */
     synchronized void fail(Envelope snapshot) {
         Replica replica = Replica.of(snapshot);

@@ -10,7 +10,7 @@ public interface SeparateSnapshotHandler {
      * then call {@code deleteSnapshot}. Blocking delays only other snapshots. The thread is interrupted when the
      * session closes.
      *
-     * @param dataBytes the size of the separate data in bytes
+     * @param dataBytes the size of the snapshot data in bytes
      * @throws Exception if handling fails. The exception is logged, and the leader sends the snapshot again
      */
     void accept(Envelope snapshot, long dataBytes) throws Exception;

@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Session implements AutoCloseable {
     /**
-     * If the process is suspended for longer, received messages are discarded, because a stale forwarded proposal could
-     * overwrite newer writes.
+     * The longest tolerated process suspension. After a longer one, received messages are discarded, because a stale
+     * proposal could overwrite newer writes.
      */
     static final Duration MAX_SUSPENSION = Duration.ofSeconds(4);
 
@@ -181,7 +181,7 @@ final class Session implements AutoCloseable {
         return endCause.get() == null && events.active().contains(peer);
     }
 
-    /** Closes the requests, discards the queues and reports the losses to Raft. */
+    /** Closes the requests, discards the queues and reports the lost messages to Raft. */
     @Override
     public void close() {
         outbox.close();

@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 final class SessionLoop implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SessionLoop.class);
 
-    /** A sidecar restarts in about a second. */
+    /** The initial reconnect delay. A sidecar restarts in about a second. */
     private static final long MIN_BACKOFF_MILLIS = 100;
 
     private static final long MAX_BACKOFF_MILLIS = 1000;

@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * Connects a Raft node to its peers through a sidecar process.
  *
  * <p>The client maintains one session with the sidecar. If any request in the session terminates, or the process is
- * suspended for 4 s, the client discards its queues in both directions, reports the losses to Raft, and reconnects
+ * suspended for 4 s, the client discards its queues in both directions, reports the lost messages to Raft, and reconnects
  * after 100 ms to 1 s.
  *
  * <p>The owner calls {@link #start} and then {@link #close}, once each; all other methods are thread-safe. The client
@@ -145,7 +145,7 @@ public final class SidecarClient implements AutoCloseable {
     }
 
     /**
-     * Sends a snapshot with separate data, which need not fit in memory. Blocks until the sidecar has read all the data
+     * Sends a snapshot and streams its data, which need not fit in memory. Blocks until the sidecar has read all the data
      * or rejected the request. The upload is limited by the sidecar's disk speed, or by the peer if the data does not
      * fit on that disk. At most eight uploads per peer run concurrently; further calls wait in FIFO order.
      *
@@ -195,7 +195,7 @@ public final class SidecarClient implements AutoCloseable {
     }
 
     /**
-     * Opens the separate data of a MsgSnap that was passed to the {@link Builder#separateSnapshots} handler.
+     * Opens the snapshot data of a MsgSnap that was passed to the {@link Builder#separateSnapshots} handler.
      *
      * @param group the envelope's group, or 0 for an ungrouped snapshot
      * @param term the term in the snapshot's metadata
@@ -208,8 +208,8 @@ public final class SidecarClient implements AutoCloseable {
     }
 
     /**
-     * Deletes a snapshot's separate data from the sidecar. Call this once for each MsgSnap with separate data. Blocks
-     * for at most 5 s.
+     * Deletes a snapshot's data from the sidecar. Call this once for each MsgSnap passed to the {@link
+     * Builder#separateSnapshots} handler. Blocks for at most 5 s.
      *
      * @return whether the data existed
      * @throws IOException if the sidecar is unreachable
@@ -346,7 +346,10 @@ public final class SidecarClient implements AutoCloseable {
             return this;
         }
 
-        /** Enables separate snapshot data. By default, the data is delivered inside the MsgSnap. */
+        /**
+         * Sets the handler for snapshots whose data is stored at the sidecar. By default, the data is delivered inside
+         * the MsgSnap.
+         */
         public Builder separateSnapshots(SeparateSnapshotHandler handler) {
             separateSnapshots = Optional.of(handler);
             return this;

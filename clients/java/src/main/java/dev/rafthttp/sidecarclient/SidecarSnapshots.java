@@ -21,7 +21,7 @@ import org.eclipse.jetty.http.HttpStatus;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Uploads and downloads separate snapshot data through {@code /v1/snapshots}. Thread-safe. */
+/** Uploads and downloads snapshot data through {@code /v1/snapshots}. Thread-safe. */
 final class SidecarSnapshots {
     private static final Logger LOG = LoggerFactory.getLogger(SidecarSnapshots.class);
 
@@ -150,7 +150,7 @@ final class SidecarSnapshots {
         };
     }
 
-    /** Drops a snapshot and deletes its separate data. Used when no handler is configured. */
+    /** Drops a snapshot and deletes its data from the sidecar. Used when no handler is configured. */
     void discard(Envelope snapshot, long dataBytes) {
         SnapshotMetadata metadata = snapshot.message().getSnapshot().getMetadata();
         LOG.error(

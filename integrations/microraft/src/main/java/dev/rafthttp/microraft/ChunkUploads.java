@@ -21,14 +21,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * Sends MicroRaft's snapshot chunks. Large chunks are sent as snapshot data, so that the transport can resume them.
  *
- * <p>Only one large chunk per member is in flight, because all chunks share a term and index. The member repeats its
- * request while waiting, so duplicates of the in-flight chunk are dropped and only the latest other chunk is queued.
- * The member also retries after a failure.
+ * <p>Only one large chunk per member is in flight, because all chunks share a term and index. The receiving member
+ * repeats its requests while it waits and after failures. Duplicates of the in-flight chunk are therefore dropped, and
+ * only the most recently requested chunk is queued.
  *
  * <p>Thread-safe. The transport is called without holding the lock.
  */
 final class ChunkUploads {
-    /** Smaller chunks, including message overhead, fit through a proxy with a 1 MB body limit. */
+    /** The size from which a chunk is uploaded. Smaller chunks fit through a proxy with a 1 MB body limit. */
     private static final int LARGE_BYTES = 512 << 10;
 
     /** Decoding temporarily holds two copies of a chunk on the heap. */

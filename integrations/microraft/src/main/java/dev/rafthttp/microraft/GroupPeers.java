@@ -11,8 +11,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a transport's peers in sync with a group's members. A peer is added when its addition is appended, and removed
- * when its removal is committed. Only MicroRaft's thread modifies the state; transport threads only read it.
+ * Keeps a transport's peers in sync with a group's members. Peers are added as soon as the membership change is
+ * appended, but removed only after it is committed. Only MicroRaft's thread modifies the state; transport threads only
+ * read it.
  */
 final class GroupPeers {
     private final MemberEndpoint local;
@@ -75,16 +76,16 @@ final class GroupPeers {
     }
 
     /**
-     * Returns whether to notify a member of its removal. MicroRaft never does: the leader stops sending to a follower
-     * once it appends the removal. Only the leader notifies, because other members may still be applying old changes.
+     * Returns whether to notify a member of its removal, which MicroRaft never does. Only the leader notifies, because
+     * other members may still be applying old membership changes.
      */
     boolean isRemoved(MemberId id) {
         return local.equals(leader) && removed.contains(id);
     }
 
     /**
-     * Returns whether to accept an unknown member as a remote. A member that missed the addition of the current leader
-     * or of a candidate knows no leader, and can only learn about the new member from that member itself.
+     * Returns whether to accept an unknown member as a remote. This is allowed while no leader is known, because the
+     * local member may have missed the addition of the leader or of a candidate.
      */
     boolean admits(MemberId id) {
         return leader == null && !removed.contains(id);

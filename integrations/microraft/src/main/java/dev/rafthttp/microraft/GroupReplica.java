@@ -17,7 +17,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 
-/** One group's Raft node within {@link MicroRaftGroups}. Wraps its messages in envelopes. Thread-safe. */
+/** One group's Raft node within {@link MicroRaftGroups}. Wraps the node's messages in envelopes. Thread-safe. */
 final class GroupReplica {
     private static final RaftModelFactory MODELS = new DefaultRaftModelFactory();
 

@@ -88,7 +88,10 @@ public final class MicroRaftCallback implements RaftCallback {
         return ACCEPTED;
     }
 
-    /** Returns false unless used by a {@link MicroRaftMember}, because MicroRaft does not track removed members. */
+    /**
+     * Returns false unless this callback belongs to a {@link MicroRaftMember}, because MicroRaft does not track removed
+     * members.
+     */
     @Override
     public boolean isIdRemoved(MemberId id) {
         return isRemoved.test(id);

@@ -149,9 +149,8 @@ public final class MicroRaftMember implements AutoCloseable {
         }
 
         /**
-         * Customizes the transport, for example to enable TLS. The default for {@code remotes} differs from the
-         * transport's: unknown members are accepted while no leader is known, because this member may have missed their
-         * addition.
+         * Customizes the transport, for example to enable TLS. By default, the remote policy accepts unknown members
+         * only while no leader is known, because this member may have missed their addition.
          */
         public Builder transport(Consumer<JettyRaftTransport.Builder> options) {
             transportOptions = transportOptions.andThen(options);
@@ -250,8 +249,8 @@ public final class MicroRaftMember implements AutoCloseable {
     }
 
     /**
-     * Adds each target as a peer before sending, because a member may request snapshot chunks from members whose
-     * addition it has not applied yet.
+     * Adds each recipient as a peer before sending. A lagging member may request snapshot chunks from members that it
+     * does not know yet.
      */
     private record Sender(Transport transport, Consumer<RaftEndpoint> addPeer) implements Transport {
         @Override

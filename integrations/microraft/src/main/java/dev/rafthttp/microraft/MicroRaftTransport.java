@@ -37,7 +37,7 @@ public final class MicroRaftTransport implements Transport {
 
     /**
      * Creates an adapter for an in-process transport. Snapshot chunks of 512 KiB or more are sent as snapshot data, so
-     * each member's transport must have a {@link ChunkReceiver} set as {@code snapshots}.
+     * each member's transport must have a {@link ChunkReceiver} as its {@code snapshotReceiver}.
      *
      * @param transport a transport with the other members as peers; the caller starts and closes it
      */

@@ -22,7 +22,10 @@ final class Rejections {
 
     private final RaftpbMapping mapping;
 
-    /** The last rejection per follower. Duplicates are not expanded, because the leader has already backtracked. */
+    /**
+     * The last rejection per follower. No rejections are synthesized for a duplicate, because the leader has already
+     * backtracked.
+     */
     private final Map<Long, Rejected> latest = new ConcurrentHashMap<>();
 
     private record Rejected(long term, long nextIndex) {}

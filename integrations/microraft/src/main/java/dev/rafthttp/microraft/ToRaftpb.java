@@ -32,8 +32,9 @@ import java.util.stream.Stream;
 /** Converts MicroRaft messages to raftpb messages, as described in {@link RaftpbMapping}. Immutable. */
 final class ToRaftpb {
     /**
-     * MicroRaft limits a batch only by count, so 1,000 large entries would exceed every queue and message limit. A prefix
-     * of a batch is a valid append, and the leader continues after the index that the follower acknowledges.
+     * The size limit for an append. MicroRaft limits a batch only by entry count, so a batch of large entries could
+     * exceed the message size limit. Truncating a batch is safe, because the leader continues from the acknowledged
+     * index.
      */
     private static final int MAX_APPEND_BYTES = 2 << 20;
 
@@ -187,7 +188,8 @@ final class ToRaftpb {
     }
 
     /**
-     * Checks that a chunk's own index, term, count and members are those of its snapshot, because they are not sent.
+     * Checks that a chunk's index, term, chunk count and members match its snapshot. These fields are not sent per
+     * chunk.
      */
     private static void requirePartOf(InstallSnapshotRequest install, SnapshotChunk chunk) {
         if (chunk.getIndex() != install.getSnapshotIndex()

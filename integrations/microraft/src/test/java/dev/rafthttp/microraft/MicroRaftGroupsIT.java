@@ -209,7 +209,8 @@ class MicroRaftGroupsIT {
         RaftNode node = member(1).add(1, node(1, 0x21, 0x21, 0x12, 0x13)).join();
         eventually().until(() -> member(2).transport().activePeers() == 2);
 
-        // Delivery is ordered, so accepting either of the first two would make the node reject the third as stale.
+        // Delivery is ordered. If the node accepted either misaddressed heartbeat, it would reject the last one as
+        // stale.
         eventually().until(() -> {
             member(2)
                     .transport()

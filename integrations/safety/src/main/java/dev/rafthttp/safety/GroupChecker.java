@@ -28,7 +28,7 @@ final class GroupChecker {
     }
 
     /**
-     * Returns false if no rule applies to the message's type.
+     * Checks a message. Returns false if no rule applies to the message type.
      *
      * @param checksums the entry checksums if the message is a MsgApp
      */
@@ -48,7 +48,7 @@ final class GroupChecker {
             }
             case MsgSnap -> snapshot(message.getSnapshot().getMetadata(), seen);
             default -> {
-                // Other message types assert nothing that another message could contradict.
+                // Other message types cannot reveal a safety violation.
                 return false;
             }
         }
@@ -98,7 +98,7 @@ final class GroupChecker {
     }
 
     /**
-     * Records the entry that precedes an append. etcd's heartbeats do not identify one.
+     * Records the entry that precedes an append. etcd's heartbeats omit this entry.
      *
      * @return the term of that entry, or 0 at the start of the log
      */

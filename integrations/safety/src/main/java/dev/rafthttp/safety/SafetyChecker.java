@@ -21,7 +21,7 @@ public final class SafetyChecker {
     /** The default number of recent entries to compare, which requires 16 MB. */
     public static final int DEFAULT_ENTRIES = 1_000_000;
 
-    /** Beyond this limit, the least recently active group is evicted. */
+    /** The maximum number of tracked groups. Beyond this limit, the least recently active group is evicted. */
     static final int MAX_GROUPS = 16_384;
 
     private final int entries;
@@ -75,7 +75,7 @@ public final class SafetyChecker {
         List<SafetyViolation> pending;
         synchronized (this) {
             messages++;
-            // Messages without a term are forwarded for other members or assert nothing.
+            // Skip messages without a term, such as forwarded proposals, which reveal nothing about the sender's state.
             if (message.getFrom() != 0 && message.getTo() != 0 && message.getTerm() > 0) {
                 violations.enterGroup(group);
                 if (of(group).check(message, checksums, Seen.of(message, timeMillis))) {

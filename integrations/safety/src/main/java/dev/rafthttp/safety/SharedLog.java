@@ -16,7 +16,7 @@ final class SharedLog {
     /** Sentinel for an unknown term. */
     static final long UNKNOWN = -1;
 
-    /** Above any realistic Raft group size. */
+    /** The size limit for the origin cache, well above any realistic Raft group size. */
     private static final int MAX_RECEIVERS = 64;
 
     /** A leader's log entry, as observed in a message. */

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The observed leader, votes and commit index of one term. Guarded by the checker's lock. */
 final class Term {
-    /** Above any realistic Raft cluster size. */
+    /** The maximum number of votes recorded per term, well above any realistic Raft cluster size. */
     private static final int MAX_VOTERS = 64;
 
     private record Vote(long candidate, Seen seen) {}

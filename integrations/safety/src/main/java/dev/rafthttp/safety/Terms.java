@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A bounded map of the most recent terms. Guarded by the checker's lock. */
 final class Terms {
-    /** Enough for hours of failed elections, or years in a healthy cluster. */
+    /** The number of terms to retain. Covers hours of failed elections, or years in a healthy cluster. */
     static final int MAX = 1024;
 
     private final int max;

@@ -70,7 +70,7 @@ class ZstdCompressionTest {
                 .hasMessageContaining("too much memory");
     }
 
-    /** A build of zstd that reads the formats before 1.0 does not apply the limit of the window to them. */
+    /** Pre-1.0 zstd formats must be rejected, because their decoders ignore the window size limit. */
     @ParameterizedTest
     @ValueSource(bytes = {0x24, 0x25, 0x26, 0x27})
     void shouldRejectLegacyFormats(byte version) {

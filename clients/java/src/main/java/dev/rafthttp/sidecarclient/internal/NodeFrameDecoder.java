@@ -35,7 +35,7 @@ public final class NodeFrameDecoder implements AutoCloseable {
     /** Enough for the type, recipient and sender fields, which protobuf encoders write first. */
     private static final int OUTLINE_BYTES = 64;
 
-    /** A larger length indicates an unframed body. Any ASCII text parses as such a length. */
+    /** A larger length means that the body is not framed. For example, ASCII text always decodes to a larger length. */
     private static final long MAX_FRAME_BYTES = 1L << 40;
 
     private static final byte[] NONE = {};
@@ -49,7 +49,7 @@ public final class NodeFrameDecoder implements AutoCloseable {
         /** Receives a message with an envelope prefix. Returns whether to continue with the next frame. */
         boolean envelope(Envelope envelope, int frameBytes);
 
-        /** Signals that the next message is a MsgSnap with the given amount of separate data. */
+        /** Signals that the next message is a MsgSnap whose data, of the given size, is stored at the sidecar. */
         default void separateData(long bytes) {}
 
         /** Reports that the node dropped a group's incoming messages from a member. */
@@ -99,7 +99,7 @@ public final class NodeFrameDecoder implements AutoCloseable {
         Memory UNLIMITED = bytes -> {};
 
         /**
-         * Called before the decoder's usage changes to the given number of bytes.
+         * Called before the decoder's heap usage changes to the given number of bytes.
          *
          * @throws MemoryLimitException to reject the current frame
          */
@@ -244,7 +244,7 @@ public final class NodeFrameDecoder implements AutoCloseable {
         }
         int frameBytes = (int) Math.min(Integer.MAX_VALUE, offset - frameStart);
         body = NONE;
-        // The sink may charge the message itself.
+        // Release the reservation first, because the sink may reserve memory for the same message.
         memory.use(0);
         boolean more = marker == NodeFrames.ENVELOPE
                 ? sink.envelope(

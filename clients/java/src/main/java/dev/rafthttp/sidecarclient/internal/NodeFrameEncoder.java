@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 public final class NodeFrameEncoder {
     private final FrameBuffer buffer = new FrameBuffer();
 
-    /** Appends a message outside of groups. */
+    /** Appends an ungrouped message. */
     public void add(Message message) {
         int size = message.getSerializedSize();
         buffer.putLong(size);
@@ -30,13 +30,13 @@ public final class NodeFrameEncoder {
         add(envelope.message());
     }
 
-    /** Returns the next buffer to write, or null after the last. It is valid until {@link #clear}. */
+    /** Returns the next buffer to write, or null if none remain. The buffer is valid until {@link #clear} is called. */
     public @Nullable ByteBuffer next() {
         ByteBuffer piece = buffer.next();
         return piece == null ? null : piece.slice();
     }
 
-    /** Starts a new batch, after all buffers have been written successfully. */
+    /** Starts a new batch. Call this only after all buffers have been written successfully. */
     public void clear() {
         buffer.clear();
     }

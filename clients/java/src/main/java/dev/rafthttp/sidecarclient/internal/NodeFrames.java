@@ -48,7 +48,7 @@ public final class NodeFrames {
                 .flip();
     }
 
-    /** Returns the prefix for a MsgSnap with the given amount of separate data. */
+    /** Returns the prefix for a MsgSnap whose data, of the given size, is stored at the sidecar. */
     public static ByteBuffer separateData(long bytes) {
         return ByteBuffer.allocate(2 * Long.BYTES)
                 .putLong(SEPARATE)

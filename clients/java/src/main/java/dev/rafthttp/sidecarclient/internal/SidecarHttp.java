@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
 public final class SidecarHttp implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SidecarHttp.class);
 
-    /** Generous for a sidecar on the same machine. */
+    /** The connect and response timeout, which is generous for a sidecar on the same machine. */
     private static final long TIMEOUT_SECONDS = 5;
 
     /** One selector thread and a few I/O threads. */

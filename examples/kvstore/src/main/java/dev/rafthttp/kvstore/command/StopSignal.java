@@ -6,8 +6,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
- * A one-shot signal that stops a command by aborting all of its waits. Raised on user request or when a member cannot
- * continue. Thread-safe.
+ * A one-shot signal that stops a command by aborting all of its waits. Raised by the user or after a fatal member
+ * error. Thread-safe.
  */
 public final class StopSignal {
     /** The polling interval, which is negligible compared with the durations that the demo measures. */

@@ -24,7 +24,7 @@ import java.util.function.BooleanSupplier;
  * replicas are equal and contain every acknowledged write.
  */
 final class Demo {
-    /** The fraction of the run after which the leader is killed. Late enough that writes could be lost. */
+    /** The fraction of the run after which the leader is killed. By then, many writes have been acknowledged. */
     private static final double KILL_AFTER = 0.3;
 
     private final DemoOptions options;
@@ -105,8 +105,8 @@ final class Demo {
     }
 
     /**
-     * Kills the leader and restarts it once the others have compacted their logs, which forces a snapshot transfer.
-     * Returns the time until the next acknowledged write.
+     * Kills the leader and restarts it after the other members have compacted their logs, which forces a snapshot
+     * transfer. Returns the time from the kill to the next acknowledged write.
      */
     private Duration failOver(KvCluster cluster, Progress progress) throws StoppedException, StalledException {
         KvNode victim = leader(cluster);

@@ -73,7 +73,10 @@ final class KvHandler extends Handler.Abstract {
         return true;
     }
 
-    /** Reads the request body. Drains an oversized body, because many clients finish sending before they read. */
+    /**
+     * Reads the request body. An oversized body is drained, because many clients read the response only after sending
+     * the whole request.
+     */
     private static void readValue(Request request, Response response, Callback callback, Consumer<ByteString> onValue) {
         ByteString.Output value = ByteString.newOutput();
         Content.Sink sink = (last, bytes, written) -> {

@@ -44,8 +44,8 @@ public final class KvNode implements KvStore, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(KvNode.class);
 
     /**
-     * The number of commits between snapshots. Small enough that a member needs a snapshot after one second of
-     * downtime, and large enough that the transfer completes before the next snapshot would restart it.
+     * The number of commits between snapshots. Small enough that one second of downtime requires a snapshot, and large
+     * enough that a transfer completes before the next snapshot is taken.
      */
     public static final int SNAPSHOT_EVERY = 5_000;
 

@@ -177,10 +177,7 @@ final class Writer {
         }
     }
 
-    /**
-     * Returns whether a retry may succeed: the member is not the leader, its log is full, the outcome is unknown, or
-     * the member is closing.
-     */
+    /** Returns whether a retry may succeed, for example after a leader change or when the leader's log was full. */
     private static boolean isTransient(Throwable failure) {
         Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
         return cause instanceof RaftException

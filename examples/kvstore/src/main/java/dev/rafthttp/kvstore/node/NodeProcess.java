@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Runs a single member with its disk, sidecar client and HTTP server.
  *
- * <p>One thread must start and close it, once each.
+ * <p>{@link #start} and {@link #close} must each be called once, from the same thread.
  */
 final class NodeProcess implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeProcess.class);

@@ -170,7 +170,7 @@ enum Metric {
         return List.of(labels.names.split(",", -1));
     }
 
-    /** Returns the name without a suffix that the metrics library appends itself. */
+    /** Returns the metric name without the given suffix, which the metrics library appends. */
     String nameWithout(String suffix) {
         return fullName.endsWith(suffix) ? fullName.substring(0, fullName.length() - suffix.length()) : fullName;
     }

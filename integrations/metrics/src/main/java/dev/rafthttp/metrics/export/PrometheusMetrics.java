@@ -38,7 +38,7 @@ public final class PrometheusMetrics implements MultiCollector {
     public PrometheusMetrics() {}
 
     /**
-     * Creates and registers a collector. A registry allows only one; call {@link #of} on it for each transport.
+     * Creates and registers a collector. A registry can contain only one, so share the collector between transports.
      *
      * @throws IllegalArgumentException if the metrics are already registered
      */

@@ -51,7 +51,7 @@ import picocli.CommandLine;
  * c requires TLS and a token.
  */
 class NodeProcessIT {
-    /** Generous because sidecars have needed a minute to connect at a load average of 50. */
+    /** A generous timeout, because sidecars can need a minute to connect on a heavily loaded machine. */
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
     private static final List<String> NAMES = List.of("a", "b", "c");
@@ -182,7 +182,7 @@ class NodeProcessIT {
         await().atMost(TIMEOUT).until(() -> restarted.node().snapshotInstalls() > 0);
     }
 
-    /** Stops a follower, waits until the leader has compacted the entries it is missing, and returns its name. */
+    /** Stops a follower and returns its name once the leader has compacted the entries that the follower is missing. */
     private String stopFollowerUntilItNeedsSnapshot() {
         String leader = awaitLeader();
         String follower =

@@ -34,7 +34,7 @@ class ExamplesIT extends SidecarFixture {
     private static final Path EXAMPLES = Checkout.resolve("examples");
     private static final String CLASS_PATH = System.getProperty("java.class.path");
     private static final String BEATS = "3";
-    /** Includes the compile time. */
+    /** The timeout for an example program, including its compile time. */
     private static final Duration PROGRAM_TIMEOUT = Duration.ofSeconds(180);
 
     private static final String RESPONSE = "got MsgHeartbeatResp from b";

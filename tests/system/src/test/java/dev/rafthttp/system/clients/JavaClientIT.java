@@ -66,7 +66,8 @@ class JavaClientIT {
             a.send(snapshot);
 
             await().atMost(RaftMember.TIMEOUT).until(() -> !raftA.snapshots().isEmpty());
-            // Send a second snapshot as a barrier: a duplicate report for the first would arrive before its report.
+            // Send a second snapshot as a barrier. A duplicate report for the first snapshot would arrive before the
+            // second report.
             a.send(builder.setTo(UNKNOWN.value()).clearSnapshot().build());
             await().atMost(RaftMember.TIMEOUT).until(() -> raftA.snapshots().size() > 1);
             assertThat(raftA.snapshots())
@@ -83,7 +84,7 @@ class JavaClientIT {
 
     private ChildProcess sidecar(MemberId member) {
         return Jvm.rafthttp(
-                        // Only C2 has intrinsics for SHA-256.
+                        // Enable the C2 compiler, which has intrinsics for SHA-256.
                         List.of("-Xmx128m", "-XX:TieredStopAtLevel=4"),
                         List.of(
                                 "sidecar",

@@ -50,7 +50,7 @@ class RollingUpgradeIT {
     /** Raises the snapshot timeout, because a restart on a loaded machine can exceed the default. */
     private static final String[] SIDECAR_OPTIONS = {"--peer-compression=zstd", "--peer-snapshot-timeout=5m"};
 
-    /** The store ignores messages for unknown groups, so the sidecar retains the snapshot data of this group. */
+    /** A group unknown to the store. The store ignores its messages, so the sidecar retains its snapshot data. */
     private static final long SPARE_GROUP = GROUPS + 1;
 
     private static final int STORED_INDEX = 1;

@@ -93,7 +93,7 @@ class RustClientIT {
                         Stream.of(extraArgs))
                 .flatMap(each -> each)
                 .toList();
-        // Only C2 has intrinsics for AES-GCM and SHA-256.
+        // Enable the C2 compiler, which has intrinsics for AES-GCM and SHA-256.
         sidecars.add(Jvm.rafthttp(List.of("-Xmx128m", "-XX:TieredStopAtLevel=4"), options)
                 .start(memberDirectory.resolve("sidecar.log")));
     }

@@ -160,7 +160,7 @@ class ShardedStoreIT {
             JsonObject safety = member.sidecarJson("/v1/safety");
             System.out.printf("safety at member %s: %s%n", member.id(), safety);
             assertThat(safety.get("messages").getAsLong()).isGreaterThan(GROUPS);
-            // Check the log because it also covers the period before the restart.
+            // Check the log rather than the API, because the log also covers the period before the restart.
             assertThat(Files.readString(directory.resolve(member.id()).resolve("sidecar.log")))
                     .doesNotContain(" violated: ");
         }

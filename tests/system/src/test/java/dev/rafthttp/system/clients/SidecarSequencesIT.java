@@ -74,7 +74,8 @@ class SidecarSequencesIT {
         private final Map<Integer, URI> addresses = new HashMap<>();
 
         /**
-         * The original {@code --members} value of each member. Reused on restart so that missed changes stay hidden.
+         * The original {@code --members} value of each member. Reused on restart, so that a member is unaware of
+         * changes that it missed.
          */
         private final Map<Integer, String> initialMembers = new HashMap<>();
 

@@ -39,11 +39,16 @@ import org.junit.jupiter.api.io.TempDir;
 /** Measures the resident memory of two sidecars and a relay with default launcher options under light load. */
 @Tag("service")
 class ResidentMemoryIT {
-    /** 300 messages per second for ten minutes. A shorter soak sends the same number, so it finds the same leaks. */
+    /**
+     * Equivalent to 300 messages per second for ten minutes. Shorter soaks use a higher rate to reach the same total.
+     */
     private static final int MESSAGES = 180_000;
 
     private static final Duration DURATION = Soak.of(Duration.ofMinutes(10));
-    /** The store benchmark's writers. Without a bound, a busy machine would build a backlog that grows the heap. */
+    /**
+     * Matches the number of writers in the store benchmark. Without a bound, a backlog would grow the heap on a busy
+     * machine.
+     */
     private static final int MAX_IN_FLIGHT = 64;
 
     private static final int SAMPLES = 10;

@@ -112,7 +112,7 @@ class ResourceLimitsIT {
                         0,
                         20,
                         TimeUnit.MILLISECONDS);
-                // Both nodes stall, so a sender's queue overflows once the receiver's is full.
+                // Both nodes are stalled, so the send queues overflow once the receive queues are full.
                 for (URI api : apis) {
                     Command metrics = Command.of("curl", "--silent", api.resolve("/metrics"));
                     await().atMost(TIMEOUT)

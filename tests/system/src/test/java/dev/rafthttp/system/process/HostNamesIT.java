@@ -50,7 +50,7 @@ class HostNamesIT extends SidecarFixture {
         second.awaitHealthy(nodeB);
         DataInputStream received = attach(nodeB);
         awaitStreams();
-        // Retry, because on a loaded machine b may time out a stream after one second.
+        // Retry, because sidecar b may time out a stream after one second on a loaded machine.
         postUntilReceived(frames(1, 1));
 
         assertThat(post(frames(2, 100)).statusCode()).isEqualTo(200);

@@ -102,7 +102,10 @@ class RelaySmallHeapIT {
         return response.find() ? Integer.parseInt(response.group(1)) : 0;
     }
 
-    /** Sends a POST whose body is {@code first}, zero-padded to {@code bytes}. Stops if the server rejects it. */
+    /**
+     * Sends a POST with the given initial bytes, zero-padded to the given size. Stops writing if the server rejects the
+     * request.
+     */
     private Socket send(String path, long contentLength, byte[] first, int bytes) throws IOException {
         Socket socket = new Socket(InetAddress.getLoopbackAddress(), frontend.getPort());
         sockets.add(socket);

@@ -119,7 +119,7 @@ class SidecarLargeSnapshotIT extends SidecarFixture {
 
     private ChildProcess sidecar(String member, URI listen, URI node, int run) {
         ChildProcess sidecar = Jvm.rafthttp(
-                        // Only C2 has intrinsics for SHA-256.
+                        // Enable the C2 compiler, which has intrinsics for SHA-256.
                         List.of("-Xmx64m", "-XX:TieredStopAtLevel=4"),
                         List.of(
                                 "sidecar",
@@ -149,9 +149,8 @@ class SidecarLargeSnapshotIT extends SidecarFixture {
     }
 
     /**
-     * A TCP proxy in front of b that counts the bytes sent to b. Once the limit is reached, it discards data until it
-     * is reset. This ensures that every fault interrupts the transfer regardless of timing, and that in-flight data is
-     * counted as sent.
+     * A TCP proxy that counts the bytes sent to sidecar b, including discarded bytes. At the limit, the proxy discards
+     * data until it is reset, so every fault interrupts the transfer regardless of timing.
      */
     private final class Link implements AutoCloseable {
         static final long BETWEEN_FAULTS = SIZE / (FAULTS + 1);

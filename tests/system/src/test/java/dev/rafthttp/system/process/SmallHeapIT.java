@@ -81,7 +81,10 @@ class SmallHeapIT extends SidecarFixture {
         }
     }
 
-    /** Sends a POST whose body is {@code first}, zero-padded to {@code bytes}. Stops if the server rejects it. */
+    /**
+     * Sends a POST with the given initial bytes, zero-padded to the given size. Stops writing if the server rejects the
+     * request.
+     */
     private Socket send(URI url, String path, String headers, long contentLength, byte[] first, int bytes)
             throws IOException {
         Socket socket = connect(url);

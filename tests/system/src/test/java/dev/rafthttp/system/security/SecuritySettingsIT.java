@@ -209,7 +209,9 @@ class SecuritySettingsIT {
         assertThat(raft.processed()).doesNotContain(oversized);
     }
 
-    /** Sends messages until one arrives, because a relay accepts a stream only once its other half is attached. */
+    /**
+     * Sends messages until one arrives, because a relay accepts a stream only after the target member has connected.
+     */
     private void deliver(RawPeer peer, RequestType type) {
         long before = indexes.get();
         await().atMost(TIMEOUT).until(() -> {
