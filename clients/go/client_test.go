@@ -172,7 +172,7 @@ func TestSetPeersRestoresPreviousSetWhenInvalid(t *testing.T) {
 	}
 }
 
-func TestDrainingIsReported(t *testing.T) {
+func TestSidecarShutdownIsReported(t *testing.T) {
 	events := make(chan string, 1)
 	f := connected(t, func(c *Config) { c.Draining = func() { events <- "draining" } })
 	f.events <- sse("draining", `{"graceSeconds": 5.0}`)

@@ -170,7 +170,7 @@ func (s *session[M]) step(ctx context.Context, envelope Envelope[M]) {
 func (s *session[M]) discardSeparateData(group uint64, message []byte) {
 	term, index := snapshotPosition(message)
 	path := snapshotPath(group, term, index)
-	s.log.Error("dropped a received snapshot: separate data requires Config.SeparateSnapshotData", "data", path)
+	s.log.Error("dropped a received snapshot: Config.SeparateSnapshotData is not enabled", "data", path)
 	if err := s.api.call(s.ctx, http.MethodDelete, path, nil, nil); err != nil {
 		s.log.warn("failed to delete snapshot data", "data", path, "error", err)
 	}

@@ -119,7 +119,7 @@ func TestSnapshotDecodingDelaysEntriesButNotHeartbeats(t *testing.T) {
 	f.expect(f.steps, "1 1048576 bytes", "1 entries")
 }
 
-func TestSeparateDataIsAnnouncedWhenEnabled(t *testing.T) {
+func TestStoredSnapshotDataIsReadableWhenEnabled(t *testing.T) {
 	f := newFixture(t).start(func(c *Config) { c.SeparateSnapshotData = true })
 	f.expect(f.requests, "GET /v1/status", "GET /v1/events", "GET /v1/messages", "GET /v1/messages/snapshots", "POST /v1/messages")
 	f.largeMessages <- "SEPARATE" + word(4) + enveloped(8, 3, message{msgSnap, 1, "a"}) + enveloped(8, 3, message{msgSnap, 1, "b"})
@@ -132,7 +132,7 @@ func TestSeparateDataIsAnnouncedWhenEnabled(t *testing.T) {
 	f.expect(f.requests, "GET /v1/snapshots/8-7-9", "DELETE /v1/snapshots/8-7-9")
 }
 
-func TestSnapshotWithSeparateDataIsDroppedByDefault(t *testing.T) {
+func TestSnapshotWithStoredDataIsDroppedByDefault(t *testing.T) {
 	f := connected(t)
 	f.largeMessages <- "SEPARATE" + word(4) + framed(message{msgSnap, 1, "incomplete"}) + framed(message{msgSnap, 1, "whole"})
 	f.expect(f.steps, "1 whole")

@@ -30,7 +30,7 @@ class Request:
 def member_id(text: str) -> str:
     """Normalizes a hexadecimal member ID."""
     if not 0 < int(text, 16) < 2**64:
-        raise ValueError(f"invalid member ID {text}: expected 1 to 16 hexadecimal digits, not 0")
+        raise ValueError(f"invalid member ID {text}: must be a nonzero 64-bit hexadecimal number")
     return f"{int(text, 16):x}"
 
 

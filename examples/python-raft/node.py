@@ -118,14 +118,14 @@ class Node:
                 if self.raft.propose([Entry(json.dumps([request.id, *request.command]).encode(), entry_type)]):
                     self.waiting[request.id] = (request, self.storage.term)
                 else:
-                    request.fail("proposal rejected: no leader, or a membership or leadership change is in progress")
+                    request.fail("proposal rejected: the cluster is temporarily unavailable")
 
     def expire_requests(self):
         """Fails requests after a timeout or term change, because Raft does not report lost proposals."""
         for request, term in list(self.waiting.values()):
             if term != self.storage.term or time.monotonic() >= request.deadline:
                 del self.waiting[request.id]
-                request.fail("proposal outcome unknown: timed out or the leader changed")
+                request.fail("proposal outcome unknown: no commit was observed")
 
     # The state machine
 

@@ -387,7 +387,7 @@ class _Session:
         if has_group:
             self._client.warn("dropped a received message: groups are not supported")
         elif has_separate_data:
-            log.error("dropped a received snapshot: separate data is not supported")
+            log.error("dropped a received snapshot: externally stored snapshot data is not supported")
             self._call("DELETE", f"/v1/snapshots/{message.snapshot.term}-{message.snapshot.index}")
         else:
             # Proposals share this queue, because this Raft never blocks on one. `receive` checks for a suspension.

@@ -221,7 +221,7 @@ fn reports_inline_snapshot_once() {
 }
 
 #[test]
-fn reports_snapshot_with_separate_data_once() {
+fn reports_streamed_snapshot_once() {
     let snapshot = message(MessageType::MsgSnapshot, 3, "snapshot");
     assert_single_snapshot_report(
         |fake, harness| {
@@ -283,7 +283,7 @@ fn sets_snapshot_rate_and_reports_progress() {
 }
 
 #[test]
-fn reports_draining() {
+fn reports_sidecar_shutdown() {
     let fake = FakeSidecar::start();
     let (draining, reported) = sync_channel(1);
     let config = Config { url: fake.url.clone(), member: 1, cluster: 2, ..Config::default() };
@@ -443,7 +443,7 @@ fn marked_snapshot() -> Vec<u8> {
 }
 
 #[test]
-fn deletes_separate_data_when_disabled() {
+fn deletes_snapshot_data_when_no_listener_is_set() {
     let fake = FakeSidecar::start();
     let mut harness = TestClient::start(&fake);
     fake.write(SNAPSHOTS, [marked_snapshot(), frame(&heartbeat(1, "next"))].concat());
@@ -452,7 +452,7 @@ fn deletes_separate_data_when_disabled() {
 }
 
 #[test]
-fn announces_separate_data_when_enabled() {
+fn passes_stored_snapshot_to_listener() {
     let fake = FakeSidecar::start();
     let (listener, snapshots) = sync_channel(1);
     let config = Config { url: fake.url.clone(), member: 1, cluster: 2, ..Config::default() };

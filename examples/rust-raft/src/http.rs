@@ -44,7 +44,7 @@ async fn respond(request: Request<Incoming>, events: Sender<Event>) -> Result<Re
     let (result, applied) = channel();
     drop(events.send(Event::Request(route, body, result)));
     let outcome = task::spawn_blocking(move || applied.recv_timeout(TIMEOUT)).await?;
-    let outcome = outcome.unwrap_or_else(|_| Err("proposal outcome unknown: timed out or the leader changed".into()));
+    let outcome = outcome.unwrap_or_else(|_| Err("proposal outcome unknown: no commit was observed".into()));
     let (status, text) = outcome.map_or_else(|reason| (503, reason.to_string()), |text| (200, text));
     Ok(Response::builder().status(status).body(text)?)
 }

@@ -88,7 +88,7 @@ final class Session implements AutoCloseable {
         context.sidecar().status();
         ServerSentEvents stream = new ServerSentEvents(register(http.get("/v1/events", Map.of())));
         if (stream.next().filter(first -> first.name().equals("run")).isEmpty()) {
-            throw new IOException("the event stream did not start with a run event");
+            throw new IOException("the event stream did not start with a 'run' event");
         }
         // Fetch the status again so that no change is missed between the status and the first event.
         SidecarStatus status = context.sidecar().status();

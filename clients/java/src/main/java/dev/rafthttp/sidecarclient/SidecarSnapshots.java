@@ -154,7 +154,7 @@ final class SidecarSnapshots {
     void discard(Envelope snapshot, long dataBytes) {
         SnapshotMetadata metadata = snapshot.message().getSnapshot().getMetadata();
         LOG.error(
-                "dropped a snapshot from member {} ({} bytes of separate data): no SeparateSnapshotHandler is set",
+                "dropped a snapshot from member {} ({} bytes): no SeparateSnapshotHandler is set",
                 snapshot.peer(),
                 dataBytes);
         try {

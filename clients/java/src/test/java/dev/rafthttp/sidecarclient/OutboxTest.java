@@ -42,7 +42,7 @@ class OutboxTest {
     }
 
     @Test
-    void shouldKeepOrderWhenHeldMemberIsReleased() throws InterruptedException {
+    void shouldPreserveOrderWhenHeldMessagesAreReleased() throws InterruptedException {
         List<Envelope> toB = List.of(
                 message(B, 0, MessageType.MsgVote, ByteString.EMPTY),
                 message(B, 0, MessageType.MsgHeartbeat, ByteString.EMPTY));

@@ -36,7 +36,7 @@ class ServerSentEventsTest {
     }
 
     @Test
-    void shouldDiscardEventWhenTruncatedOrWithoutData() throws IOException {
+    void shouldDiscardIncompleteEvents() throws IOException {
         assertThat(read("id: 1\nevent: x\n\nid: 2\nevent: y\ndata: z\n")).isEmpty();
     }
 

@@ -183,7 +183,7 @@ class SidecarClientTest {
     }
 
     @Test
-    void shouldEndSessionWithoutDeliveringWhenProcessWasSuspended() throws IOException {
+    void shouldDiscardReceivedMessagesAfterProcessSuspension() throws IOException {
         ScriptedSidecar sidecar = sidecar(tcp);
         connected(tcp);
 
@@ -195,7 +195,7 @@ class SidecarClientTest {
     }
 
     @Test
-    void shouldSendOverflowWhenGroupBacklogIsFull() {
+    void shouldSendOverflowFrameWhenGroupBacklogIsFull() {
         ScriptedSidecar sidecar = sidecar(tcp);
         connected(tcp);
 
@@ -208,7 +208,7 @@ class SidecarClientTest {
     }
 
     @Test
-    void shouldSkipUndecodableMessageAndUnexpectedSeparateData() throws IOException {
+    void shouldSkipUndecodableMessageAndUnhandledSnapshot() throws IOException {
         ScriptedSidecar sidecar = sidecar(tcp);
         connected(tcp);
         List<Message> next = messages(1);

@@ -65,7 +65,7 @@ class SidecarSnapshotsIT {
 
     @ParameterizedTest
     @ValueSource(ints = {404, 503})
-    void shouldFailWithResponseWhenSidecarRejectsUploadEarly(int status) {
+    void shouldReportErrorResponseWhenUploadIsRejectedEarly(int status) {
         sidecar.respondsEarly = true;
         sidecar.snapshotStatus = status;
 

@@ -103,7 +103,7 @@ class MicroRaftGroupsIT {
     /** The large value forces a snapshot upload. Both groups' snapshots usually share a term and index. */
     @ParameterizedTest
     @ValueSource(ints = {1, 600_000})
-    void shouldInstallSnapshotOnReplicaCreatedByHandler(int bytes) {
+    void shouldInstallSnapshotOnReplicaCreatedOnDemand(int bytes) {
         for (long group = 1; group <= 2; group++) {
             createGroup(group, 0x11, 0x12);
             write(group, Long.toString(group).repeat(bytes));

@@ -138,7 +138,7 @@ class MicroRaftMemberIT {
     }
 
     @Test
-    void shouldInstallSnapshotWhenChunksExceedPostLimit() throws IOException {
+    void shouldInstallSnapshotWhenChunksExceedMessageSizeLimit() throws IOException {
         snapshotChunks = IntStream.range(0, 10)
                 .<Object>mapToObj(i -> Integer.toString(i).repeat(i == 5 ? 1 : 600_000))
                 .toList();

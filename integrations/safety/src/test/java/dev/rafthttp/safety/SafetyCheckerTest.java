@@ -149,7 +149,7 @@ class SafetyCheckerTest {
     }
 
     @Test
-    void shouldDetectDifferentTypeAtSameIndexAndTerm() {
+    void shouldDetectDifferentEntryTypeAtSameIndexAndTerm() {
         saw(append(A, B, 2, 0, 0, entry(1, 2, "x")));
         saw(append(
                 A,
@@ -342,7 +342,7 @@ class SafetyCheckerTest {
     }
 
     @Test
-    void shouldClearHistoryOnForget() {
+    void shouldClearHistoryWhenReset() {
         saw(heartbeat(A, C, 2, 0));
         saw(heartbeat(B, C, 2, 0));
         checker.forget();
@@ -393,7 +393,7 @@ class SafetyCheckerTest {
     }
 
     @Test
-    void shouldIsolateGroupsAndEvictLeastRecentlyActive() {
+    void shouldEvictLeastRecentlyActiveGroup() {
         for (long group = 0; group <= SafetyChecker.MAX_GROUPS + 1; group++) {
             leadsGroup(group, 1 + group % 2);
         }

@@ -122,14 +122,14 @@ class CompressedStreamsIT {
 
     @ParameterizedTest
     @CsvSource({"AUTO, false", "ON, true"})
-    void shouldUseChecksumsOverTlsOnlyWhenForced(Checksums ofOne, boolean expected, @TempDir Path directory)
-            throws Exception {
+    void shouldUseChecksumsOverTlsOnlyWhenForced(
+            Checksums firstMemberChecksums, boolean expected, @TempDir Path directory) throws Exception {
         TestCa ca = new TestCa("ca");
         Member one = start(
                 1,
                 builder -> builder.compression(zstd)
                         .tls(ca.mutual(directory, "one", "127.0.0.1"))
-                        .checksums(ofOne));
+                        .checksums(firstMemberChecksums));
         Member two = start(2, builder -> builder.compression(zstd).tls(ca.mutual(directory, "two", "127.0.0.1")));
         one.connect(two);
 
@@ -141,7 +141,7 @@ class CompressedStreamsIT {
 
     @ParameterizedTest
     @CsvSource({"20, 536870912, decompresses to more than the limit", "21, 1024, too much memory"})
-    void shouldCloseOnlyOffendingStreamOnBombOrOversizedWindow(int windowLog, int bytes, String expectedError)
+    void shouldCloseOnlyOffendingStreamWhenDecompressionExceedsLimits(int windowLog, int bytes, String expectedError)
             throws Exception {
         Member victim = compressing(1);
         Member honest = compressing(2);
@@ -195,8 +195,8 @@ class CompressedStreamsIT {
         Member one = compressing(1);
         Member two = compressing(2);
         one.connect(two);
-        long ofFourStreams = zstd.nativeBytes();
-        assertThat(ofFourStreams).isBetween(1L, 4 * (4L << 20));
+        long connectedNativeBytes = zstd.nativeBytes();
+        assertThat(connectedNativeBytes).isBetween(1L, 4 * (4L << 20));
 
         for (int opened = 0; opened < 1_000; opened += 4) {
             one.transport.removePeer(two.id);
@@ -204,7 +204,7 @@ class CompressedStreamsIT {
             awaitNativeBytes(0);
             one.connect(two);
             one.deliver(two, one.message(two, MessageType.MsgApp, opened, text(20_000)));
-            awaitNativeBytes(ofFourStreams);
+            awaitNativeBytes(connectedNativeBytes);
         }
     }
 

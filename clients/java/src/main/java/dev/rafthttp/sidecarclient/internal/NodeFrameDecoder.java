@@ -281,7 +281,7 @@ public final class NodeFrameDecoder implements AutoCloseable {
             throw new CorruptFrameException(frameStart, String.valueOf(e.getMessage()), e);
         }
         if (marker == NodeFrames.ENVELOPE && NodeFrames.addressee(group, member, message) == 0) {
-            throw new CorruptFrameException(frameStart, "message has no recipient: member and to are both 0");
+            throw new CorruptFrameException(frameStart, "message has no recipient: 'member' and 'to' are both 0");
         }
         return message;
     }

@@ -33,7 +33,8 @@ class SidecarHttpTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"ftp://h:1", "http://h", "http://:1", "unix:relative", "unix:/folder/", "h:1", "/socket"})
+    @ValueSource(
+            strings = {"ftp://h:1", "http://h", "http://:1", "unix:relative", "unix:/directory/", "h:1", "/socket"})
     void shouldRejectInvalidAddress(URI sidecar) {
         assertThatThrownBy(() -> new SidecarHttp(sidecar, Optional.empty(), Optional.empty()))
                 .isInstanceOf(IllegalArgumentException.class)

@@ -97,7 +97,7 @@ final class Demo {
         Summary summary = summarize(cluster, load, elapsed, failoverPause);
         summary.print(out);
         if (options.keep()) {
-            out.println("the members keep running; press Ctrl-C to stop");
+            out.println("the cluster is still running; press Ctrl-C to stop it");
             out.flush();
             stop.await();
         }

@@ -53,9 +53,9 @@ class DemoIT {
     }
 
     @Test
-    void shouldServeKeysUntilStoppedWhenKeepIsSet() throws Exception {
+    void shouldServeKeysAfterRunWithKeepOption() throws Exception {
         CompletableFuture<Integer> status = CompletableFuture.supplyAsync(demo(true)::run);
-        await().atMost(TIMEOUT).until(() -> text().contains("keep running"));
+        await().atMost(TIMEOUT).until(() -> text().contains("cluster is still running"));
         Matcher served =
                 Pattern.compile("member \\d serves keys at (http\\S+)\\{key}").matcher(text());
 

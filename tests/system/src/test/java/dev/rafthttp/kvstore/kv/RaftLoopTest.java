@@ -49,7 +49,7 @@ class RaftLoopTest {
     }
 
     @Test
-    void shouldRunQueuedTasksAndCancelDelayedTasksWhenNodeTerminates() {
+    void shouldCancelOnlyDelayedTasksWhenNodeTerminates() {
         List<String> ran = new CopyOnWriteArrayList<>();
         loop.schedule(() -> ran.add("later"), 1, TimeUnit.HOURS);
         CompletableFuture<Void> terminated = new CompletableFuture<>();

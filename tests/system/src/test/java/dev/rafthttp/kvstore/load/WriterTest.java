@@ -71,7 +71,7 @@ class WriterTest {
     }
 
     @Test
-    void shouldReportViolationWhenOverwritingLostWrite() {
+    void shouldDetectLostWriteWhenKeyIsOverwritten() {
         store.lostPut = 3;
 
         run(2 * Writer.KEYS);

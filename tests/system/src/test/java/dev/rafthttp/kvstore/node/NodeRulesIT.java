@@ -30,7 +30,7 @@ class NodeRulesIT {
     private Path directory;
 
     @Test
-    void shouldPassVerifyNode() throws Exception {
+    void shouldPassNodeConformanceChecks() throws Exception {
         List<URI> urls = Stream.generate(FreeUrls::next).limit(5).toList();
         String cluster = "a=" + urls.get(0) + ",b=" + urls.get(1) + ",c=" + urls.get(2);
         List<String> verifyNode = List.of(

@@ -88,7 +88,7 @@ abstract class RaftStoreChecks {
     }
 
     @Test
-    void shouldPassVerifyNode() throws Exception {
+    void shouldPassNodeConformanceChecks() throws Exception {
         for (String id : List.of("1", "2", "3")) {
             members.add(new RaftMember(id, directory));
         }

@@ -78,7 +78,7 @@ class ShardedStoreIT {
     }
 
     @Test
-    void shouldKeepLeadersWithLowTrafficWhenGroupsAreIdle() throws IOException {
+    void shouldKeepIdleGroupsStableWithLowTraffic() throws IOException {
         for (RaftMember member : members) {
             // The election timeout exceeds any pause on a loaded machine, but is much shorter than the test.
             start(member, "30s");

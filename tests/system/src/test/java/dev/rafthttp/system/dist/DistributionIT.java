@@ -198,7 +198,7 @@ class DistributionIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"IMPLEMENTOR=\"N/A\"", ""})
-    void shouldRunJavaVersionWhenReleaseFileIsMissingOrIncomplete(String release) throws Exception {
+    void shouldQueryJvmWhenReleaseFileHasNoVersion(String release) throws Exception {
         Path jdk = release.isEmpty() ? jdk("jdk-without-file") : jdk("jdk-without-version", release);
 
         assertThat(decodeWith(jdk)).isEqualTo(new Result(0, "", ""));

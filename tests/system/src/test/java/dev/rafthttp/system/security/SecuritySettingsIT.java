@@ -221,7 +221,7 @@ class SecuritySettingsIT {
     }
 
     @Test
-    void shouldNotPullFromPlaintextPeerWhenCertificatesAreRequired() {
+    void shouldNotDialPlaintextPeerWhenCertificatesAreRequired() {
         try (LogLines log = LogLines.named("dev.rafthttp.internal.stats.OutageLog");
                 JettyRaftTransport plain = JettyRaftTransport.builder(B, Relays.CLUSTER)
                         .peerDialect(Dialect.ETCD)
