@@ -234,7 +234,7 @@ class ClientTlsTest {
         }
     }
 
-    /** The second dial must not resume the first session, which would skip the check. */
+    /** The second dial must not resume the first TLS session, because resumption skips the SPIFFE ID check. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void shouldFailHandshakeWhenSpiffeIdDiffers(boolean hasSession) throws Exception {

@@ -148,7 +148,7 @@ class ForeignServerTest extends DialFixture {
         assertThat(manager.activeSince(REMOTE)).isEmpty();
     }
 
-    /** Only a new connection resolves the peer's host name again. */
+    /** The connection must not be reused, because the peer's host name is resolved only for new connections. */
     @ParameterizedTest
     @ValueSource(strings = {POST, SNAPSHOT, PROBE, STREAM_MESSAGE, PULL_MESSAGE})
     void shouldCloseConnectionWhenRequestIsRejected(String request) {
@@ -173,7 +173,7 @@ class ForeignServerTest extends DialFixture {
                         .probeInterval(request.equals(PROBE) ? Duration.ofMillis(500) : NEVER),
                 peer.url());
 
-        // A pooled connection would be reused by one of these requests.
+        // Keep sending requests. If the connection had been pooled, one of them would reuse it.
         await().until(() -> {
             if (request.equals(POST)) {
                 manager.send(snapshot(1));

@@ -160,7 +160,10 @@ class HttpPosterIT {
         assertThat(reports.unreachable()).contains(REMOTE);
     }
 
-    /** Waits for the 5 s idle timeout, because a close by the peer could discard the response in transit. */
+    /**
+     * The peer keeps the connection open, because closing it could discard the response in transit. The test therefore
+     * waits for the 5 s idle timeout.
+     */
     @Test
     void shouldCountDroppedWhenPeerRejectsBeforeReadingBody() {
         Semaphore mayEnd = new Semaphore(0);

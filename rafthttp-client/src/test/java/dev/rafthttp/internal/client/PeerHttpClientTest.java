@@ -40,7 +40,7 @@ class PeerHttpClientTest {
         }
     }
 
-    /** Otherwise every probe would need TCP and TLS handshakes, which would inflate the round-trip time. */
+    /** A new connection for each probe would add TCP and TLS handshakes to the measured round-trip time. */
     @Test
     void shouldKeepConnectionOpenBetweenProbesByDefault() {
         TransportConfig config =

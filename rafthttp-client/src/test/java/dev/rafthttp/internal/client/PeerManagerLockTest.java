@@ -21,7 +21,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests that user code called while a peer closes can wait for a membership change on another thread. */
+/** Tests that listeners are called without the peer manager's lock when a peer is closed. */
 class PeerManagerLockTest {
     private static final MemberId OTHER = MemberId.parse("c3");
 

@@ -238,7 +238,7 @@ class ProberIT extends DialFixture {
             fixture.scheduler.advance(Duration.ofMinutes(1));
             await().until(() -> !peer.requests(PROBE).isEmpty());
 
-            // Simulate a delay of the request only.
+            // Advance the clock before the peer reads it, so that only the request is delayed.
             fixture.scheduler.advance(Duration.ofSeconds(10));
             peerTime.complete(fixture.scheduler.now());
 

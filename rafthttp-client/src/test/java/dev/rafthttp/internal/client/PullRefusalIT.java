@@ -203,7 +203,7 @@ class PullRefusalIT extends DialFixture {
         start(pullConfig().dialTimeout(Duration.ofMillis(300)), peer.url());
 
         await().until(() -> disconnects.get() >= 4);
-        // Each timeout extends the next one, and the first dial may fail for a different reason.
+        // The dial timeout doubles after each expiry, and the first dial may fail for a different reason.
         assertThat(log.texts())
                 .anySatisfy(line -> assertThat(line)
                         .containsPattern("peer b2 at " + peer.url() + " did not respond within (300|600|1200) ms; "));

@@ -100,7 +100,7 @@ class PullStreamEndIT {
         byte[] frame = heartbeats(1);
         Queue<byte[]> initialPayloads =
                 new ConcurrentLinkedQueue<>(List.of(Arrays.copyOf(frame, frame.length - 1), heartbeats(2)));
-        // Send the first bytes with the headers, so that the stream cannot time out before them.
+        // Send the first bytes with the headers, so that the stream cannot time out before any data arrives.
         peer.on(PULL_MESSAGE, (headers, in, out) -> {
             ScriptedResponse response = new ScriptedResponse(in, out);
             byte[] payload = initialPayloads.poll();

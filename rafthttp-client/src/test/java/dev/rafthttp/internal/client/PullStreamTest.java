@@ -136,7 +136,7 @@ class PullStreamTest {
         await(Seed.howToRepeat(seed))
                 .until(() ->
                         raft.processed().size() >= forRaft.size() && localTypesDropped(golden.lane()) >= localMessages);
-        // Proposals are queued separately, so that one waiting for a leader does not block other messages.
+        // Compare proposals separately, because the receiver queues them apart from other messages.
         assertThat(others(raft.processed())).isEqualTo(others(forRaft));
         assertThat(proposals(raft.processed())).isEqualTo(proposals(forRaft));
         assertThat(localTypesDropped(golden.lane())).isEqualTo(localMessages);

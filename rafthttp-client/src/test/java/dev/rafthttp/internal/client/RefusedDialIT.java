@@ -24,9 +24,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests rejected and timed-out dials, and redialing, in the push dialect. */
+/** Tests redialing in the push dialect after a dial is rejected or times out. */
 class RefusedDialIT extends DialFixture {
-    /** Each timeout extends the next one, and the first dial may fail for a different reason. */
+    /** The dial timeout doubles after each expiry, and the first dial may fail for a different reason. */
     private static final String TIMED_OUT = " did not accept the stream within (300|600|1200) ms; ";
 
     RefusedDialIT() throws IOException {
@@ -270,7 +270,7 @@ class RefusedDialIT extends DialFixture {
                 .orElse("");
     }
 
-    /** Otherwise a peer that responds more slowly than the dial timeout would never be reached. */
+    /** A fixed dial timeout would never succeed against a peer that always responds more slowly. */
     @Test
     void shouldIncreaseDialTimeoutAfterTimeout() {
         peer.on(STREAM_MESSAGE, (headers, in, out) -> in.transferTo(OutputStream.nullOutputStream()));

@@ -16,8 +16,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The receiving end of a push stream. Decodes frames and acknowledges every chunk until silenced. The connection's
- * thread reads, while the test thread inspects and controls the stream.
+ * The receiving end of a push stream. Decodes frames and acknowledges each chunk until {@link #beSilent} is called.
+ * Reads happen on the connection's thread; the other methods are for the test thread.
  */
 final class ScriptedStream {
     static final String CONTINUE = "HTTP/1.1 100 Continue\r\n\r\n";

@@ -7,7 +7,7 @@ import dev.rafthttp.internal.relay.StreamCoupler;
 import dev.rafthttp.spi.TransportListener;
 import java.util.List;
 
-/** A transport without a server: a manager that starts and closes its own runtime. */
+/** A client-only transport that starts and closes its own runtime. */
 final class SendingTransport extends PeerManager {
     private final TransportRuntime runtime;
 

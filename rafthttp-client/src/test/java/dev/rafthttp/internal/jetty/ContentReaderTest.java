@@ -275,7 +275,7 @@ class ContentReaderTest {
         assertThat(sink.failures).containsExactly(lost);
     }
 
-    /** The sink first declines every chunk, and another thread immediately resumes the reader. */
+    /** The sink declines each chunk once, and another thread immediately resumes the reader. */
     @Test
     void shouldNotLoseResumeWhenRacingPause() {
         ExecutorService threads = Executors.newFixedThreadPool(2);

@@ -15,7 +15,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Verifies that steady-state replication allocates nothing when encoding, and only the messages when decoding. */
+/**
+ * Verifies that, in steady state, the encoder allocates nothing and the decoder allocates only the decoded messages.
+ */
 class CodecAllocationTest {
     private static final long LEADER = 0x8e9e05c52164694dL;
     private static final long FOLLOWER = 3;
@@ -60,7 +62,8 @@ class CodecAllocationTest {
 
         long allocated = Allocation.of(() -> encode(messages, new MessageEncoder(), batch, buffer));
 
-        // protobuf-java 3.25 allocates an unknown-field iterator for the message and its entry, even if there are none.
+        // protobuf-java 3.25 allocates an unknown-field iterator for each message and entry, even without unknown
+        // fields.
         assertNegligible(allocated - 64L * messages.size());
     }
 

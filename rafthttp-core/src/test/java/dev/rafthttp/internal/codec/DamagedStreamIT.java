@@ -22,7 +22,8 @@ import org.junit.jupiter.api.Test;
  * Corrupts streams randomly. The decoder must either succeed or throw a documented exception, and must deliver all
  * earlier frames intact.
  *
- * <p>Frames have no checksum, so corruption can produce another valid frame. Lower layers detect that case.
+ * <p>Corruption can produce another valid frame, because frames have no checksum. Block checksums or TLS detect that
+ * case.
  */
 @Tag("simulation")
 class DamagedStreamIT {

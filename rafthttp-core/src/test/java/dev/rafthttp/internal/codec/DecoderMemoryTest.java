@@ -65,7 +65,7 @@ class DecoderMemoryTest {
         assertThat(allocated).isLessThan(SLACK);
     }
 
-    /** With doubling, the last array is up to twice the received size, and the earlier arrays add the same again. */
+    /** The buffer doubles as it grows, so the total allocation is at most four times the received size. */
     @Test
     void shouldAllocateProportionallyWhenLargeMessageArrivesInChunks() {
         int arrived = 16 << 20;
@@ -101,7 +101,7 @@ class DecoderMemoryTest {
 
     @Test
     void shouldRetainOnlyReceivedBytesWhenHeapIsSmall() throws Exception {
-        // A 64 MiB heap must fit 100 streams with partial 500 MiB bodies, plus one that repeatedly delivers 6 MiB.
+        // The 64 MiB heap must hold 100 partially received 500 MiB bodies while another stream delivers 6 MiB messages.
         String output = Jvm.main(List.of("-Xmx64m"), SmallHeap.class, List.of()).check();
 
         assertThat(output).contains("100 streams waiting, 50 messages of 6291456 bytes delivered");

@@ -17,7 +17,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Verifies that the fast path either agrees with protobuf or falls back to it. */
+/**
+ * Verifies that {@link EntryReader} either returns the same entry as protobuf's parser or falls back to that parser.
+ */
 class EntryReaderTest {
     private static final int BEFORE = 3;
     private static final int AFTER = 11;

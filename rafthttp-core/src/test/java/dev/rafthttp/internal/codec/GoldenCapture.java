@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Bytes captured from etcd, together with a JSON description of the messages that it encoded. */
+/** Bytes captured from etcd, together with a JSON description of the encoded messages. */
 final class GoldenCapture {
     private final String name;
     private final byte[] bytes;
@@ -48,7 +48,7 @@ final class GoldenCapture {
         return GoldenStream.DIRECTORIES.stream().flatMap(names).map(GoldenCapture::load);
     }
 
-    /** Returns the small {@link #streams}, for tests with quadratic cost. */
+    /** Returns the stream captures below 4 KiB, for tests with quadratic cost. */
     static Stream<GoldenCapture> shortStreams() {
         return streams().filter(capture -> capture.bytes.length < 4096);
     }
@@ -128,7 +128,9 @@ final class GoldenCapture {
         return GoldenJson.completed(json.getAsJsonObject("message"));
     }
 
-    /** Returns whether this etcd version encodes link heartbeats as we do. Later versions write fewer fields. */
+    /**
+     * Returns whether the capture's link heartbeats match this encoder's. etcd versions after 3.4 write fewer fields.
+     */
     boolean hasOurLinkHeartbeats() {
         return name.startsWith(GoldenStream.DIRECTORIES.get(0) + "/");
     }

@@ -235,10 +235,7 @@ class MessageSizeTest {
         }
     }
 
-    /**
-     * Asserts that the estimate covers all of a parsable message: appending an entry must increase it by that entry's
-     * cost.
-     */
+    /** Asserts that the estimator reads a valid message to the end, by checking that an appended entry is counted. */
     private static void assertAllRead(ByteString bytes, long estimate) {
         try {
             Message.parseFrom(bytes);

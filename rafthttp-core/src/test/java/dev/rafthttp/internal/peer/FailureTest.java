@@ -415,7 +415,7 @@ class FailureTest {
         assertWritten(sink, heartbeat(1));
     }
 
-    /** A rejected post reports the removal before the snapshot status, so the first must not suppress the second. */
+    /** The removal is reported first, and an exception from that callback must not suppress the snapshot report. */
     @ParameterizedTest
     @FieldSource("FAILURES")
     void shouldReportSnapshotWhenRemovalCallbackThrows(Throwable failure) {

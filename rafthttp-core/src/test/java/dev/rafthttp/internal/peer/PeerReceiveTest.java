@@ -188,7 +188,7 @@ class PeerReceiveTest {
         StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
 
         receiver.receive(frames());
-        // The mailbox is running this event, so the stream closes only after it returns.
+        // Close the peer from a mailbox event, so that the stream remains open until the event returns.
         bench.peer.mailbox().execute(() -> {
             bench.peer.close();
             receiver.receive(frames(heartbeat(1)));

@@ -296,7 +296,9 @@ class StreamDialerTest {
         assertThat(third.isFinished).isEqualTo(isRenewed);
     }
 
-    /** Runs streams through a proxy with a maximum stream age, and returns the lifetime of each in milliseconds. */
+    /**
+     * Simulates a proxy that resets streams after {@code limitMillis}. Returns each stream's lifetime in milliseconds.
+     */
     private List<Long> agesBehindProxy(long limitMillis, Duration time) {
         List<Long> ages = new ArrayList<>();
         for (long passed = 0; passed < time.toMillis(); passed += ages.get(ages.size() - 1)) {

@@ -31,8 +31,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Races pairs of writer operations. Drains run on the calling thread, so the writer must reach its final state by the
- * time both calls return, without a further signal.
+ * Races pairs of writer operations. Drains run on the calling thread, so the writer must be in its final state when
+ * both calls return.
  */
 @Timeout(120)
 @Tag("simulation")

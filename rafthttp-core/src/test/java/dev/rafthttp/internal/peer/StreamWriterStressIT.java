@@ -54,8 +54,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.event.Level;
 
 /**
- * Verifies that each message is either written once and in order or counted as lost, under concurrent senders, random
- * stream failures and replacements, and both synchronous and asynchronous write completions.
+ * Verifies that each message is either written exactly once, in order, or counted as lost. Several threads send
+ * concurrently while streams randomly fail or are replaced.
  */
 @Timeout(120)
 class StreamWriterStressIT {

@@ -42,7 +42,7 @@ public final class WriterBench {
         this(changes, true);
     }
 
-    /** Creates a harness. The flag is true if the local member dials the lane's streams. */
+    /** Creates a harness. {@code dialed} is true if the local member dials the lane's streams. */
     public WriterBench(UnaryOperator<TestConfig> changes, boolean dialled) {
         this(changes, dialled, env -> new RecordingStats(env.raft, env.metrics, env.scheduler, Runnable::run));
     }
@@ -98,7 +98,7 @@ public final class WriterBench {
         fixture.executor.runAll();
     }
 
-    /** Offers a message and advances the clock by {@link #REST}, so that the next one is also written inline. */
+    /** Offers a message and advances the clock by {@link #REST}, so that the next message is also written inline. */
     public void send(Message message) {
         offer(message);
         rest();

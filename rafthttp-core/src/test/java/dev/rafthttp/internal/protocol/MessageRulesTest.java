@@ -175,7 +175,7 @@ class MessageRulesTest {
                 .build();
     }
 
-    /** Returns a message with a type from a newer version, as parsed by this version. */
+    /** Returns a message whose type is not defined in this version of raftpb. */
     private static Message unknownType(MemberId from, MemberId to) throws Exception {
         Message known = message(MessageType.MsgVote, from, to).toBuilder()
                 .clearType()

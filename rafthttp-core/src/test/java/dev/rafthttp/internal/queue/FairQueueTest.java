@@ -141,7 +141,7 @@ class FairQueueTest {
         assertThat(dropped).extracting(Envelope::group).isNotEmpty().doesNotContain(HEALTHY);
     }
 
-    /** In every round, the flooding groups offer more than is dequeued. */
+    /** In every round, the flooding groups enqueue more bytes than are dequeued. */
     @ParameterizedTest
     @CsvSource({"1, 1048576", "100, 100000", "100, 1048576", "5000, 2000", "5000, 65536", "5000, 1048576"})
     void shouldNotDropFromHealthyGroupWhenOthersFlood(int groups, int bytes) {
@@ -161,7 +161,9 @@ class FairQueueTest {
         assertThat(passed).isEqualTo(8);
     }
 
-    /** Each other group offers less than the healthy one, but their total far exceeds what is dequeued. */
+    /**
+     * Each stalled group enqueues fewer bytes than the healthy group, but together they far exceed the dequeue rate.
+     */
     @ParameterizedTest
     @CsvSource({"8192, 300", "65536, 1500"})
     void shouldNotDropFromHealthyGroupWhenManySmallGroupsStall(int bytes, long roundMillis) {
@@ -247,7 +249,7 @@ class FairQueueTest {
         Random random = new Random(seed);
         List<Envelope> left = new ArrayList<>();
         for (int step = 0; step < 60_000; step++) {
-            // Use more groups than the queue keeps history for.
+            // Use enough groups to overflow the queue's per-group history.
             offer(1 + random.nextInt(random.nextBoolean() ? 5 : 100_000), 1 << random.nextInt(18));
             nanos += random.nextInt(200_000);
             if (random.nextInt(3) == 0) {

@@ -24,8 +24,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates all simulated messages and verifies that each delivery is intact, correctly addressed, in order and not a
- * duplicate.
+ * Creates all simulated messages and verifies that each is delivered intact, in order, at most once and to the right
+ * member.
  */
 final class Checker {
 
@@ -34,7 +34,7 @@ final class Checker {
     /** The sending threads. Ordering is guaranteed only within one thread. */
     enum Sender {
         RAFT,
-        /** Sends in the middle of another thread's step. */
+        /** A second thread that sends in the middle of a simulation step. */
         CONCURRENT,
         RELAY
     }
@@ -88,7 +88,7 @@ final class Checker {
         return newMessage(link, Envelope.NO_GROUP, sender, maxBytes);
     }
 
-    /** Creates a group message. A heartbeat may be returned twice. */
+    /** Creates the envelopes for one group message. Heartbeats are sometimes duplicated. */
     List<Envelope> newEnvelopes(Link link, long group, int maxBytes) {
         Message message = newMessage(link, group, Sender.RAFT, maxBytes);
         int copies = message.getType() == MessageType.MsgHeartbeat ? 1 + world.random.nextInt(2) : 1;
@@ -169,7 +169,7 @@ final class Checker {
                 .build();
     }
 
-    /** Requires that all messages numbered {@code from} or higher were delivered. */
+    /** Verifies that all messages numbered {@code from} or higher were delivered. */
     void requireArrived(int from) {
         requireArrived(from, group -> true);
     }

@@ -56,8 +56,8 @@ final class Link implements PeerListener {
     private boolean hasGroups;
 
     /**
-     * Messages neither delivered nor dropped. Excludes snapshots, and proposals, which are acknowledged while still
-     * queued.
+     * Number of messages that were neither delivered nor dropped. Snapshots and proposals are excluded; the receiver
+     * acknowledges a proposal before delivering it.
      */
     private long unaccounted;
 
@@ -138,8 +138,8 @@ final class Link implements PeerListener {
     }
 
     /**
-     * Returns whether loss is allowed without a fault. This happens only in etcd's dialect, where renewing a stream
-     * leaves a partially written message in doubt.
+     * Returns whether a message may have been lost without an injected fault. In etcd's dialect, a stream renewal can
+     * leave a partially written message in doubt.
      */
     boolean mayHaveLost() {
         return hasInDoubt && peer.dialect() == Dialect.ETCD;
@@ -269,7 +269,7 @@ final class Link implements PeerListener {
         require(
                 acceptedPosts <= posts.delivered() + posts.inDoubt(),
                 "more posts arrived than are delivered or in doubt");
-        // etcd's dialect has no acknowledgements, so losses on its streams are not counted.
+        // etcd's dialect has no acknowledgements, so messages lost on its streams are not counted.
         if (peer.dialect() == Dialect.PUSH) {
             require(arrived <= settled - rejectedPosts, "more messages arrived than are delivered or in doubt");
             require(sent == settled, "sent != delivered + rejected + in doubt");

@@ -57,7 +57,7 @@ final class Member implements RaftCallback {
     /** The peers that were reported as unreachable. */
     final Set<MemberId> unreachablePeers = new TreeSet<>();
 
-    /** Groups that received a drop report. */
+    /** Groups for which a dropped message was reported. */
     final Set<Long> droppedGroups = new TreeSet<>();
 
     final SnapshotScheduler snapshotScheduler;
@@ -169,7 +169,7 @@ final class Member implements RaftCallback {
     }
 
     /**
-     * Delays message processing for the given time. In half of the cases only proposals are delayed, as without a
+     * Delays message processing for the given time. Half of the time, only proposals are delayed, as if there were no
      * leader.
      */
     void slowDown(long nanos) {

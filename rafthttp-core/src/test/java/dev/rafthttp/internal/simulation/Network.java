@@ -44,14 +44,16 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Replaces the client and server modules without HTTP: dials streams in both dialects and sends posts. */
+/**
+ * A simulated network that dials streams in both dialects and sends posts. Replaces the HTTP client and server modules.
+ */
 final class Network {
 
     private final World world;
     private final Checker checker;
     private final Function<MemberId, Member> members;
 
-    /** Stream sockets known to their owning process. */
+    /** Stream sockets that have been opened by a client or accepted by a server. */
     private final List<Socket> sockets = new ArrayList<>();
 
     /** The kind of proxy in front of a member. */
@@ -206,7 +208,7 @@ final class Network {
                     }));
             Cancellable timeout =
                     client.host.schedule(() -> near.close(new IOException("idle timeout")), 2 * World.SECONDS);
-            // Only the first outcome counts.
+            // Fail the post when the connection closes. This has no effect if the post has already completed.
             near.onClose(cause -> {
                 timeout.cancel();
                 outcome.failed(cause);
@@ -254,7 +256,9 @@ final class Network {
         };
     }
 
-    /** Chooses TLS independently for each side, since a proxy may terminate it. Some readers lack {@code full-acks}. */
+    /**
+     * Negotiates a stream's extensions. TLS is chosen independently for each side, because a proxy may terminate it.
+     */
     private Extensions negotiate(Member writer, Member reader) {
         Extensions offer = Extensions.offer(writer.config, world.chance(3));
         List<String> offered = new ArrayList<>(tokens(offer));
@@ -300,7 +304,7 @@ final class Network {
         private @Nullable Socket socket;
         boolean granted;
 
-        /** Closes the peer's side of the stream. Null until the stream is open. */
+        /** Closes the stream that is attached to the local {@link Peer}. Null until the stream is open. */
         private @Nullable Consumer<Throwable> accepted;
 
         Dial(Member client, Peer peer, StreamType type, Listener listener) {
@@ -310,7 +314,7 @@ final class Network {
             this.listener = listener;
         }
 
-        /** Handles the request on the server. {@code sender} is the server's peer object for the client. */
+        /** Handles the request on the server, where {@code sender} represents the client. */
         abstract void serve(Socket far, Peer sender);
 
         Socket near() {

@@ -76,7 +76,8 @@ final class ReplayingProxy {
 
     private void serveLater(Exchange exchange, Member first) {
         world.after(world.random.nextLong(world.chance(2) ? 20 * World.MILLIS : MAX_DELAY), () -> {
-            // Duplicates are detected across a restart only if the request names the process.
+            // Forward to a restarted process only if the request has an instance ID. Otherwise, the duplicate is
+            // undetectable.
             Member server = exchange.expectedInstance == null ? first : members.apply(first.id);
             server.host.execute(() -> {
                 if (server.isRunning()) {

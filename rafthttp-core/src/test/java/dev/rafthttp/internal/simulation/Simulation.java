@@ -49,9 +49,7 @@ final class Simulation {
     /** Covers the longest fault, a stream timeout, and redials at the maximum timeout and backoff. */
     private static final long RECOVERY_NANOS = 60 * World.SECONDS;
 
-    /**
-     * The simulation running on this thread. The transport logs at ERROR only for bugs, so such a line is a violation.
-     */
+    /** The simulation running on this thread, to which ERROR log lines are reported as violations. */
     private static final ThreadLocal<World> RUNNING = new ThreadLocal<>();
 
     private final World world;
@@ -107,7 +105,9 @@ final class Simulation {
         }
     }
 
-    /** Treats ERROR lines as violations until the result is closed. Lower levels are logged only during a replay. */
+    /**
+     * Treats ERROR log lines as violations until the returned handle is closed. A replay also enables DEBUG logging.
+     */
     static AutoCloseable watchLog(boolean isReplay) {
         Logger logger = (Logger) LoggerFactory.getLogger("dev.rafthttp");
         AppenderBase<ILoggingEvent> errors = new AppenderBase<>() {
@@ -250,7 +250,7 @@ final class Simulation {
         }
     }
 
-    // Phase 1.
+    // Phase 1: sends messages while injecting faults.
 
     private void withFaults() {
         members.forEach(member -> member.setInterleaving(true));
@@ -414,7 +414,7 @@ final class Simulation {
         member.links().forEach(link -> link.dialers.renew(Duration.ofMillis(3)));
     }
 
-    // Phase 2.
+    // Phase 2: stops the faults and waits for all links to recover.
 
     private void recover() {
         network.setLosesPosts(false);
@@ -442,7 +442,7 @@ final class Simulation {
                 && members.stream().flatMap(member -> member.links().stream()).allMatch(Link::isIdle);
     }
 
-    // Phase 3.
+    // Phase 3: verifies that no message is lost in the absence of faults.
 
     private void withoutFaults() {
         int first = checker.nextNumber();
@@ -485,11 +485,11 @@ final class Simulation {
         Member sender = world.anyOf(members);
         Link link = world.anyOf(sender.links());
         Member receiver = member(link.to);
-        // The smallest budget is too small for the largest blocks, regardless of the group.
+        // Skip etcd's dialect, which has no groups, and memory budgets that cannot hold the largest block.
         if (link.peer.dialect() != Dialect.PUSH || receiver.received.maxBytes() < 1 << 20) {
             return;
         }
-        // The report of the last fault may be deferred by up to a second.
+        // Wait for pending unreachable reports, which may be deferred by up to one second.
         pass(World.SECONDS);
         int first = checker.nextNumber();
         long lostStreams = link.lostStreams;
@@ -525,8 +525,8 @@ final class Simulation {
     }
 
     /**
-     * Verifies that a snapshot completes while the sender's other peers stall theirs. Uses the link that sent the most
-     * snapshots, to expose leaked slots.
+     * Verifies that a snapshot completes while snapshots to other peers are stalled. Uses the link that has sent the
+     * most snapshots, to expose leaked snapshot slots.
      */
     private void snapshotWithoutFaults() {
         List<Link> uploading = members.stream()
@@ -558,7 +558,7 @@ final class Simulation {
         }
     }
 
-    // Phase 4.
+    // Phase 4: stops all members and checks for leaks.
 
     private void close() {
         members.forEach(Member::stop);

@@ -72,7 +72,7 @@ final class SnapshotRequests implements SnapshotClient {
             this.outcome = outcome;
             near = network.connect(client, server, far -> pass(far, request));
             near.onClose(cause -> end(() -> outcome.failed(new PeerUnreachableException("no response: " + cause))));
-            // Fail parts less often: they are the most frequent requests, and the others have more failure modes.
+            // Fail part requests less often, because they far outnumber the other request types.
             if (isFault(request instanceof Part ? 40 : 6)) {
                 world.after(world.random.nextLong(5 * World.MILLIS), near::reset);
             }
@@ -115,7 +115,8 @@ final class SnapshotRequests implements SnapshotClient {
             if (isCorrupted) {
                 world.flipBit(body.array());
             }
-            // Simulate corruption that the part checksum misses. Skip compressed parts, where it would fail the upload.
+            // Sometimes recompute the part checksum to hide the corruption. Skip compressed parts, which would fail to
+            // decompress.
             return isCorrupted && !part.isCompressed() && world.chance(3)
                     ? Part.of(part.id(), part.offset(), pieces)
                     : new Part(part.id(), part.offset(), part.crc32c(), pieces, part.isCompressed());

@@ -17,7 +17,10 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** Sends snapshots and verifies that each is delivered intact at most once and reported to the sender exactly once. */
+/**
+ * Sends snapshots and verifies that each is delivered intact and at most once. Also verifies that the sender receives
+ * exactly one report per snapshot.
+ */
 final class Snapshots {
 
     /** Fragments of the error messages that the simulation should cover. */
@@ -30,7 +33,7 @@ final class Snapshots {
     /** Indexed by snapshot number, which is stored in the {@code commit} field. */
     private final List<Content> contents = new ArrayList<>();
 
-    /** Number of outcomes minus number of reports. */
+    /** Number of completed snapshots that have not been reported to Raft yet. */
     private final Map<Report, Integer> unreported = new HashMap<>();
 
     private int inFlight;
@@ -56,7 +59,7 @@ final class Snapshots {
         this.checker = checker;
     }
 
-    /** Uses few distinct indexes and sizes, so that the receiver often holds a matching or conflicting partial file. */
+    /** Creates a snapshot. Indexes and sizes repeat often, so that uploads find partial files from earlier attempts. */
     private Content newContent(Link link, int bytes) {
         int same = world.chance(3) ? world.random.nextInt(bytes + 1) : bytes;
         ByteString data = Checker.DATA.substring(0, same).concat(Checker.DATA.substring(same + 1, bytes + 1));

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /** One end of a simulated TCP connection, with latency, in-order delivery, random segmentation and flow control. */
 final class Socket implements StreamSink, InboundStream {
 
-    /** Reads a body. */
+    /** Consumes the body bytes that arrive on a socket. */
     interface Reader {
         /** See {@link StreamReceiver#receive}. */
         boolean bytes(ByteBuffer arrived);

@@ -160,7 +160,10 @@ final class World {
         return steps.stream().anyMatch(step -> !step.cancelled);
     }
 
-    /** Records the first violation for the end of the step, because the code under test would catch an exception. */
+    /**
+     * Records a violation if the condition is false. The error is thrown after the step, so that the code under test
+     * cannot catch it.
+     */
     void require(boolean condition, Supplier<String> message) {
         if (!condition && violation == null) {
             violation = "at " + now / MICROS + " µs: " + message.get();

@@ -102,7 +102,7 @@ class SnapshotSchedulerTest {
         IntStream.range(0, 50).forEach(peer -> enqueue(scheduler.newShare(), 4));
         scheduler.setRate(RaftTransport.MIN_SNAPSHOT_RATE);
 
-        // These chunks were sized before the rate limit was set.
+        // Reserve full-size parts, as if they had been prepared before the rate was lowered.
         assertThat(started)
                 .allSatisfy(each -> assertThat(Duration.ofNanos(each.share.reserve(UploadRequest.MAX_PART_BYTES)))
                         .isLessThan(Duration.ofSeconds(4)));

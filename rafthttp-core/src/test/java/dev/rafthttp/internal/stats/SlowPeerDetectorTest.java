@@ -25,7 +25,7 @@ class SlowPeerDetectorTest {
     private final List<Change> changes = new ArrayList<>();
     private long now;
 
-    /** A status change and its time since the start of the latest {@link #run} call. */
+    /** A status change and the time at which it occurred, relative to the start of the latest {@link #run} call. */
     private record Change(boolean slow, Duration after) {}
 
     /** Simulates the given duration. The function maps the current time to a round-trip time, both in milliseconds. */
@@ -177,7 +177,7 @@ class SlowPeerDetectorTest {
         assertThat(status().slow()).isTrue();
     }
 
-    /** Replays round trips recorded between two processes on two cores that were saturated by a build. */
+    /** Replays round-trip times that were recorded on a two-core machine during a build. */
     @Test
     void shouldDistinguishBusyMachineFromSlowPeer() throws IOException {
         long[] micros = recorded();

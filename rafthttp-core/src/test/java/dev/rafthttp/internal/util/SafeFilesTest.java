@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class SafeFilesTest {
-    /** Reports a size of 0 but never reaches EOF. */
+    /** A device that reports a size of 0 but never reaches EOF. */
     private static final Path ENDLESS = Path.of("/dev/zero");
 
     @TempDir

@@ -104,7 +104,10 @@ public final class Command {
         return this;
     }
 
-    /** Redirects standard input from a file. By default, it is empty for {@link #run} and a pipe for {@link #start}. */
+    /**
+     * Redirects standard input from a file. By default, {@link #run} provides empty input and {@link #start} provides a
+     * pipe.
+     */
     public Command stdin(Path file) {
         builder.redirectInput(file.toFile());
         return this;

@@ -17,22 +17,27 @@ public final class Cost {
     /** Inputs are repeated up to this length to expose quadratic behavior. */
     private static final int LONG_BYTES = 64 << 10;
 
-    /** One in this many generated inputs is repeated. {@link FuzzCorpus} repeats every corpus input. */
+    /**
+     * One in this many generated inputs is also run in repeated form. {@link FuzzCorpus} does this for every corpus
+     * input.
+     */
     private static final int REPEAT_ONE_IN = 1024;
 
     /**
-     * CPU limit per input. {@code .ci/fuzz} sets it to ten times the cost of the slowest target, well below quadratic
-     * cost. Effectively unlimited in regular builds, where the JVM is cold.
+     * CPU time limit per input. {@code .ci/fuzz} sets it to ten times the cost of the slowest target. Regular builds
+     * run on a cold JVM, so the default is effectively unlimited.
      */
     private static final long MAX_CPU_NANOS = TimeUnit.MILLISECONDS.toNanos(Long.getLong("fuzz.cpuMillis", 3_600_000));
 
     /** Allowance for Jazzer's instrumentation, which can allocate up to 30 times as much as the code under test. */
     private static final int INSTRUMENTATION_FACTOR = Long.getLong("fuzz.cpuMillis") == null ? 1 : 10;
 
-    /** Consecutive overruns required to fail. The first run includes class loading and compilation. */
+    /**
+     * Number of consecutive runs that must exceed a limit before the input fails. The first run includes JVM warm-up.
+     */
     private static final int MAX_ATTEMPTS = 3;
 
-    /** Fixed allowance for builders, buffers and the target's own records. */
+    /** Fixed allocation allowance for builders, buffers and the fuzz target's bookkeeping. */
     private static final long BASE_ALLOWANCE_BYTES = 1 << 20;
 
     private Cost() {}

@@ -10,8 +10,8 @@ import java.security.SecureRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Allocates unused loopback addresses, never returning the same one twice in a process. The ports lie below the
- * ephemeral range, so an outgoing connection cannot occupy one before the server binds it.
+ * Allocates unused loopback addresses, never returning the same address twice in a process. The ports are below the
+ * ephemeral range, so outgoing connections cannot occupy them.
  */
 public final class FreeUrls {
     /** Ports per test fork. Forks run in parallel, each with its own range. */
@@ -20,7 +20,7 @@ public final class FreeUrls {
     private static final int RUNNERS = 8;
     private static final int FIRST = 20_000 + COUNT * (Integer.getInteger("test.fork", 0) % RUNNERS);
 
-    /** Starts at a random offset to avoid collisions with concurrent builds. */
+    /** The next port offset. Starts at a random value to avoid collisions with concurrent builds. */
     private static final AtomicInteger NEXT = new AtomicInteger(new SecureRandom().nextInt(COUNT));
 
     private FreeUrls() {}

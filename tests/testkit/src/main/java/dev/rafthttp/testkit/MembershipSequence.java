@@ -22,7 +22,9 @@ public final class MembershipSequence {
     /** The initial cluster size, which is also the minimum except during a replacement. */
     public static final int INITIAL_MEMBERS = 3;
 
-    /** Each member costs up to two processes, and tests run on two cores. */
+    /**
+     * The maximum cluster size. Kept small because each member needs up to two processes, and tests run on two cores.
+     */
     private static final int MAX_MEMBERS = 4;
 
     private static final int ROUNDS = 2;
@@ -66,7 +68,8 @@ public final class MembershipSequence {
     private int stopped = NO_MEMBER;
 
     /**
-     * A member that is not removed during the round, because a relay can catch up only through a known relay (ADR 19).
+     * A member that is never removed during the round. A relay can catch up only through a relay that it already knows
+     * (ADR 19).
      */
     private int anchor = NO_MEMBER;
 
@@ -119,7 +122,7 @@ public final class MembershipSequence {
             generateChange();
         }
         if (stopped != NO_MEMBER) {
-            // Exercise the hardest case: the stopped member does not know the leader or its current address.
+            // Exercise the hardest case: the stopped member restarts without knowing the leader's address.
             if (changed != stopped && addresses.containsKey(changed) && random.nextInt(4) > 0) {
                 transferLeadership(changed);
             }

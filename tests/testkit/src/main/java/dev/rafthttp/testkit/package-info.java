@@ -1,4 +1,4 @@
-/** Test utilities shared by all modules. This module has no dependencies on the others, so any of them can use it. */
+/** Test utilities shared by all modules. This module does not depend on any other module of the project. */
 @NullMarked
 package dev.rafthttp.testkit;
 

@@ -142,7 +142,9 @@ class PeerAddressesTest {
         assertThat(dial.failure).isInstanceOf(UnknownHostException.class).hasMessage(failure);
     }
 
-    /** Java's messages on glibc for a temporary failure, a missing address, a cached failure and a German locale. */
+    /**
+     * Uses the exception messages that Java produces with glibc, including a cached failure and a localized message.
+     */
     @ParameterizedTest
     @ValueSource(
             strings = {

@@ -59,7 +59,7 @@ class PeerConnectorTest {
         }
     }
 
-    /** During a network outage, a member dials several times per second, possibly for days. */
+    /** Leaked sockets would accumulate quickly, because a member redials several times per second during an outage. */
     @Test
     void shouldReleaseSocketWhenConnectFailsImmediately() {
         // A TCP connect to a multicast address fails immediately.
