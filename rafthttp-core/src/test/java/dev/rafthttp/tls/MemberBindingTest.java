@@ -125,7 +125,7 @@ class MemberBindingTest {
     }
 
     @Test
-    void shouldRequireHostWhenOnlyNonUriTemplateMatches() {
+    void shouldRequireHostSanWhenOnlyCommonNameMatches() {
         MemberBinding binding = named("spiffe://example.org/{name}", "CN={name}");
 
         assertThat(binding.serverRejectionReason(certificate("CN=alpha"), ALPHA, URLS.get(0)))

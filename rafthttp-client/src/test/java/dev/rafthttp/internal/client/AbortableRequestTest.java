@@ -51,7 +51,7 @@ class AbortableRequestTest {
     }
 
     @Test
-    void shouldCompleteExchangeWhenAbortedBeforeSend() {
+    void shouldDeferAbortUntilRequestIsSent() {
         request.abort(FIRST);
 
         request.send(result -> {});

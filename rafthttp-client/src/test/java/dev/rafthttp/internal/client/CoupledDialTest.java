@@ -108,7 +108,7 @@ class CoupledDialTest {
     }
 
     @Test
-    void shouldKeepOtherLaneOpenWhenOneIsClosed() {
+    void shouldKeepMsgAppStreamOpenWhenMessageStreamIsClosed() {
         manager.dial(REMOTE, StreamType.MESSAGE);
         manager.dial(REMOTE, StreamType.MSGAPP);
         ScriptedResponse message = peer.awaitResponse(Lane.MESSAGE);
@@ -140,7 +140,7 @@ class CoupledDialTest {
     }
 
     @Test
-    void shouldRedialWhenRequestedFromCloseCallback() {
+    void shouldAllowDialFromCloseCallback() {
         coupler.onClosed(() -> manager.dial(REMOTE, StreamType.MESSAGE));
         manager.dial(REMOTE, StreamType.MESSAGE);
         peer.awaitResponse(Lane.MESSAGE);
@@ -197,7 +197,7 @@ class CoupledDialTest {
     }
 
     @Test
-    void shouldDialImmediatelyWhenRequestedAfterRejection() {
+    void shouldNotDelayDialAfterRejection() {
         respondToMessageStream("HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n");
         for (int i = 1; i <= 5; i++) {
             int dials = i;

@@ -180,7 +180,7 @@ class ForeignServerTest extends DialFixture {
             } else if (request.equals(SNAPSHOT)) {
                 manager.sendSnapshot(
                                 Envelope.of(snapshot(1)), SnapshotSource.of(new ByteArrayInputStream(new byte[1]), 1))
-                        .exceptionally(refused -> null)
+                        .exceptionally(failure -> null)
                         .toCompletableFuture()
                         .join();
             }

@@ -120,7 +120,7 @@ class HttpPosterIT {
     }
 
     @Test
-    void shouldCountDroppedWhenPeerRejectsPost() {
+    void shouldCountMessageAsDroppedWhenPeerRejectsPost() {
         peer.respond(
                 POST, "HTTP/1.1 500 Internal Server Error\r\nX-Etcd-Cluster-ID: c1\r\nContent-Length: 5\r\n\r\nsorry");
         start(config(), peer.url());
@@ -134,7 +134,7 @@ class HttpPosterIT {
     }
 
     @Test
-    void shouldCountInDoubtWhenResponseIsLost() {
+    void shouldCountMessageAsInDoubtWhenResponseIsLost() {
         peer.on(POST, (headers, in, out) -> {
             headers.readBody(in);
             throw new SocketException("crash");
@@ -148,7 +148,7 @@ class HttpPosterIT {
     }
 
     @Test
-    void shouldCountDroppedWhenConnectionIsRefused() {
+    void shouldCountMessageAsDroppedWhenConnectFails() {
         manager = Transports.started(config(), reports, NOWHERE);
 
         manager.send(snapshot(1));
@@ -165,7 +165,7 @@ class HttpPosterIT {
      * waits for the 5 s idle timeout.
      */
     @Test
-    void shouldCountDroppedWhenPeerRejectsBeforeReadingBody() {
+    void shouldCountMessageAsDroppedWhenPostIsRejectedEarly() {
         Semaphore mayEnd = new Semaphore(0);
         peer.on(POST, (headers, in, out) -> {
             out.write(ReceivedHeaders.ascii(
@@ -204,7 +204,7 @@ class HttpPosterIT {
     }
 
     @Test
-    void shouldPostToNextUrlWhenFirstFails() {
+    void shouldPostToNextUrlWhenFirstUrlFails() {
         peer.respond(POST, NO_CONTENT);
         manager = Transports.started(config(), reports, NOWHERE, peer.url());
         await().until(() -> !peer.requests(ScriptedPeer.STREAM_MESSAGE).isEmpty());
@@ -216,7 +216,7 @@ class HttpPosterIT {
     }
 
     @Test
-    void shouldReportFinishOnceWhenSnapshotIsAccepted() {
+    void shouldReportSuccessOnceWhenSnapshotIsAccepted() {
         peer.respond(POST, NO_CONTENT);
         start(config(), peer.url());
 

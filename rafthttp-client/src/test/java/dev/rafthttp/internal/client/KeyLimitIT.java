@@ -22,7 +22,7 @@ class KeyLimitIT {
     private static final int LIMIT = 4 << 20;
 
     @Test
-    void shouldRenewPullStreamWithoutLossNearKeyLimit(@TempDir Path directory) {
+    void shouldRenewPullStreamBeforeTlsKeyLimit(@TempDir Path directory) {
         Command.Result result =
                 Jvm.main(Jvm.QUICK, Member.class, List.of(directory.toString())).run();
 

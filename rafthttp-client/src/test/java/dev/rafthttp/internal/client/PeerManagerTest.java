@@ -94,7 +94,7 @@ class PeerManagerTest {
     }
 
     @Test
-    void shouldDropAndCountWhenMemberIsUnknown() {
+    void shouldDropMessagesToUnknownMember() {
         manager.start();
 
         manager.send(heartbeat(1));
@@ -110,7 +110,7 @@ class PeerManagerTest {
 
     @ParameterizedTest
     @ValueSource(longs = {0, 0xa1})
-    void shouldDropAndCountMessagesToLocalMemberOrIdZero(long to) {
+    void shouldDropMessagesAddressedToSelfOrIdZero(long to) {
         startWithPeer();
         try (LogLines log = LogLines.of(PeerManager.class)) {
             manager.send(heartbeat(1).toBuilder().setTo(to).build());
@@ -220,7 +220,7 @@ class PeerManagerTest {
     }
 
     @Test
-    void shouldReplacePeerAndRemoteWhenPeerSetHasNewDialect() {
+    void shouldReplacePeersWhenDialectChanges() {
         manager.addPeer(REMOTE, List.of(NOWHERE));
         manager.addRemote(OTHER, List.of(NOWHERE));
 
@@ -340,7 +340,7 @@ class PeerManagerTest {
     }
 
     @Test
-    void shouldListPeersById() {
+    void shouldSortPeersById() {
         manager.addPeer(OTHER, List.of(NOWHERE));
         manager.addPeer(REMOTE, List.of(NOWHERE));
 
@@ -350,7 +350,7 @@ class PeerManagerTest {
     }
 
     @Test
-    void shouldIntroduceAnyMemberExceptRemovedPeersByDefault() {
+    void shouldNotAddRemovedPeerAsRemote() {
         manager.removePeer(OTHER);
 
         manager.peers().introduced(REMOTE, List.of(NOWHERE), Dialect.PUSH);
@@ -382,7 +382,7 @@ class PeerManagerTest {
     }
 
     @Test
-    void shouldSkipPolicyWhenSenderIsKnown() {
+    void shouldSkipRemotePolicyWhenSenderIsKnown() {
         List<MemberId> policyCalls = new CopyOnWriteArrayList<>();
         configure(config().remotes((id, urls) -> policyCalls.add(id), 16));
         manager.addPeer(REMOTE, List.of(NOWHERE));
@@ -395,7 +395,7 @@ class PeerManagerTest {
     }
 
     @Test
-    void shouldLimitNumberOfIntroducedRemotes() {
+    void shouldLimitNumberOfAutomaticallyAddedRemotes() {
         configure(config().remotes((id, urls) -> true, 2));
         manager.addRemote(OTHER, List.of(NOWHERE));
 
@@ -424,7 +424,7 @@ class PeerManagerTest {
     }
 
     @Test
-    void shouldNotHoldLockWhileCallingPolicy() {
+    void shouldNotHoldLockWhileCallingRemotePolicy() {
         configure(config().remotes(
                         (id, urls) -> CompletableFuture.runAsync(() -> manager.removePeer(OTHER))
                                 .orTimeout(1, TimeUnit.MINUTES)
@@ -484,7 +484,7 @@ class PeerManagerTest {
     }
 
     @Test
-    void shouldStartNormallyAfterDroppingEarlySnapshot() {
+    void shouldRecoverFromSnapshotSentBeforeStart() {
         peer.acceptStreams();
         peer.respond(POST, NO_CONTENT);
         configure(config().probeInterval(Duration.ofMillis(100)));
@@ -505,7 +505,7 @@ class PeerManagerTest {
     }
 
     @Test
-    void shouldDropMessagesAndReportOnlySnapshotsAfterClose() {
+    void shouldDropMessagesAndFailSnapshotsAfterClose() {
         startAttached();
         manager.close();
         int unreachable = reports.unreachable().size();
@@ -610,7 +610,7 @@ class PeerManagerTest {
 
     @ParameterizedTest
     @EnumSource
-    void shouldCloseStreamsAndSnapshotsOnlyWhenUrlIsRemoved(Dialect dialect) throws Exception {
+    void shouldAbortTransfersOnlyWhenCurrentUrlIsRemoved(Dialect dialect) throws Exception {
         peer.acceptStreams().writeStreams(LOCAL.toString());
         peer.on(ScriptedPeer.SNAPSHOT, (headers, in, out) -> in.transferTo(OutputStream.nullOutputStream()));
         configure(Transports.pullConfig().peerDialect(dialect));

@@ -204,7 +204,7 @@ class ProberIT extends DialFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"cluster ID mismatch", "to field mismatch"})
-    void shouldIgnoreAnonymousResponseWhenDialsReachWrongServer(String body) {
+    void shouldReportUnhealthyWhenDialsReachWrongServer(String body) {
         for (String request : List.of(ScriptedPeer.STREAM_MSGAPP, ScriptedPeer.STREAM_MESSAGE)) {
             peer.respond(request, refusal("412 Precondition Failed", body));
         }
@@ -220,7 +220,7 @@ class ProberIT extends DialFixture {
     }
 
     @Test
-    void shouldNotWarnAboutClockWhenProbeIsSlow() throws Exception {
+    void shouldNotWarnAboutClockSkewWhenProbeIsSlow() throws Exception {
         PeerFixture fixture = new PeerFixture();
         PeerEnvironment environment =
                 fixture.environment(builder -> builder.probeInterval(Duration.ofMinutes(1)), Runnable::run);

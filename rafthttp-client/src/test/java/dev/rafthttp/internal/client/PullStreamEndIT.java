@@ -160,8 +160,8 @@ class PullStreamEndIT {
         peer.awaitResponse(Lane.MESSAGE);
         assertThat(log.warnings())
                 .singleElement()
-                .satisfies(
-                        line -> assertThat(line).contains("message stream", "peer b2", "offset 5", "in the middle of a frame"));
+                .satisfies(line ->
+                        assertThat(line).contains("message stream", "peer b2", "offset 5", "in the middle of a frame"));
     }
 
     @Test

@@ -257,7 +257,7 @@ class PullStreamTest {
     }
 
     @Test
-    void shouldRedialAfterFatalErrorOnFrameReceivedWithHeaders() throws IOException {
+    void shouldRedialWhenFirstFrameCausesFatalError() throws IOException {
         List<Throwable> uncaught = throwFatalErrorOnCommit1();
         peer.on(PULL_MESSAGE, (headers, in, out) -> {
             peer.writeStreams(LOCAL.toString());

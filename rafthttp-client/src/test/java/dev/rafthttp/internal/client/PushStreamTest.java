@@ -162,7 +162,7 @@ class PushStreamTest {
     }
 
     @Test
-    void shouldCountDeliveredAndMeasureRoundTripsWithFullAcks() {
+    void shouldTrackDeliveriesAndRoundTripsWithFullAcks() {
         peer.acceptStream(Lane.MESSAGE, true);
         start(config());
         peer.awaitStream(Lane.MSGAPP);

@@ -112,7 +112,7 @@ class RefusedDialIT extends DialFixture {
     }
 
     @Test
-    void shouldLogNewRejectionWithoutSecondWarning() {
+    void shouldNotWarnAgainWhenRejectionReasonChanges() {
         rejectStreams("404 Not Found", "error sender not found");
         start(config().redial(Duration.ofMillis(10), Duration.ofMillis(20), NEVER), peer.url());
         await().until(() -> peer.requests(STREAM_MESSAGE).size() >= 3);
@@ -272,7 +272,7 @@ class RefusedDialIT extends DialFixture {
 
     /** A fixed dial timeout would never succeed against a peer that always responds more slowly. */
     @Test
-    void shouldIncreaseDialTimeoutAfterTimeout() {
+    void shouldIncreaseTimeoutWhenDialTimesOut() {
         peer.on(STREAM_MESSAGE, (headers, in, out) -> in.transferTo(OutputStream.nullOutputStream()));
         start(config().dialTimeout(Duration.ofMillis(300)), peer.url());
 

@@ -73,12 +73,12 @@ class ResponseErrorsTest {
     @ParameterizedTest
     @FieldSource("RESPONSES")
     void shouldMapErrorResponseToException(
-            RequestKind asked,
+            RequestKind kind,
             int status,
             String body,
             Class<? extends RaftTransportException> cause,
             boolean permanent) {
-        RaftTransportException error = ofMember(asked, status, body);
+        RaftTransportException error = ofMember(kind, status, body);
 
         assertThat(error).isExactlyInstanceOf(cause).hasMessageContaining("peer b2 at http://10.0.0.2:2380");
         assertThat(error.isPermanent()).isEqualTo(permanent);
@@ -120,11 +120,11 @@ class ResponseErrorsTest {
 
     @ParameterizedTest
     @FieldSource("RESPONSES")
-    void shouldMapToUnreachableWhenResponseLacksLocalClusterId(RequestKind asked, int status, String body) {
-        assertThat(of(asked, status, body, HttpFields.build().put(Protocol.SERVER_VERSION, "3.6.0")))
+    void shouldTreatResponseFromOutsideClusterAsUnreachable(RequestKind kind, int status, String body) {
+        assertThat(of(kind, status, body, HttpFields.build().put(Protocol.SERVER_VERSION, "3.6.0")))
                 .isExactlyInstanceOf(PeerUnreachableException.class)
                 .hasMessageEndingWith("(response is not from cluster c1)");
-        assertThat(of(asked, status, body, headers("dead")))
+        assertThat(of(kind, status, body, headers("dead")))
                 .isExactlyInstanceOf(
                         body.startsWith("cluster ID")
                                 ? ClusterMismatchException.class
@@ -132,7 +132,7 @@ class ResponseErrorsTest {
     }
 
     @Test
-    void shouldAcceptRemovalWithoutVersionHeaderOnlyForPosts() {
+    void shouldRequireVersionHeaderOnlyInStreamRemovalResponse() {
         HttpFields headers = HttpFields.build().put(Protocol.CLUSTER_ID, "c1");
 
         assertThat(of(RequestKind.STREAM, 410, "removed member", headers)).isInstanceOf(PeerUnreachableException.class);
@@ -140,12 +140,12 @@ class ResponseErrorsTest {
                 .isInstanceOf(RemovedMemberException.class);
     }
 
-    private static RaftTransportException ofMember(RequestKind asked, int status, String body) {
-        return of(asked, status, body, headers("c1"));
+    private static RaftTransportException ofMember(RequestKind kind, int status, String body) {
+        return of(kind, status, body, headers("c1"));
     }
 
-    private static RaftTransportException of(RequestKind asked, int status, String body, HttpFields headers) {
-        return ResponseErrors.of(asked, Transports.CLUSTER, PEER, URL, status, headers, body);
+    private static RaftTransportException of(RequestKind kind, int status, String body, HttpFields headers) {
+        return ResponseErrors.of(kind, Transports.CLUSTER, PEER, URL, status, headers, body);
     }
 
     private static HttpFields.Mutable headers(String cluster) {

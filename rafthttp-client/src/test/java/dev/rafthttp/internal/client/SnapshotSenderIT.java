@@ -155,7 +155,7 @@ class SnapshotSenderIT {
     }
 
     @Test
-    void shouldReportFailureWhenStartRunsOutOfMemory() throws Exception {
+    void shouldReportFailureWhenSendThrowsOutOfMemoryError() throws Exception {
         StreamCoupler coupler = new StreamCoupler() {
             @Override
             public boolean isAutoDial(MemberId id, StreamType type) {
@@ -205,7 +205,7 @@ class SnapshotSenderIT {
     }
 
     @Test
-    void shouldFailImmediatelyWhenRejectedWhileAwaitingData() throws Exception {
+    void shouldNotWaitForSourceWhenSnapshotIsRejected() throws Exception {
         respondEarly(1, "HTTP/1.1 500 Internal Server Error\r\nContent-Length: 0\r\n\r\n");
         start(config());
         ArrivingParts snapshotData = new ArrivingParts(5);
@@ -218,7 +218,7 @@ class SnapshotSenderIT {
     }
 
     @Test
-    void shouldCountDroppedWhenConnectionIsRefused() throws Exception {
+    void shouldCountSnapshotAsDroppedWhenConnectFails() throws Exception {
         manager = Transports.started(config(), reports, NOWHERE);
 
         failureOf(send(snapshot(1), new ByteArrayInputStream(new byte[10]), 10));
@@ -266,7 +266,7 @@ class SnapshotSenderIT {
 
     @ParameterizedTest
     @ValueSource(longs = {0, 1, 65_536, 3_000_001})
-    void shouldReportFinishAndCloseSourceWhenAccepted(long size) throws Exception {
+    void shouldReportSuccessAndCloseSourceWhenAccepted(long size) throws Exception {
         respond(NO_CONTENT);
         start(config());
         TestSnapshotData known = TestSnapshotData.of(size);
@@ -555,7 +555,7 @@ class SnapshotSenderIT {
     }
 
     @Test
-    void shouldNotBlockOnSourceCloseWhenQueuedSnapshotIsAborted() throws Exception {
+    void shouldNotBlockPeerRemovalWhenSourceCloseHangs() throws Exception {
         peer.on(SNAPSHOT, (headers, in, out) -> awaitRelease());
         start(pullConfig().concurrentSnapshots(1));
         send(snapshot(1), TestSnapshotData.endless(), -1);

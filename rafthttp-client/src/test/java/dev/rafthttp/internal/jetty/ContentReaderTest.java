@@ -102,7 +102,7 @@ class ContentReaderTest {
     }
 
     @Test
-    void shouldReadOnSelectorAndDemandMoreWhenDrained() {
+    void shouldReadAvailableChunksOnSelectorThread() {
         reader.start();
         source.add(10, false);
         source.add(20, false);
@@ -134,7 +134,7 @@ class ContentReaderTest {
     }
 
     @Test
-    void shouldReadResponseOnlyInCallbackAfterResume() {
+    void shouldWaitForDemandCallbackWhenResponseIsResumed() {
         ContentReader response = ContentReader.ofResponse(source, pool, sink);
         sink.isFull = true;
         response.start();
@@ -167,7 +167,7 @@ class ContentReaderTest {
     }
 
     @Test
-    void shouldLimitTurnWhenChunksAreTiny() {
+    void shouldContinueOnExecutorAfterManyTinyChunks() {
         reader.start();
         for (int i = 0; i < 1_000; i++) {
             source.add(1, false);
@@ -277,7 +277,7 @@ class ContentReaderTest {
 
     /** The sink declines each chunk once, and another thread immediately resumes the reader. */
     @Test
-    void shouldNotLoseResumeWhenRacingPause() {
+    void shouldReadAllChunksWhenResumeRacesWithPause() {
         ExecutorService threads = Executors.newFixedThreadPool(2);
         int pieces = 20_000;
         CompletableFuture<Void> done = new CompletableFuture<>();

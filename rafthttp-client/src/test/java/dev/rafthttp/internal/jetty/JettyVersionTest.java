@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class JettyVersionTest {
     @Test
-    void shouldListVersionOfThisBuildAsTested() {
+    void shouldTreatBundledJettyVersionAsTested() {
         assertThat(JettyVersion.support(Jetty.VERSION)).isEqualTo(JettyVersion.Support.TESTED);
     }
 

@@ -129,7 +129,7 @@ class BadInputTest {
 
     @ParameterizedTest
     @ValueSource(ints = {3, 0x7F, 0x80, 0xFF})
-    void shouldReportTypeAndOffsetWhenFrameTypeIsUnknown(int type) {
+    void shouldReportOffsetOfUnknownFrameType(int type) {
         String input = "0000" + HexFormat.of().toHexDigits((byte) type);
         for (boolean byteByByte : new boolean[] {false, true}) {
             assertThatThrownBy(() -> decode(newMsgAppV2Decoder(), input, byteByByte))

@@ -171,7 +171,7 @@ class BlockDecoderTest {
     }
 
     @Test
-    void shouldChargeLargeBlockOnlyWhileIncomplete() {
+    void shouldReleaseMemoryWhenLargeBlockIsComplete() {
         byte[] stream = join(blocks(messages(1, 100_000), 1));
         try (BlockDecoder decoder = decoder(budget)) {
             feed(decoder, ByteBuffer.wrap(stream, 0, 50_000));

@@ -61,7 +61,7 @@ class CompressionPolicyTest {
     }
 
     @Test
-    void shouldRarelySkipCompressionWhenUncompressedIsSlower() {
+    void shouldAlmostAlwaysCompressWhenCompressionIsFaster() {
         ratio = 0.02;
         networkMegabytes = 100;
 

@@ -78,7 +78,7 @@ class CutStreamTest {
 
     @ParameterizedTest
     @MethodSource(STREAMS)
-    void shouldDeliverEachFrameOnLastByteWhenFedByteByByte(GoldenCapture capture) {
+    void shouldDeliverFrameWhenLastByteArrives(GoldenCapture capture) {
         List<Frame> whole = decode(capture, new TreeSet<>());
         NavigableSet<Integer> ends = new TreeSet<>(capture.frameEnds());
         FrameDecoder decoder = capture.newDecoder();

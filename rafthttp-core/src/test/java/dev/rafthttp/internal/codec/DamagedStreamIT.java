@@ -38,7 +38,7 @@ class DamagedStreamIT {
     private int survived;
 
     @Test
-    void shouldFailCleanlyOrDeliverWhenMessageStreamIsCorrupted() {
+    void shouldPreserveEarlierFramesWhenMessageStreamIsCorrupted() {
         for (int i = 0; i < STREAMS; i++) {
             long seed = Seed.or(i);
             RandomMessages messages = new RandomMessages(seed);
@@ -48,7 +48,7 @@ class DamagedStreamIT {
     }
 
     @Test
-    void shouldFailCleanlyOrDeliverWhenMsgAppV2StreamIsCorrupted() {
+    void shouldPreserveEarlierFramesWhenMsgAppV2StreamIsCorrupted() {
         for (int i = 0; i < STREAMS; i++) {
             long seed = Seed.or(i);
             RandomReplication messages = new RandomReplication(seed, LEADER, FOLLOWER);

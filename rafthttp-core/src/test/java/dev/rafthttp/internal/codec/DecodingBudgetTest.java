@@ -46,7 +46,7 @@ class DecodingBudgetTest {
     }
 
     @Test
-    void shouldRejectDeclaredEntryCountWhenDecodedSizeWouldExceedLimit() {
+    void shouldRejectExcessiveEntryCountBeforeDecoding() {
         MsgAppV2Decoder decoder = new MsgAppV2Decoder(2, 1, LIMITS);
 
         assertThatThrownBy(() -> decoder.decode(ByteBuffer.wrap(bytes("01%016x".formatted(1_000_000))), sink))
@@ -86,7 +86,7 @@ class DecodingBudgetTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void shouldResumeWhenMemoryOrTimeIsDenied(boolean msgApp) {
+    void shouldResumeDecodingAfterSinkDeniesResources(boolean msgApp) {
         Message.Builder builder =
                 Message.newBuilder().setType(MessageType.MsgApp).setFrom(1).setTo(2);
         for (int size : List.of(10, 30_000, MIB, 10)) {

@@ -85,7 +85,7 @@ class FrameBufferTest {
     }
 
     @Test
-    void shouldReturnSameChunksWhetherOrNotConsumed() {
+    void shouldReturnSameChunksWhenEarlierChunksAreUnread() {
         Entry entry = Entry.newBuilder().setData(data(300_000)).build();
         putEntry(entry);
         List<ByteString> unread = new ArrayList<>();
@@ -99,7 +99,7 @@ class FrameBufferTest {
     }
 
     @Test
-    void shouldAllocateOnlyOneViewWhenDataIsLarge() {
+    void shouldAllocateLittleMemoryPerLargeEntry() {
         Entry entry = Entry.newBuilder().setData(data(1 << 20)).build();
         int size = entry.getSerializedSize();
         Runnable batch = () -> {
@@ -172,7 +172,7 @@ class FrameBufferTest {
     }
 
     @Test
-    void shouldNotModifyChunkWhenNextIsReturned() {
+    void shouldNotOverwritePreviouslyReturnedChunks() {
         for (int i = 0; i < 40; i++) {
             putEntry(Entry.newBuilder().setIndex(i).setData(data(10_000)).build());
             putEntry(Entry.newBuilder().setIndex(i).setData(data(40_000)).build());

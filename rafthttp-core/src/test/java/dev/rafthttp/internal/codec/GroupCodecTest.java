@@ -133,7 +133,7 @@ class GroupCodecTest {
     }
 
     @Test
-    void shouldEncodeRepeatedHeartbeatsCompactlyAndDecodeWithoutAllocating() {
+    void shouldEncodeRepeatedHeartbeatsCompactly() {
         GroupEncoder groups = new GroupEncoder(encoder(false), GROUPS);
         GroupDecoder decoder = decoder(false, GROUPS);
         Sink sink = new Sink();

@@ -120,7 +120,7 @@ class MessageSizeTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("amplifiers")
-    void shouldBoundRetainedHeapWhenInputExpands(String description, ByteString encoded) throws IOException {
+    void shouldNotUnderestimateRetainedHeap(String description, ByteString encoded) throws IOException {
         long estimate = MessageSize.heapBytesToParse(Message.getDescriptor(), encoded, 0, Long.MAX_VALUE);
 
         long retained = retainedHeap(encoded);
@@ -178,7 +178,7 @@ class MessageSizeTest {
     }
 
     @Test
-    void shouldWeighHalfOfHeapSizeWhenMessageExpands() throws IOException {
+    void shouldUseHalfOfHeapSizeWhenDecodedMessageIsMuchLarger() throws IOException {
         Message message = Message.parseFrom(repeated("3a00"));
 
         assertThat(MessageSize.of(message)).isBetween(COUNT * 30, COUNT * 70);
@@ -194,7 +194,7 @@ class MessageSizeTest {
     }
 
     @Test
-    void shouldNeverEstimateMoreAtReceiverThanAtSender() {
+    void shouldKeepReceiverEstimateWithinSenderEstimate() {
         long seed = Seed.or(17);
         RandomMessages messages = new RandomMessages(seed);
         for (int i = 0; i < 5_000; i++) {

@@ -38,7 +38,7 @@ class MsgAppV2EncoderTest {
     }
 
     @Test
-    void shouldUseAppEntriesWhenMessageContinuesStream() {
+    void shouldUseAppEntriesFrameForConsecutiveMessages() {
         assertThat(frameTypeOf(msgApp(7, 10).addEntries(entry(7, 11)).addEntries(entry(7, 12))))
                 .isEqualTo(MsgAppV2Frame.APP_ENTRIES);
         assertThat(frameTypeOf(msgApp(7, 12))).isEqualTo(MsgAppV2Frame.APP_ENTRIES);
@@ -46,20 +46,20 @@ class MsgAppV2EncoderTest {
     }
 
     @Test
-    void shouldResynchronizeWithMsgAppWhenIndexDiffers() {
+    void shouldUseMsgAppFrameWhenIndexDiffers() {
         assertThat(frameTypeOf(msgApp(7, 5))).isEqualTo(MsgAppV2Frame.MSG_APP);
         assertThat(frameTypeOf(msgApp(7, 5).addEntries(entry(7, 6)))).isEqualTo(MsgAppV2Frame.APP_ENTRIES);
     }
 
     @Test
-    void shouldResynchronizeWithMsgAppWhenTermDiffers() {
+    void shouldUseMsgAppFrameWhenTermDiffers() {
         assertThat(frameTypeOf(msgApp(8, 10).setLogTerm(7).addEntries(entry(8, 11))))
                 .isEqualTo(MsgAppV2Frame.MSG_APP);
         assertThat(frameTypeOf(msgApp(8, 11))).isEqualTo(MsgAppV2Frame.APP_ENTRIES);
     }
 
     @Test
-    void shouldUseMsgAppWhenLogTermDiffers() {
+    void shouldUseMsgAppFrameWhenLogTermDiffers() {
         assertThat(frameTypeOf(msgApp(7, 10).setLogTerm(6))).isEqualTo(MsgAppV2Frame.MSG_APP);
     }
 
@@ -71,7 +71,7 @@ class MsgAppV2EncoderTest {
     }
 
     @Test
-    void shouldUseAppEntriesInitiallyWhenTermAndIndexAreZero() {
+    void shouldStartWithTermAndIndexZero() {
         MsgAppV2Encoder fresh = new MsgAppV2Encoder(LEADER, FOLLOWER, FrameLimits.DEFAULT);
 
         fresh.encode(msgApp(0, 0).build(), buffer);
@@ -80,7 +80,7 @@ class MsgAppV2EncoderTest {
     }
 
     @Test
-    void shouldUseAppEntriesWhenIndexWrapsAround() {
+    void shouldUseAppEntriesFrameWhenIndexWrapsAround() {
         frameTypeOf(msgApp(7, -2));
         assertThat(frameTypeOf(msgApp(7, -2).addEntries(entry(7, -1)).addEntries(entry(7, 0))))
                 .isEqualTo(MsgAppV2Frame.APP_ENTRIES);
@@ -103,11 +103,11 @@ class MsgAppV2EncoderTest {
 
     @ParameterizedTest
     @MethodSource
-    void shouldUseAppEntriesWhenFieldHasDefaultValue(UnaryOperator<Message.Builder> change) {
+    void shouldUseAppEntriesFrameWhenFieldHasDefaultValue(UnaryOperator<Message.Builder> change) {
         assertThat(frameTypeOf(change.apply(msgApp(7, 10)))).isEqualTo(MsgAppV2Frame.APP_ENTRIES);
     }
 
-    static Stream<Named<UnaryOperator<Message.Builder>>> shouldUseAppEntriesWhenFieldHasDefaultValue() {
+    static Stream<Named<UnaryOperator<Message.Builder>>> shouldUseAppEntriesFrameWhenFieldHasDefaultValue() {
         return Stream.of(
                 change("reject", message -> message.setReject(false)),
                 change("reject hint", message -> message.setRejectHint(0)),
@@ -127,11 +127,11 @@ class MsgAppV2EncoderTest {
 
     @ParameterizedTest
     @MethodSource
-    void shouldUseMsgAppWhenAppEntriesWouldLoseField(UnaryOperator<Message.Builder> change) {
+    void shouldUseMsgAppFrameToPreserveOptionalFields(UnaryOperator<Message.Builder> change) {
         assertThat(frameTypeOf(change.apply(msgApp(7, 10)))).isEqualTo(MsgAppV2Frame.MSG_APP);
     }
 
-    static Stream<Named<UnaryOperator<Message.Builder>>> shouldUseMsgAppWhenAppEntriesWouldLoseField() {
+    static Stream<Named<UnaryOperator<Message.Builder>>> shouldUseMsgAppFrameToPreserveOptionalFields() {
         return Stream.of(
                 change("type", message -> message.setType(MessageType.MsgHeartbeat)),
                 change("no type", Message.Builder::clearType),

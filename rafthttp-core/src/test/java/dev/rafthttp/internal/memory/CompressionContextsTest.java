@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class CompressionContextsTest {
     @Test
-    void shouldBeUnavailableUntilContextIsClosedWhenLimitIsReached() {
+    void shouldLimitNumberOfOpenContexts() {
         CompressionContexts contexts = new MemoryBudget(32 << 20).compressionContexts();
         Compression compression = contexts.counted(new CountedDeflate());
         List<Compression.Compressor> open = new ArrayList<>();

@@ -25,7 +25,7 @@ class DecoderMemoryTest {
     }
 
     @Test
-    void shouldPassPrivilegeToLongestWaitingStream() {
+    void shouldGrantReleasedMemoryToLongestWaitingStream() {
         Reservation first = open("first");
         Reservation second = open("second");
         assertThat(first.tryReserve(8 * MIB)).isTrue();
@@ -41,7 +41,7 @@ class DecoderMemoryTest {
     }
 
     @Test
-    void shouldGrantSmallMessagesAndMessageLaneWhileLargeOnesWait() {
+    void shouldNotStarveOtherStreamsWhenLargeMsgAppsWait() {
         for (int i = 0; i < 3; i++) {
             Reservation large = open("large");
             IntStream.range(16, 24).forEach(shift -> large.tryReserve(1 << shift));
@@ -53,7 +53,7 @@ class DecoderMemoryTest {
     }
 
     @Test
-    void shouldKeepRetainedMessageChargedAfterClose() {
+    void shouldKeepMemoryReservedForRetainedMessageAfterClose() {
         Reservation stream = open("stream");
         stream.tryReserve(8 * MIB);
         stream.beginDelivery();
@@ -69,7 +69,7 @@ class DecoderMemoryTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
-    void shouldCompleteEveryMessageWhenStreamsGrowConcurrently(long seed) {
+    void shouldNotDeadlockWhenReservationsGrowConcurrently(long seed) {
         Random random = new Random(seed);
         long largest = MessageSize.maxHeapBytes(budget.maxMessageBytes());
         Map<Reservation, Long> unfinished = new LinkedHashMap<>();

@@ -83,7 +83,7 @@ class MemoryBudgetTest {
 
     @ParameterizedTest
     @ValueSource(ints = {10_000, MIB, 24 * MIB})
-    void shouldNotDropForHealthyPeerWhen256OthersStall(int bytes) {
+    void shouldNotDropMessagesToHealthyPeerWhenOthersStall(int bytes) {
         List<Receiver> stalled = receivers(256);
         Receiver healthy = new Receiver();
 
@@ -115,7 +115,7 @@ class MemoryBudgetTest {
     }
 
     @Test
-    void shouldDropFromStalledQueueBeforeLargerHealthyOne() {
+    void shouldDropFromStalledQueueFirst() {
         Receiver stalled = new Receiver();
         IntStream.range(0, 30).forEach(i -> stalled.send(MIB));
         stall();
@@ -174,7 +174,7 @@ class MemoryBudgetTest {
     }
 
     @Test
-    void shouldReclaimQueuesForStreamsAndRequests() {
+    void shouldReclaimQueueMemoryForInboundMessages() {
         new Receiver().fill(MIB);
 
         budget.requests().open().reserve(16 * MIB);
@@ -184,7 +184,7 @@ class MemoryBudgetTest {
     }
 
     @Test
-    void shouldReleaseEverythingWhenQueuesAreDrainedOrClosed() {
+    void shouldReleaseAllMemoryWhenQueuesAreDrainedOrClosed() {
         List<Receiver> receivers = receivers(10);
         receivers.forEach(each -> each.fill(24 * MIB));
         stall();
@@ -197,7 +197,7 @@ class MemoryBudgetTest {
     }
 
     @Test
-    void shouldMeasurePressureUntilShortagesStop() {
+    void shouldMeasureDurationOfMemoryPressure() {
         Pressure pressure = new Pressure();
         LongStream.rangeClosed(10, 14).map(TimeUnit.SECONDS::toNanos).forEach(pressure::record);
 

@@ -19,7 +19,7 @@ class QuotaTest {
     private final Quota unauthenticated = budget.requests().of(Optional.empty());
 
     @Test
-    void shouldChargeOnlyBeyondFreeBytes() {
+    void shouldChargeOnlyBytesAboveFreeAllowance() {
         Quota.Charge charge = peer.open();
         charge.reserve(Quota.FREE_BYTES);
         assertThat(budget.usedBytes()).isZero();
@@ -32,7 +32,7 @@ class QuotaTest {
     }
 
     @Test
-    void shouldHoldLargestDecodedMessageAndLeaveRoomForMembers() {
+    void shouldLeaveMemoryForPeersWhenUnauthenticatedQuotaIsFull() {
         unauthenticated.open().reserve(MessageSize.maxHeapBytes(budget.maxMessageBytes()));
 
         assertThatThrownBy(() -> unauthenticated.open().reserve(MIB))
@@ -63,7 +63,7 @@ class QuotaTest {
     }
 
     @Test
-    void shouldLimitSmallUnauthenticatedRequestsButPassHeartbeats() {
+    void shouldAllowTinyRequestWhenUnauthenticatedQuotaIsFull() {
         assertThatThrownBy(() -> IntStream.range(0, 1_000)
                         .forEach(post -> unauthenticated.open().reserve(60_000)))
                 .isInstanceOf(MemoryLimitException.class);

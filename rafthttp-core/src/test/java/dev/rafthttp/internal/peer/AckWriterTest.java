@@ -127,7 +127,7 @@ class AckWriterTest {
     }
 
     @Test
-    void shouldAckEveryIntervalWhenMessagesArrive() {
+    void shouldAckPeriodicallyWhenMessagesArrive() {
         for (int i = 0; i < 10; i++) {
             receiveMessages(1);
             pass(ACTIVE);
@@ -184,7 +184,7 @@ class AckWriterTest {
     }
 
     @Test
-    void shouldCompleteWhenFinalAckIsWritten() {
+    void shouldRunCompletionCallbackWhenFinalAckIsWritten() {
         out.writable = false;
         receiveMessages(2);
         acks.finish(completions::incrementAndGet);
@@ -197,7 +197,7 @@ class AckWriterTest {
     }
 
     @Test
-    void shouldCompleteWhenFinalAckFails() {
+    void shouldRunCompletionCallbackWhenFinalAckFails() {
         out.writable = false;
         receiveMessages(2);
         acks.finish(completions::incrementAndGet);
@@ -222,7 +222,7 @@ class AckWriterTest {
     }
 
     @Test
-    void shouldSerializeWritesWhenTickedConcurrently() {
+    void shouldSerializeWritesFromConcurrentTicks() {
         int calls = 20_000;
         Runnable ticker = () -> {
             for (int i = 0; i < calls; i++) {
@@ -254,7 +254,7 @@ class AckWriterTest {
 
     @ParameterizedTest
     @FieldSource("FAILURES")
-    void shouldReportFailureOnceAndCompleteWhenOutputThrows(Throwable failure) {
+    void shouldReportFailureOnceWhenOutputThrows(Throwable failure) {
         out.before = buffer -> sneakyThrow(failure);
         receiveMessages(1);
         pass(IDLE.multipliedBy(3));
@@ -266,7 +266,7 @@ class AckWriterTest {
 
     @ParameterizedTest
     @FieldSource("FAILURES")
-    void shouldCompleteWhenCloseCallbackThrows(Throwable failure) {
+    void shouldRunCompletionCallbackWhenCloseCallbackThrows(Throwable failure) {
         accept(cause -> sneakyThrow(failure));
         acks.start();
         out.failing = true;

@@ -32,8 +32,8 @@ class BatchReceiverTest {
             }
 
             @Override
-            public void reject(RejectionReason refusal, String why) {
-                outcomes.add(refusal.name());
+            public void reject(RejectionReason reason, String why) {
+                outcomes.add(reason.name());
             }
         });
         bench.settle();
@@ -69,7 +69,7 @@ class BatchReceiverTest {
     }
 
     @Test
-    void shouldRespondAndRejectNewBytesUnderBackpressure() {
+    void shouldRejectNewDataUnderBackpressure() {
         bench.raft.backpressure().holdWhen(message -> true);
         List<String> held = post(0, 2 * FRAME);
         bench.pass(499);
@@ -89,7 +89,7 @@ class BatchReceiverTest {
     }
 
     @Test
-    void shouldRespondToPendingPostWhenRetried() {
+    void shouldCompletePendingPostWhenBatchIsRetried() {
         bench.raft.backpressure().holdWhen(message -> true);
         List<String> abandoned = post(0, FRAME);
 
@@ -102,7 +102,7 @@ class BatchReceiverTest {
     }
 
     @Test
-    void shouldCloseStreamAndAllowOnlyRetryAfterLastBatch() {
+    void shouldAcceptOnlyRetriesAfterLastBatch() {
         post(0, FRAME);
 
         assertThat(last(FRAME)).containsExactly("consumed 1");

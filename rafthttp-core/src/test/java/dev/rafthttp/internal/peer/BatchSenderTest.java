@@ -54,7 +54,7 @@ class BatchSenderTest {
 
                 @Override
                 public void rejected(RaftTransportException cause) {
-                    events.add("refused: " + cause.getMessage());
+                    events.add("rejected: " + cause.getMessage());
                 }
 
                 @Override
@@ -202,7 +202,7 @@ class BatchSenderTest {
     }
 
     @Test
-    void shouldPollWithoutDequeuingUnderBackpressure() {
+    void shouldSendEmptyBatchesUnderBackpressure() {
         Message[] messages =
                 LongStream.range(0, 20).mapToObj(i -> proposal(i, 50 << 10)).toArray(Message[]::new);
         open();
@@ -224,7 +224,7 @@ class BatchSenderTest {
     }
 
     @Test
-    void shouldPostLastBatchOnlyAfterEarlierBatchesAreConsumed() {
+    void shouldDeferLastBatchUnderBackpressure() {
         open();
         bench.send(heartbeat(1));
         sender.finish();
@@ -259,18 +259,18 @@ class BatchSenderTest {
 
         fail(RESET);
 
-        assertThat(events).containsExactly("refused: connection reset");
+        assertThat(events).containsExactly("rejected: connection reset");
         assertThat(inFlight).isEmpty();
     }
 
     @Test
-    void shouldNotOpenWhenResponseArrivesAfterDialTimeout() {
+    void shouldIgnoreResponseAfterDialTimeout() {
         sender.open();
 
         sender.dialTimedOut(1000);
         respond(0, true);
 
-        assertThat(events).containsExactly("aborted", "refused: peer 2 did not accept the stream within 1000 ms");
+        assertThat(events).containsExactly("aborted", "rejected: peer 2 did not accept the stream within 1000 ms");
         assertThat(bench.status(Lane.MESSAGE).attached()).isFalse();
     }
 }

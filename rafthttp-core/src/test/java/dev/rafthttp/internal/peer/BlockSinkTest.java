@@ -37,7 +37,7 @@ class BlockSinkTest {
     }
 
     @Test
-    void shouldCloseCompressorOutsideLockWhenStreamEndsMidCompression() {
+    void shouldCloseCompressorOutsideLockWhenBusyStreamEnds() {
         sink.write(ByteBuffer.allocate(1000), new StreamSink.WriteCompletion() {
             @Override
             public void succeeded() {}

@@ -131,7 +131,7 @@ class BlockStreamTest {
     }
 
     @Test
-    void shouldRespondOnlyAfterWholeBatchIsDeliveredWhenReaderYields() {
+    void shouldDeliverWholeBatchBeforeResponding() {
         ByteBuffer body = ByteBuffer.wrap(written(LARGE, SMALL, LARGE));
         List<Object> responses = new ArrayList<>();
 
@@ -145,7 +145,7 @@ class BlockStreamTest {
                     }
 
                     @Override
-                    public void reject(RejectionReason refusal, String why) {
+                    public void reject(RejectionReason reason, String why) {
                         responses.add(why);
                     }
                 });

@@ -58,7 +58,7 @@ class DuplicateMemberDetectorTest {
     }
 
     @Test
-    void shouldRememberClaimsMadeBeforeStreamsOpen() {
+    void shouldRememberProcessAcceptedBeforeStreamsOpen() {
         alive.add(FIRST);
         for (StreamType type : StreamType.values()) {
             assertThat(detector.claimStream(type, FIRST)).isEmpty();
@@ -71,7 +71,7 @@ class DuplicateMemberDetectorTest {
     }
 
     @Test
-    void shouldAcceptRestartedProcessOnceOldStreamIsSilent() {
+    void shouldAcceptRestartedProcessWhenOldStreamIsSilent() {
         alive.add(FIRST);
         assertAccepted(FIRST);
         assertRejected(SECOND, FIRST);
@@ -82,7 +82,7 @@ class DuplicateMemberDetectorTest {
     }
 
     @Test
-    void shouldAcceptRestartedProcessOnceOldMessageStreamIsClosed() {
+    void shouldAcceptRestartedProcessWhenOldStreamIsClosed() {
         alive.add(FIRST);
         assertAccepted(FIRST);
         assertRejected(SECOND, FIRST);
@@ -93,14 +93,14 @@ class DuplicateMemberDetectorTest {
     }
 
     @Test
-    void shouldAcceptEveryRestartOfCrashLoop() {
+    void shouldAcceptRepeatedRestarts() {
         for (int i = 0; i < 100; i++) {
             assertAccepted(instance("run " + i));
         }
     }
 
     @Test
-    void shouldAcceptAlternatingProcessesWhenStreamsCloseInBetween() {
+    void shouldAcceptDifferentProcessAfterStreamsClose() {
         for (int i = 0; i < 100; i++) {
             assertAccepted(i % 2 == 0 ? ETCD : OTHER_ETCD);
             open.clear();
@@ -108,7 +108,7 @@ class DuplicateMemberDetectorTest {
     }
 
     @Test
-    void shouldKeepReplacedProcessWhenItReconnects() {
+    void shouldPreferOriginalProcessAfterReconnect() {
         assertAccepted(ETCD);
         assertAccepted(OTHER_ETCD);
         assertAccepted(ETCD);
@@ -120,7 +120,7 @@ class DuplicateMemberDetectorTest {
     }
 
     @Test
-    void shouldAssignBothLanesToOneProcessWhenClaimsAreSplit() {
+    void shouldAssignBothLanesToSameProcess() {
         dial(StreamType.MSGAPP, FIRST);
         dial(StreamType.MESSAGE, SECOND);
 
@@ -135,7 +135,7 @@ class DuplicateMemberDetectorTest {
     }
 
     @Test
-    void shouldRejectProcessWithoutInstanceAtAddressOfLiveInstance() {
+    void shouldRejectDuplicateProcessWithoutInstanceId() {
         alive.add(FIRST);
         assertAccepted(FIRST);
 
@@ -160,7 +160,7 @@ class DuplicateMemberDetectorTest {
     }
 
     @Test
-    void shouldPreferProbedProcessOverLiveOne() {
+    void shouldPreferProcessIdentifiedByProbe() {
         alive.add(FIRST);
         assertAccepted(FIRST);
         assertRejected(SECOND, FIRST);

@@ -35,7 +35,7 @@ class ExtensionsTest {
         "OFF, false, AUTO, true, false",
         "OFF, false, OFF, false, false"
     })
-    void shouldUseChecksumsWhenEitherSideRequestsThem(
+    void shouldUseChecksumsWhenRequestedByEitherSide(
             Checksums writerChecksums,
             boolean writerHasTls,
             Checksums readerChecksums,
@@ -65,7 +65,7 @@ class ExtensionsTest {
 
     @ParameterizedTest
     @CsvSource({"5000, 5000, true", "60000, 5000, true", "5000, 2000, false", "2000, 5000, false"})
-    void shouldNegotiateQuietOnlyWhenBothTimeoutsAreLongEnough(long writerMillis, long readerMillis, boolean expected) {
+    void shouldDisableQuietExtensionWhenEitherTimeoutIsShort(long writerMillis, long readerMillis, boolean expected) {
         writer.streamTimeout(Duration.ofMillis(writerMillis));
         reader.streamTimeout(Duration.ofMillis(readerMillis));
 
@@ -84,7 +84,7 @@ class ExtensionsTest {
     }
 
     @Test
-    void shouldIgnoreExtensionsThatWereNotOffered() {
+    void shouldIgnoreUnsolicitedExtensions() {
         Extensions offer = Extensions.offer(writer.build(), true);
 
         assertThat(offer.retain(Set.of("crc32c", "deflate")::contains)).isEqualTo(Extensions.NONE);

@@ -331,7 +331,7 @@ class FailureTest {
 
     @ParameterizedTest
     @FieldSource("FAILURES")
-    void shouldKeepTickingBothLanesWhenSinkThrows(Throwable failure) {
+    void shouldKeepCheckingTimeoutsWhenSinkThrows(Throwable failure) {
         Peer peer = peer();
         peer.start();
         StreamSink broken = new StreamSink() {

@@ -132,7 +132,7 @@ class OutageLoggingTest {
     }
 
     @Test
-    void shouldWarnWhenPeerRestartsMisconfigured() {
+    void shouldWarnWhenPeerRestartsInAnotherCluster() {
         closeInboundGracefully();
         failDialsFor(1);
 
@@ -142,7 +142,7 @@ class OutageLoggingTest {
     }
 
     @Test
-    void shouldLimitLinesWhenLinkFlaps() {
+    void shouldRateLimitLogWhenLinkFlaps() {
         for (int i = 0; i < 100; i++) {
             reset(connect());
         }

@@ -182,7 +182,7 @@ class PeerLifeTest {
     }
 
     @Test
-    void shouldStopCountingMessageAsInFlightWhenPeerDropsIt() {
+    void shouldResetInFlightCountWhenAckIsOverdue() {
         bench.peer.start();
         bench.attach(StreamType.MESSAGE, message);
         bench.send(TestMessages.heartbeat(1));

@@ -51,7 +51,7 @@ class PeerReceiveTest {
     }
 
     @Test
-    void shouldDeliverProposalsInOrderWhenRaftAcceptsThem() {
+    void shouldDeliverProposalsInOrderWithoutBackpressure() {
         StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
 
         receiver.receive(frames(proposal(1), heartbeat(1), proposal(2)));
@@ -100,7 +100,7 @@ class PeerReceiveTest {
     }
 
     @Test
-    void shouldRateLimitLogAndNotReportWhenProposalsAreDropped() {
+    void shouldRateLimitWarningsWhenProposalsAreDropped() {
         holdProposals();
         StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
         try (LogLines lines = LogLines.named("dev.rafthttp.internal.stats.DropLog")) {
@@ -170,7 +170,7 @@ class PeerReceiveTest {
     }
 
     @Test
-    void shouldDropSilentlyWhilePausedAndDeliverAfterResume() {
+    void shouldDropInboundMessagesWhilePaused() {
         StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
         bench.peer.setPaused(true);
         receiver.receive(frames(heartbeat(1), proposal(1)));
@@ -184,7 +184,7 @@ class PeerReceiveTest {
     }
 
     @Test
-    void shouldDropMessageWhenPeerClosesBeforeStream() {
+    void shouldDropMessageReceivedWhilePeerIsClosing() {
         StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
 
         receiver.receive(frames());
@@ -241,7 +241,7 @@ class PeerReceiveTest {
     }
 
     @Test
-    void shouldRejectLocalEmptyAndRemovedMemberMessages() {
+    void shouldRejectInvalidMessages() {
         StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
         receiver.receive(framesAsGiven(
                 fromPeer(heartbeat(1)).toBuilder().setType(MessageType.MsgHup).build(), Message.getDefaultInstance()));
@@ -259,7 +259,7 @@ class PeerReceiveTest {
     }
 
     @Test
-    void shouldRejectOtherTypesOnMsgAppStream() {
+    void shouldRejectHeartbeatOnMsgAppStream() {
         StreamReceiver receiver = bench.accept(StreamType.MSGAPP);
 
         receiver.receive(msgAppFrames(heartbeat(1), app(1)));
@@ -310,7 +310,7 @@ class PeerReceiveTest {
     }
 
     @Test
-    void shouldNotReportStatusWhenInboundSnapshotIsDropped() {
+    void shouldNotReportDroppedInboundSnapshot() {
         bench.peer.setPaused(true);
 
         assertThatThrownBy(() -> bench.peer.inbox().deliverPost(snapshot(1))).hasMessage("peer 2 is paused");
@@ -394,7 +394,7 @@ class PeerReceiveTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void shouldDeliverUnknownTypeOnlyWhenEnabled(boolean enabled) throws Exception {
+    void shouldDeliverUnknownMessageTypeOnlyWhenEnabled(boolean enabled) throws Exception {
         PeerBench bench = new PeerBench(config -> config.unknownTypes(enabled), false);
         Peer peer = bench.peer;
         StreamReceiver receiver = peer.inbound(StreamType.MESSAGE).accept(new ScriptedInbound(), PeerBench.MAX_SILENCE);

@@ -169,7 +169,7 @@ class PeerSendTest {
     }
 
     @Test
-    void shouldDropAndCountWhenQueueIsFull() {
+    void shouldDropMessagesWhenQueueIsFull() {
         bench.attach(StreamType.MSGAPP, msgApp.completeManually());
         bench.send(app(0));
         for (int i = 1; i <= 5000; i++) {
@@ -183,7 +183,7 @@ class PeerSendTest {
     }
 
     @Test
-    void shouldDropAndCountWhenMemoryBudgetIsExhausted() {
+    void shouldDropMessagesWhenMemoryBudgetIsExhausted() {
         PeerBench small = new PeerBench(builder -> builder.queue(4096, 8 << 20), false);
         small.attach(StreamType.MSGAPP, msgApp.completeManually());
         Message mebibyte = app(0, 1 << 20);
@@ -197,7 +197,7 @@ class PeerSendTest {
     }
 
     @Test
-    void shouldDropAsNoRouteWhenPipelineIsFull() {
+    void shouldDropMessagesWhenPipelineIsFull() {
         bench.failDials();
         for (int i = 0; i < 100; i++) {
             bench.peer.send(Envelope.of(heartbeat(i)));
@@ -209,7 +209,7 @@ class PeerSendTest {
     }
 
     @Test
-    void shouldApplyPeerLimitToPosts() {
+    void shouldApplyPeerSizeLimitToPosts() {
         bench.failDials();
         bench.peer.limitsAnnounced(new StreamLimits(1 << 10, 16));
 
@@ -220,7 +220,7 @@ class PeerSendTest {
     }
 
     @Test
-    void shouldDropQueuedMessagesAndReportWhenDialFails() {
+    void shouldDropQueuedMessagesWhenDialFails() {
         bench.send(heartbeat(1), heartbeat(2));
 
         bench.peer.dialFailed(StreamType.MESSAGE, PeerBench.URL, new PeerUnreachableException("connection refused"));
@@ -235,8 +235,9 @@ class PeerSendTest {
         assertThat(bench.status(Lane.MESSAGE).lastFailure()).isEmpty();
 
         bench.peer.dialFailed(StreamType.MESSAGE, PeerBench.URL, new PeerUnreachableException("connection refused"));
-        Instant refused = bench.fixture.scheduler.now();
-        assertThat(bench.status(Lane.MESSAGE).lastFailure()).contains(new LaneFailure(refused, "connection refused"));
+        Instant dialFailedAt = bench.fixture.scheduler.now();
+        assertThat(bench.status(Lane.MESSAGE).lastFailure())
+                .contains(new LaneFailure(dialFailedAt, "connection refused"));
         assertThat(bench.status(Lane.MSGAPP).lastFailure()).isEmpty();
 
         OutboundStream stream = bench.attach(StreamType.MESSAGE, message);
@@ -301,7 +302,7 @@ class PeerSendTest {
     }
 
     @Test
-    void shouldReportUnreachableWhenDialStreamOrPostFails() {
+    void shouldReportUnreachableForEachFailureType() {
         bench.peer.dialFailed(StreamType.MESSAGE, PeerBench.URL, new PeerUnreachableException("connection refused"));
         bench.settle();
         assertThat(bench.raft.unreachable()).hasSize(1);
@@ -323,7 +324,7 @@ class PeerSendTest {
     }
 
     @Test
-    void shouldNotReportOnSenderThread() {
+    void shouldNotReportUnreachableOnSenderThread() {
         bench.failDials();
         for (int i = 0; i < 100; i++) {
             bench.peer.send(Envelope.of(heartbeat(i)));
@@ -335,7 +336,7 @@ class PeerSendTest {
     }
 
     @Test
-    void shouldReportSnapshotFinishWhenDelivered() {
+    void shouldReportSnapshotSuccessWhenDelivered() {
         bench.send(snapshot(1));
         bench.poster.outcome(0).delivered();
 
@@ -370,7 +371,7 @@ class PeerSendTest {
     }
 
     @Test
-    void shouldReportSnapshotFailureWhenOversizedPausedOrClosed() {
+    void shouldReportFailureForEachDroppedSnapshot() {
         PeerBench small = new PeerBench(builder -> builder.maxMessageBytes(1 << 10), false);
         Message large = snapshot(1).toBuilder()
                 .setSnapshot(snapshot(1).getSnapshot().toBuilder()
@@ -435,7 +436,7 @@ class PeerSendTest {
     }
 
     @Test
-    void shouldDropSilentlyWhilePausedAndSendAfterResume() {
+    void shouldDropOutboundMessagesWhilePaused() {
         bench.attach(StreamType.MESSAGE, message);
         bench.peer.setPaused(true);
         bench.send(heartbeat(1));
@@ -484,7 +485,7 @@ class PeerSendTest {
     }
 
     @Test
-    void shouldNotReportWhenPostFailsAfterClose() {
+    void shouldNotReportUnreachableWhenPostFailsAfterClose() {
         bench.failDials();
         bench.send(heartbeat(1), heartbeat(2));
         bench.peer.close();
@@ -498,10 +499,9 @@ class PeerSendTest {
     }
 
     @Test
-    void shouldReportRemovalWhenPostIsRejectedAsRemoved() {
+    void shouldReportRemovalFromPostResponse() {
         bench.failDials();
-        RemovedMemberException removed =
-                new RemovedMemberException(MemberId.parse("2"), "member 1 has been removed, says peer 2");
+        RemovedMemberException removed = new RemovedMemberException(MemberId.parse("2"), "member 1 was removed");
         bench.poster.endAtOnce(outcome -> outcome.rejected(removed));
 
         bench.send(heartbeat(1));

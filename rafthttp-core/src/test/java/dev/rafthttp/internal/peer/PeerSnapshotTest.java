@@ -31,7 +31,7 @@ class PeerSnapshotTest {
     private final PeerBench bench = new PeerBench(builder -> builder.maxMessageBytes(1 << 10), false);
 
     @Test
-    void shouldReportFinishOnceWhenDelivered() {
+    void shouldReportSuccessOnceWhenDelivered() {
         SnapshotDelivery delivery = SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, 0, 0);
         delivery.wrote(1000);
         delivery.wrote(24);
@@ -53,13 +53,13 @@ class PeerSnapshotTest {
     @Test
     void shouldCountEveryOutcomeOnPipelineLane() {
         PeerUnreachableException rejection = new PeerUnreachableException("disk full");
-        SnapshotDelivery taken = SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, 0, 0);
-        taken.begun();
-        taken.begun();
-        taken.delivered();
-        SnapshotDelivery refused = SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, 0, 0);
-        refused.begun();
-        refused.rejected(rejection);
+        SnapshotDelivery delivered = SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, 0, 0);
+        delivered.begun();
+        delivered.begun();
+        delivered.delivered();
+        SnapshotDelivery rejected = SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, 0, 0);
+        rejected.begun();
+        rejected.rejected(rejection);
         SnapshotDelivery broken = SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, 0, 0);
         broken.begun();
         broken.failed(RESET);
@@ -94,7 +94,7 @@ class PeerSnapshotTest {
     }
 
     @Test
-    void shouldReportRemovalWhenRejectedAsRemoved() {
+    void shouldReportRemovalFromSnapshotResponse() {
         RemovedMemberException removed = new RemovedMemberException(MemberId.parse("2"), "removed");
 
         SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, 0, 0).rejected(removed);

@@ -59,7 +59,7 @@ class PipelineTest {
     }
 
     @Test
-    void shouldKeepFourInFlightAndQueueSixtyFour() {
+    void shouldLimitInFlightAndQueuedPosts() {
         int accepted = 0;
         while (offer(heartbeat(accepted))) {
             accepted++;
@@ -111,7 +111,7 @@ class PipelineTest {
     }
 
     @Test
-    void shouldReservePostAndQueueForUrgentMessages() {
+    void shouldReserveCapacityForUrgentMessages() {
         int apps = 0;
         while (offer(app(apps))) {
             apps++;
@@ -197,10 +197,9 @@ class PipelineTest {
     }
 
     @Test
-    void shouldReportRemovalWhenRejectedAsRemoved() {
+    void shouldReportRemovalFromPostResponse() {
         offer(heartbeat(1));
-        RemovedMemberException removed =
-                new RemovedMemberException(MemberId.parse("2"), "member 1 has been removed, says peer 2");
+        RemovedMemberException removed = new RemovedMemberException(MemberId.parse("2"), "member 1 was removed");
 
         poster.outcome(0).rejected(removed);
 
@@ -271,7 +270,7 @@ class PipelineTest {
 
     @Test
     @Timeout(60)
-    void shouldPostEachMessageOnceWithinLimitWhenSendersRace() throws Exception {
+    void shouldPostEachMessageOnceWhenSendersRace() throws Exception {
         int senders = 3;
         int messages = 20_000;
         ExecutorService threads = Executors.newCachedThreadPool();

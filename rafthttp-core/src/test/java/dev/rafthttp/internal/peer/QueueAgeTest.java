@@ -56,7 +56,7 @@ class QueueAgeTest {
     }
 
     @Test
-    void shouldMeasureFromSampleThatFirstSawOldestMessage() {
+    void shouldMeasureAgeFromFirstSampleAfterEnqueue() {
         offer();
         offer();
         age.at(100);

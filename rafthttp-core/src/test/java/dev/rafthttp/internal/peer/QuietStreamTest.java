@@ -83,7 +83,7 @@ class QuietStreamTest {
 
     @ParameterizedTest
     @CsvSource({"MESSAGE, 7, 0", "MESSAGE, 8, 8", "MSGAPP, 1, 1"})
-    void shouldAckEarlyOnlyForEntriesOrManyMessages(StreamType type, int count, int acknowledged) {
+    void shouldDelayAcksForSmallNumberOfHeartbeats(StreamType type, int count, int acknowledged) {
         start(type);
         for (int i = 0; i < count; i++) {
             send(type == StreamType.MSGAPP ? TestMessages.app(i) : TestMessages.heartbeat(i));

@@ -33,7 +33,7 @@ class RequestHistoryTest {
     }
 
     @Test
-    void shouldDetectRepeatWhenResponseIsEvicted() {
+    void shouldDetectDuplicateRequestAfterResponseIsEvicted() {
         LongStream.rangeClosed(0, RequestHistory.MAX_RESPONSES).forEach(sequence -> receive("a", sequence));
 
         assertThat(receive("a", 0)).isEqualTo("unknown");
@@ -57,7 +57,7 @@ class RequestHistoryTest {
     }
 
     @Test
-    void shouldRememberActiveSenderWhenManyOthersAppear() {
+    void shouldNotEvictActiveSender() {
         receive("a", 1);
         for (int i = 0; i < 2 * RequestHistory.MAX_SENDERS; i++) {
             receive("other-" + i, 1);

@@ -59,7 +59,7 @@ class SilentPeerTest {
     }
 
     @Test
-    void shouldReactivateWithoutLossWhenAcksResume() {
+    void shouldReactivatePeerWhenAcksResume() {
         PeerBench bench = started(Dialect.PUSH);
         OutboundStream stream = bench.attach(StreamType.MESSAGE, sink);
         bench.send(heartbeat(1));
@@ -75,7 +75,7 @@ class SilentPeerTest {
     }
 
     @Test
-    void shouldNotReportWhenOnlyOneLaneIsSilent() {
+    void shouldNotReportUnreachableWhenOnlyOneLaneIsSilent() {
         PeerBench bench = started(Dialect.PUSH);
         bench.attach(StreamType.MSGAPP, new ScriptedSink());
         OutboundStream stream = bench.attach(StreamType.MESSAGE, sink);
@@ -90,7 +90,7 @@ class SilentPeerTest {
     }
 
     @Test
-    void shouldReportAndDeactivateWhenEtcdPeerIsFrozen() {
+    void shouldReportUnreachableWhenEtcdPeerIsFrozen() {
         PeerBench bench = started(Dialect.ETCD);
         pull(bench);
         bench.pass(1800);
@@ -134,7 +134,7 @@ class SilentPeerTest {
     }
 
     @Test
-    void shouldCloseStalledPullStreamAfterReadTimeoutWhenPeerIsSilent() {
+    void shouldCloseStalledPullStreamWhenPeerIsSilent() {
         PeerBench bench = started(Dialect.ETCD);
         pull(bench);
         sink.completeManually();

@@ -165,7 +165,7 @@ class StreamDialerTest {
     }
 
     @Test
-    void shouldFallBackToBatchesWithoutLossWhenDialTimesOut() {
+    void shouldFallBackToBatchesWhenDialTimesOut() {
         bench.send(heartbeat(1));
 
         fallBack();
@@ -197,7 +197,7 @@ class StreamDialerTest {
     }
 
     @Test
-    void shouldWarnOnceAndReturnToStreamWhenTrialSucceeds() {
+    void shouldSwitchBackToStreamWhenProxyStopsBuffering() {
         Dial batches = fallBack();
         endTrial(Passage.BLOCKED);
         for (long pause : new long[] {15_000, 30_000, 60_000, 120_000, 240_000, 240_000}) {
@@ -221,7 +221,7 @@ class StreamDialerTest {
     }
 
     @Test
-    void shouldRetryStreamImmediatelyWhenDialTimesOutAfterDirectStream() {
+    void shouldRecheckStreamSupportImmediatelyAfterDirectStreamFails() {
         fallBack();
         endTrial(Passage.CLEAR);
         accept(false).listener.lost();
@@ -246,7 +246,7 @@ class StreamDialerTest {
 
     @ParameterizedTest
     @CsvSource({"502, false, true", "503, true, true", "404, true, false", "404, false, false", "501, false, false"})
-    void shouldRedialAsStreamOnlyWhenBatchesMayBeUnsupported(int status, boolean isFromMember, boolean staysBatched) {
+    void shouldSwitchBackToStreamWhenBatchesAreUnsupported(int status, boolean isFromMember, boolean staysBatched) {
         fallBack().listener.lost();
         awaitRedial();
         assertThat(last().isBatched).isTrue();
@@ -258,7 +258,7 @@ class StreamDialerTest {
     }
 
     @Test
-    void shouldSkipTrialAndRenewalWhenStreamIsDirect() {
+    void shouldNotRenewStreamWithoutProxy() {
         accept(false);
 
         bench.pass(60_000);
@@ -268,7 +268,7 @@ class StreamDialerTest {
     }
 
     @Test
-    void shouldRenewProxiedStreamBeforeMaxAge() {
+    void shouldRenewProxiedStreamBeforeMaxStreamAge() {
         Dial stream = accept(true);
         endTrial(Passage.CLEAR);
         bench.pass(19_900);
@@ -282,7 +282,7 @@ class StreamDialerTest {
 
     @ParameterizedTest
     @CsvSource({"10200, true", "13000, false"})
-    void shouldRenewEarlierOnlyWhenTwoStreamsFailAtSameAge(long secondAge, boolean isRenewed) {
+    void shouldLowerMaxStreamAgeWhenTwoStreamsFailAtSameAge(long secondAge, boolean isRenewed) {
         for (long age : new long[] {10_000, secondAge}) {
             Dial stream = accept(true);
             bench.pass(age);
@@ -319,7 +319,7 @@ class StreamDialerTest {
     }
 
     @Test
-    void shouldRestoreConfiguredAgeWhenLossesWereCoincidental() {
+    void shouldRestoreMaxStreamAgeWhenProxyStopsClosingStreams() {
         assertThat(agesBehindProxy(2_000, Duration.ofSeconds(4))).containsExactly(2_000L, 2_000L);
 
         List<Long> ages = agesBehindProxy(Long.MAX_VALUE, Duration.ofMinutes(7));
@@ -329,7 +329,7 @@ class StreamDialerTest {
     }
 
     @Test
-    void shouldLoseStreamsLessOftenWhenProxyLimitPersists() {
+    void shouldRarelyLoseStreamsWhenProxyLimitsStreamAge() {
         List<Long> ages = agesBehindProxy(10_000, Duration.ofMinutes(30));
 
         assertThat(ages).filteredOn(age -> age == 10_000).hasSize(4);

@@ -74,7 +74,7 @@ class StreamEventsTest {
     }
 
     @Test
-    void shouldNotReadStreamUntilCouplerAllows() {
+    void shouldWaitForCouplerBeforeReadingStream() {
         readable = new CompletableFuture<>();
         InboundStream connection = new InboundStream() {
             @Override
@@ -99,7 +99,7 @@ class StreamEventsTest {
     }
 
     @Test
-    void shouldNotifyOpenedBeforeClosed() {
+    void shouldFireOpenEventBeforeCloseEvent() {
         StreamReceiver receiver = accept();
         receiver.receive(PeerBench.frames(heartbeat(1)));
         receiver.begin();
@@ -109,7 +109,7 @@ class StreamEventsTest {
     }
 
     @Test
-    void shouldNotifyOpenedBeforeClosedWhenClosedConcurrently() {
+    void shouldPreserveEventOrderWhenClosedConcurrently() {
         StreamReceiver receiver = accept();
         whileOpening = () -> {
             Thread other = new Thread(() -> receiver.close(CUT));
@@ -129,7 +129,7 @@ class StreamEventsTest {
     }
 
     @Test
-    void shouldNotNotifyOpenedWhenStreamIsAlreadyClosed() {
+    void shouldNotFireOpenEventWhenStreamIsAlreadyClosed() {
         StreamReceiver receiver = accept();
         receiver.close(CUT);
 

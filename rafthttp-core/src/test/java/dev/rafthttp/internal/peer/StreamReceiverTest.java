@@ -76,7 +76,7 @@ class StreamReceiverTest {
     }
 
     @Test
-    void shouldContinueAndCountWhenCallbackStageFails() {
+    void shouldContinueReadingWhenCallbackFailsAsynchronously() {
         holdRaftOn("MsgHeartbeat 1");
         TestReader reader = new TestReader(bench, StreamType.MESSAGE);
         reader.read(frames(heartbeat(1), heartbeat(2)));

@@ -22,7 +22,7 @@ class StreamWriterAccountTest {
     private final ScriptedSink sink = new ScriptedSink();
 
     @Test
-    void shouldCountUnacknowledgedMessagesInDoubtWhenStreamFails() {
+    void shouldCountUnacknowledgedMessagesAsInDoubtWhenStreamFails() {
         OutboundStream stream = bench.attach(sink);
         for (int i = 1; i <= 5; i++) {
             bench.send(heartbeat(i));
@@ -38,7 +38,7 @@ class StreamWriterAccountTest {
     }
 
     @Test
-    void shouldCountNothingInDoubtWhenAllMessagesAreAcknowledged() {
+    void shouldNotCountAcknowledgedMessagesAsInDoubt() {
         OutboundStream stream = bench.attach(sink);
         bench.send(heartbeat(1));
         bench.send(heartbeat(2));
@@ -52,7 +52,7 @@ class StreamWriterAccountTest {
     }
 
     @Test
-    void shouldCountMessageInDoubtWhenWriteFails() {
+    void shouldCountMessageAsInDoubtWhenWriteFails() {
         bench.attach(sink.failAtOnce());
 
         bench.send(heartbeat(1));
@@ -121,11 +121,12 @@ class StreamWriterAccountTest {
         stream.acknowledged(new Acknowledgement(-1, 0, 0));
 
         assertThat(sink.closeCause())
-                .hasMessage("invalid acknowledgement of 18446744073709551615 messages: 1 sent," + " 0 already acknowledged");
+                .hasMessage("invalid acknowledgement of 18446744073709551615 messages: 1 sent,"
+                        + " 0 already acknowledged");
     }
 
     @Test
-    void shouldCountOnlyAsSentWhenDialectHasNoAcks() {
+    void shouldNotCountDeliveriesWhenDialectHasNoAcks() {
         OutboundStream stream = bench.attach(sink, false);
         bench.send(heartbeat(1));
         bench.send(heartbeat(2));
@@ -137,7 +138,7 @@ class StreamWriterAccountTest {
     }
 
     @Test
-    void shouldCountFailedBatchInDoubtWhenDialectHasNoAcks() {
+    void shouldCountFailedBatchAsInDoubtWhenDialectHasNoAcks() {
         bench.attach(sink.completeManually(), false);
         bench.send(heartbeat(1));
         bench.send(heartbeat(2));
@@ -163,7 +164,7 @@ class StreamWriterAccountTest {
     }
 
     @Test
-    void shouldMeasureNoRoundTripWhenNoLinkHeartbeatIsOutstanding() {
+    void shouldNotMeasureRoundTripWithoutPendingLinkHeartbeat() {
         OutboundStream stream = bench.attach(sink);
         bench.send(heartbeat(1));
 
@@ -176,7 +177,7 @@ class StreamWriterAccountTest {
     }
 
     @Test
-    void shouldMeasureEachLinkHeartbeatWhenRoundTripExceedsInterval() {
+    void shouldMeasureRoundTripsOfOverlappingLinkHeartbeats() {
         OutboundStream stream = bench.attach(sink);
         writeLinkHeartbeat();
         writeLinkHeartbeat();
@@ -214,8 +215,8 @@ class StreamWriterAccountTest {
             bench.send(heartbeat(round));
             writeLinkHeartbeat();
             bench.fixture.scheduler.advance(Duration.ofMillis(7));
-            int refused = round < 20 ? 0 : 1;
-            stream.acknowledged(new Acknowledgement(round - refused, refused, round));
+            int rejected = round < 20 ? 0 : 1;
+            stream.acknowledged(new Acknowledgement(round - rejected, rejected, round));
             bench.stats.evaluate();
         }
 
@@ -242,7 +243,7 @@ class StreamWriterAccountTest {
 
     @ParameterizedTest
     @CsvSource({"1, 3, 1", "3, 1, 1", "1, 0, 1", "1, -1, 1", "1, 1, 2", "1, 1, 0", "1, 1, -1"})
-    void shouldCloseStreamWhenFullAckIsInconsistent(long delivered, long refused, long linkHeartbeats) {
+    void shouldCloseStreamWhenFullAckIsInconsistent(long delivered, long rejected, long linkHeartbeats) {
         OutboundStream stream = bench.attach(sink);
         for (int i = 1; i <= 3; i++) {
             bench.send(heartbeat(i));
@@ -251,7 +252,7 @@ class StreamWriterAccountTest {
         stream.acknowledged(new Acknowledgement(1, 1, 1));
         assertThat(bench.writer.isAttached()).isTrue();
 
-        stream.acknowledged(new Acknowledgement(delivered, refused, linkHeartbeats));
+        stream.acknowledged(new Acknowledgement(delivered, rejected, linkHeartbeats));
 
         assertThat(sink.closeCause()).hasMessageStartingWith("invalid acknowledgement");
         assertThat(bench.account().delivered()).isEqualTo(1);

@@ -34,7 +34,7 @@ class StreamWriterDrainTest {
     }
 
     @Test
-    void shouldBatchOnExecutorWhenLaneWroteRecently() {
+    void shouldBatchWritesOnExecutorWhenLaneIsBusy() {
         bench.attach(sink);
         bench.offer(heartbeat(1));
         bench.fixture.scheduler.advance(49_999);
@@ -113,7 +113,7 @@ class StreamWriterDrainTest {
     }
 
     @Test
-    void shouldLoseNothingWhenExecutorTakesOverDrain() {
+    void shouldWriteRemainingBacklogOnExecutor() {
         List<Message> backlog = backlogOfBatches(10);
         bench.writer.attach(sink, new MessageEncoder(), true);
 
@@ -151,7 +151,7 @@ class StreamWriterDrainTest {
     }
 
     @Test
-    void shouldWriteUrgentMessagesBeforeBulk() {
+    void shouldWriteUrgentMessagesFirst() {
         bench.attach(sink.completeManually());
         bench.send(app(0));
         bench.send(proposal(1));
@@ -165,7 +165,7 @@ class StreamWriterDrainTest {
     }
 
     @Test
-    void shouldPutUrgentMessageInNextBatchWhenBulkIsBacklogged() {
+    void shouldWriteUrgentMessageAheadOfBacklog() {
         bench.attach(sink.completeManually());
         List<Message> backlog = backlogOfBatches(10);
         bench.send(heartbeat(1));
@@ -222,7 +222,7 @@ class StreamWriterDrainTest {
     }
 
     @Test
-    void shouldWriteNoLinkHeartbeatWhenNoStreamIsAttached() {
+    void shouldNotWriteLinkHeartbeatWhenDetached() {
         bench.fixture.scheduler.advance(Duration.ofSeconds(1));
         bench.tick();
 

@@ -87,7 +87,7 @@ class StreamWriterPhaseTest {
     }
 
     @Test
-    void shouldDiscardQueueWithLostStreamAndKeepLaterMessages() {
+    void shouldDropOnlyMessagesQueuedBeforeStreamFailure() {
         OutboundStream stream = bench.attach(sink.completeManually());
         bench.offer(heartbeat(1));
         bench.offer(heartbeat(2));
@@ -158,7 +158,7 @@ class StreamWriterPhaseTest {
     }
 
     @Test
-    void shouldKeepNewStreamWhenAdoptedDuringAttach() {
+    void shouldKeepNewestStreamWhenDrainRunsDuringAttach() {
         scheduleDrainOnExecutor();
         newer.onClose(bench.fixture.executor::runAll);
         bench.writer.attach(newer, new MessageEncoder(), true);
@@ -332,7 +332,7 @@ class StreamWriterPhaseTest {
     }
 
     @Test
-    void shouldEndBodyAfterPendingWriteAndKeepQueueWhenFinished() {
+    void shouldKeepQueuedMessagesWhenStreamEndsGracefully() {
         OutboundStream stream = bench.attach(sink.completeManually());
         bench.offer(heartbeat(1));
         bench.offer(heartbeat(2));
@@ -379,7 +379,7 @@ class StreamWriterPhaseTest {
     }
 
     @Test
-    void shouldKeepQueueForNextDialWhenPullStreamIsFinished() {
+    void shouldKeepQueuedMessagesWhenPullStreamEndsGracefully() {
         WriterBench pulled = new WriterBench(builder -> builder, false);
         pulled.attach(sink.completeManually(), false);
         pulled.offer(heartbeat(1));

@@ -51,7 +51,7 @@ class StreamWriterRaceIT {
     }
 
     @Test
-    void shouldKeepOneStreamWhenTwoAttachConcurrently() throws Exception {
+    void shouldKeepOneStreamWhenTwoStreamsAttachConcurrently() throws Exception {
         StreamWriter writer = writer();
         Message message = TestMessages.heartbeat(1);
         for (int i = 0; i < ROUNDS; i++) {

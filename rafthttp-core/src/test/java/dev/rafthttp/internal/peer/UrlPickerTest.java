@@ -40,7 +40,7 @@ class UrlPickerTest {
     }
 
     @Test
-    void shouldReachThirdUrlWhenFirstTwoAreDuplicates() {
+    void shouldRotatePastDuplicateUrls() {
         UrlPicker repeated = new UrlPicker(List.of(A, A, B));
 
         repeated.unreachable(A);
@@ -60,7 +60,7 @@ class UrlPickerTest {
     }
 
     @Test
-    void shouldPickAdvertisedUrlUntilItFailsWhenPeerIsMissing() {
+    void shouldFallBackToAdvertisedUrlAfterRepeatedFailures() {
         miss();
         picker.advertised(List.of(MOVED));
         assertThat(picker.pick()).isEqualTo(A);

@@ -34,7 +34,7 @@ class WriteSchedulerTest {
     private final List<Integer> drained = new ArrayList<>();
 
     @Test
-    void shouldAllowLimitedInlineWritesWhenIdle() {
+    void shouldLimitConsecutiveInlineWrites() {
         for (int lane = 0; lane < WriteScheduler.MAX_SENDER_WRITES; lane++) {
             assertThat(writeScheduler.tryWriteInline(NOW + lane)).isTrue();
         }

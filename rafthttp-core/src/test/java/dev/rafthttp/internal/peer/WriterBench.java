@@ -43,20 +43,20 @@ public final class WriterBench {
     }
 
     /** Creates a harness. {@code dialed} is true if the local member dials the lane's streams. */
-    public WriterBench(UnaryOperator<TestConfig> changes, boolean dialled) {
-        this(changes, dialled, env -> new RecordingStats(env.raft, env.metrics, env.scheduler, Runnable::run));
+    public WriterBench(UnaryOperator<TestConfig> changes, boolean dialed) {
+        this(changes, dialed, env -> new RecordingStats(env.raft, env.metrics, env.scheduler, Runnable::run));
     }
 
     /** Creates a harness with custom stats. */
     public WriterBench(
-            UnaryOperator<TestConfig> changes, boolean dialled, Function<PeerFixture, RecordingStats> statsFactory) {
+            UnaryOperator<TestConfig> changes, boolean dialed, Function<PeerFixture, RecordingStats> statsFactory) {
         stats = statsFactory.apply(fixture);
         events = stats.events;
         drops = stats.drops;
         PeerEnvironment environment = fixture.environment(changes);
         writer = new StreamWriter(
                 StreamType.MESSAGE,
-                dialled,
+                dialed,
                 environment,
                 new Mailbox(environment.writeScheduler()::executeUrgent),
                 stats);

@@ -40,7 +40,7 @@ class MessageRulesTest {
 
     @ParameterizedTest
     @EnumSource
-    void shouldAcceptOnlyNonLocalTypes(MessageType type) {
+    void shouldRejectLocalMessageTypes(MessageType type) {
         Message m = message(type, SENDER, LOCAL);
         DropReason expected = LOCAL_TYPES.contains(type) ? DropReason.LOCAL_TYPE : null;
         assertThat(onMessageStream(m)).isEqualTo(expected);
@@ -83,7 +83,7 @@ class MessageRulesTest {
 
     @ParameterizedTest
     @EnumSource
-    void shouldAcceptDifferentFromOnlyForForwardedTypes(MessageType type) {
+    void shouldAcceptMismatchedSenderOnlyForForwardedMessages(MessageType type) {
         DropReason expected = LOCAL_TYPES.contains(type)
                 ? DropReason.LOCAL_TYPE
                 : FORWARDED.contains(type) ? null : DropReason.FROM_MISMATCH;
@@ -94,7 +94,7 @@ class MessageRulesTest {
 
     @ParameterizedTest
     @EnumSource
-    void shouldRejectMessageWithoutFrom(MessageType type) {
+    void shouldRejectMessageWithoutSender(MessageType type) {
         Message m = message(type, SENDER, LOCAL).toBuilder().clearFrom().build();
         DropReason expected = LOCAL_TYPES.contains(type) ? DropReason.LOCAL_TYPE : DropReason.FROM_MISMATCH;
         assertThat(onMessageStream(m)).isEqualTo(expected);
@@ -102,7 +102,7 @@ class MessageRulesTest {
     }
 
     @Test
-    void shouldRejectRemovedMemberAsSenderOrOrigin() {
+    void shouldRejectMessagesFromRemovedMember() {
         Message own = message(MessageType.MsgVote, REMOVED, LOCAL);
         assertThat(rules.checkReceived(own, REMOVED, Lane.MESSAGE)).isEqualTo(DropReason.FROM_REMOVED);
         Message forwardedByRemoved = message(MessageType.MsgProp, OTHER, LOCAL);
@@ -142,7 +142,7 @@ class MessageRulesTest {
     }
 
     @Test
-    void shouldApplyAddressRulesToUnknownType() throws Exception {
+    void shouldValidateAddressesWhenMessageTypeIsUnknown() throws Exception {
         Message unknown = unknownType(SENDER, LOCAL);
         assertThat(unknown.hasType()).isFalse();
         assertThat(onMessageStream(unknown)).isNull();
@@ -153,7 +153,7 @@ class MessageRulesTest {
     }
 
     @Test
-    void shouldRejectUnknownTypeWhenNotEnabled() throws Exception {
+    void shouldRejectUnknownMessageTypeWhenNotEnabled() throws Exception {
         MessageRules strict = new MessageRules(LOCAL, REMOVED::equals, false);
 
         assertThat(strict.checkReceived(unknownType(SENDER, LOCAL), SENDER, Lane.MESSAGE))

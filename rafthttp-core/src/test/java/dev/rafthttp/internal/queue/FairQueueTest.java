@@ -81,7 +81,7 @@ class FairQueueTest {
     }
 
     @Test
-    void shouldShareByBytesWhenMessagesDifferInSize() {
+    void shouldShareBandwidthEquallyWhenMessageSizesDiffer() {
         LongStream.range(0, 30).forEach(i -> offer(1, 100_000));
         LongStream.range(0, 750).forEach(i -> offer(2, 4_000));
 
@@ -101,7 +101,7 @@ class FairQueueTest {
     }
 
     @Test
-    void shouldAcceptTenThousandVotesWhenGroupsFlood() {
+    void shouldAcceptVotesWhenOtherGroupsFloodQueue() {
         flood(1, MIB);
         flood(2, MIB);
         flood(3, MIB);
@@ -118,7 +118,7 @@ class FairQueueTest {
     }
 
     @Test
-    void shouldDropNewestFromLargestBacklogWhenFull() {
+    void shouldDropNewestMessageOfLargestBacklogWhenFull() {
         offer(5, 1000);
         offer(5, 1000);
         LongStream.range(0, 39).forEach(i -> offer(1, 100_000));
@@ -132,7 +132,7 @@ class FairQueueTest {
     }
 
     @Test
-    void shouldDropFromOldBacklogsBeforeLargerNewOne() {
+    void shouldDropFromOldBacklogsFirst() {
         LongStream.range(0, 10_000).forEach(i -> offer(1 + i / 2, 500));
         nanos += Duration.ofSeconds(2).toNanos();
 
@@ -196,7 +196,7 @@ class FairQueueTest {
     }
 
     @Test
-    void shouldRestoreFullShareSoonAfterLastDrop() {
+    void shouldRestoreBandwidthShareAfterDropsStop() {
         flood(1, 1_000);
         poll(Long.MAX_VALUE);
         LongStream.range(0, 600).forEach(i -> offer(1 + i % 2, 10_000));
@@ -209,7 +209,7 @@ class FairQueueTest {
     }
 
     @Test
-    void shouldReadmitGroupAfterBackoffWhileOthersFlood() {
+    void shouldAcceptMessagesAgainAfterGroupStopsFlooding() {
         flood(HEALTHY, MIB);
         poll(Long.MAX_VALUE);
         boolean isAdmitted = false;
@@ -235,7 +235,7 @@ class FairQueueTest {
     }
 
     @Test
-    void shouldLetGroupCatchUpAfterDropWhenOthersAreStalled() {
+    void shouldPrioritizeOverloadedGroupOverStalledGroups() {
         LongStream.range(0, 400).forEach(i -> offer(1 + i % 100, 10_000));
         LongStream.rangeClosed(1, 100).forEach(group -> queue.markStalled(new Flow.Key(2, group, true)));
         flood(HEALTHY, 500);

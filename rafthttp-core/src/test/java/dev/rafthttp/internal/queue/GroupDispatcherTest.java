@@ -59,7 +59,7 @@ class GroupDispatcherTest implements GroupDispatcher.Handler {
     }
 
     @Test
-    void shouldBlockOnlyOneFlowAndDropOverflow() {
+    void shouldNotBlockOtherFlowsWhenBacklogIsFull() {
         dispatchApps(1, 3);
         assertThat(dispatch(7, MessageType.MsgApp, 4)).isFalse();
         dispatch(7, MessageType.MsgHeartbeat, 5);

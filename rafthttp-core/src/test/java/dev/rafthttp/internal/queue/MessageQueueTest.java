@@ -41,7 +41,7 @@ class MessageQueueTest {
     }
 
     @Test
-    void shouldDequeueUrgentMessagesFirstAndKeepOrderWithinClass() {
+    void shouldDequeueUrgentMessagesFirst() {
         Stream.of(app(1), heartbeat(1), app(2), heartbeat(2)).forEach(message -> queue.offer(queued(message)));
 
         assertThat(messagesOf(poll(MIB))).containsExactly(heartbeat(1), heartbeat(2), app(1), app(2));
@@ -63,7 +63,7 @@ class MessageQueueTest {
     }
 
     @Test
-    void shouldChargeMessageUntilBatchIsReleased() {
+    void shouldReserveMemoryUntilBatchIsReleased() {
         queue.offer(queued(app(1, MIB)));
         MessageQueue.Batch batch = poll(0);
         assertThat(budget.usedBytes()).isGreaterThan(MIB);
@@ -75,7 +75,7 @@ class MessageQueueTest {
     }
 
     @Test
-    void shouldPauseSourceUntilWrittenWhenFlowIsFull() {
+    void shouldPauseSourceWhenFlowIsFull() {
         assertThat(queue.put(queued(app(1, 3 * MIB)))).isCompleted();
         CompletionStage<Void> paused = queue.put(queued(app(2, 3 * MIB)));
         assertThat(queue.put(queued(heartbeat(1)))).isCompleted();
@@ -98,7 +98,7 @@ class MessageQueueTest {
     }
 
     @Test
-    void shouldNotDropLosslessMessageWhenMemoryIsShort() {
+    void shouldNotDropLosslessMessageUnderMemoryPressure() {
         budget.charge(budget.maxBytes());
 
         queue.putLossless(queued(app(1, MIB)));
@@ -108,7 +108,7 @@ class MessageQueueTest {
     }
 
     @Test
-    void shouldReportQueuedAndLaterMessagesWhenClosed() {
+    void shouldDropAllMessagesWhenClosed() {
         CompletionStage<Void> paused = queue.putLossless(queued(app(1, 5 * MIB)));
 
         queue.close(new IOException("closed"));
@@ -120,7 +120,7 @@ class MessageQueueTest {
     }
 
     @Test
-    void shouldAccountForEveryMessageWhenQueuesReclaimFromEachOther() {
+    void shouldAccountForEveryMessageWhenQueuesCompeteForMemory() {
         MemoryBudget small = new MemoryBudget(MIB);
         AtomicInteger ended = new AtomicInteger();
         Message message = app(1, 20_000);

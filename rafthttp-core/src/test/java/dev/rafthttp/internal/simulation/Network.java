@@ -194,7 +194,7 @@ final class Network {
                             if (failure == null) {
                                 outcome.delivered();
                             } else {
-                                outcome.rejected(new PeerUnreachableException("refused: " + failure));
+                                outcome.rejected(new PeerUnreachableException("rejected: " + failure));
                             }
                         });
                     }),
@@ -512,9 +512,8 @@ final class Network {
                 }
 
                 @Override
-                public void reject(RejectionReason refusal, String why) {
-                    world.require(
-                            refusal != RejectionReason.OFFSET_MISMATCH || why.contains("backpressure"), () -> why);
+                public void reject(RejectionReason reason, String why) {
+                    world.require(reason != RejectionReason.OFFSET_MISMATCH || why.contains("backpressure"), () -> why);
                     send.accept(() -> outcome.rejected(new PeerUnreachableException(why)));
                 }
             };

@@ -152,13 +152,13 @@ final class SnapshotRequests implements SnapshotClient {
             world.require(!isResponded, () -> "duplicate response: " + response);
             isResponded = true;
             send.accept(() -> end(() -> {
-                if (response instanceof Rejected refused) {
-                    RejectionReason refusal = refused.rejection();
+                if (response instanceof Rejected rejected) {
+                    RejectionReason reason = rejected.rejection();
                     world.require(
-                            refusal != RejectionReason.INVALID_UPLOAD
-                                    && (isCorrupted || refusal != RejectionReason.CHECKSUM_MISMATCH),
-                            () -> "sender caused an unexpected rejection: " + refused);
-                    outcome.rejected(refusal, new PeerUnreachableException(refusal.text()));
+                            reason != RejectionReason.INVALID_UPLOAD
+                                    && (isCorrupted || reason != RejectionReason.CHECKSUM_MISMATCH),
+                            () -> "sender caused an unexpected rejection: " + rejected);
+                    outcome.rejected(reason, new PeerUnreachableException(reason.text()));
                 } else {
                     outcome.responded(response);
                 }

@@ -32,7 +32,7 @@ final class World {
         private final Runnable task;
         private long due;
         private long number = scheduled++;
-        private boolean cancelled;
+        private boolean canceled;
 
         Step(@Nullable Host host, long due, Runnable task) {
             this.host = host;
@@ -47,7 +47,7 @@ final class World {
 
         @Override
         public void cancel() {
-            cancelled = true;
+            canceled = true;
         }
     }
 
@@ -138,7 +138,7 @@ final class World {
         while (!steps.isEmpty() && steps.element().due <= end) {
             Step step = steps.remove();
             now = step.due;
-            if (step.cancelled) {
+            if (step.canceled) {
                 continue;
             }
             if (step.host != null && step.host.isSuspended()) {
@@ -157,7 +157,7 @@ final class World {
 
     /** Returns whether any steps are pending. */
     boolean hasSteps() {
-        return steps.stream().anyMatch(step -> !step.cancelled);
+        return steps.stream().anyMatch(step -> !step.canceled);
     }
 
     /**

@@ -98,7 +98,7 @@ class SnapshotSchedulerTest {
     }
 
     @Test
-    void shouldBoundWaitWhenRateIsLoweredToMinimum() {
+    void shouldLimitDelayWhenRateIsLoweredToMinimum() {
         IntStream.range(0, 50).forEach(peer -> enqueue(scheduler.newShare(), 4));
         scheduler.setRate(RaftTransport.MIN_SNAPSHOT_RATE);
 
@@ -109,7 +109,7 @@ class SnapshotSchedulerTest {
     }
 
     @Test
-    void shouldReduceSlotsWhenManyPeersShareSmallBudget() {
+    void shouldReduceConcurrencyWhenMemoryPerPeerIsLow() {
         TransportConfig config = PeerFixture.config(builder -> builder.queue(4096, 32 << 20));
         IntStream.range(0, 64).forEach(peer -> config.memory().peerAdded());
         SnapshotScheduler.Share share = new SnapshotScheduler(config, new VirtualScheduler()).newShare();

@@ -82,8 +82,8 @@ class SnapshotUploadTest {
             Consumer<UploadResponse> responder = response -> {
                 if (losesResponse.test(request)) {
                     outcome.failed(new PeerUnreachableException("reset"));
-                } else if (response instanceof Rejected refused) {
-                    outcome.rejected(refused.rejection(), new PeerUnreachableException(refused.reason()));
+                } else if (response instanceof Rejected rejected) {
+                    outcome.rejected(rejected.rejection(), new PeerUnreachableException(rejected.reason()));
                 } else {
                     outcome.responded(response);
                 }
@@ -169,7 +169,7 @@ class SnapshotUploadTest {
     }
 
     @Test
-    void shouldFailWithLastErrorWhenProgressTimesOut() {
+    void shouldReportLastErrorWhenUploadTimesOut() {
         losesResponse = request -> !parts.isEmpty();
         CompletableFuture<Void> outcome = send(1, data(1, 100));
 
@@ -222,7 +222,7 @@ class SnapshotUploadTest {
     }
 
     @Test
-    void shouldQueueWhenGroupHasSnapshotInFlight() {
+    void shouldQueueSnapshotsOfSameGroup() {
         pacing.setRate(SLOW);
         List<CompletableFuture<Void>> outcomes = Stream.of(1, 1, 2, 3)
                 .map(index -> send(index, data(index, 20 * SLOW)))
@@ -323,7 +323,7 @@ class SnapshotUploadTest {
     }
 
     @Test
-    void shouldRejectAndCleanUpWhenUnsizedUploadExceedsQuota() throws IOException {
+    void shouldDeletePartialFileWhenUploadExceedsQuota() throws IOException {
         Path stored = Files.write(receiver.store.path(new Key(0, 1, 1)), new byte[QUOTA - 50_000]);
 
         CompletableFuture<Void> outcome = send(1, data(1, 100_000).newInput(), -1);
@@ -348,7 +348,7 @@ class SnapshotUploadTest {
 
     @ParameterizedTest
     @CsvSource({"0, 1", "7, 0"})
-    void shouldLogOnlyUngroupedSnapshotsAtInfo(long group, int lines) {
+    void shouldLogOnlyUngroupedSnapshotsAtInfoLevel(long group, int lines) {
         try (LogLines log = LogLines.named("dev.rafthttp.internal.snapshot")) {
             CompletionStage<Boolean> outcome = sender.send(
                     group,

@@ -68,7 +68,7 @@ public class UploadsFuzzTest {
     }
 
     private static boolean isUnexpected(UploadResponse response) {
-        return response instanceof Rejected refused && UNEXPECTED.contains(refused.rejection());
+        return response instanceof Rejected rejected && UNEXPECTED.contains(rejected.rejection());
     }
 
     /** Acts as the sender and derives the receiver's expected content from the responses. */

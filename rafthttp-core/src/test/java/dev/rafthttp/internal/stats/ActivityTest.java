@@ -19,7 +19,7 @@ class ActivityTest {
     }
 
     @Test
-    void shouldBeActiveSinceFirstAttach() {
+    void shouldRecordTimeOfFirstAttach() {
         Instant attached = clock.now();
         activity.attached();
         clock.advance(Duration.ofSeconds(1));
@@ -44,7 +44,7 @@ class ActivityTest {
     }
 
     @Test
-    void shouldResetActiveSinceAfterFailedPost() {
+    void shouldResetActivationTimeAfterFailedPost() {
         activity.posted();
         activity.postFailed();
         clock.advance(Duration.ofSeconds(1));

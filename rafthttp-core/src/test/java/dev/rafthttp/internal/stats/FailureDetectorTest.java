@@ -34,7 +34,7 @@ class FailureDetectorTest {
     }
 
     @Test
-    void shouldAddRoundTripsWhenLatencyIsStable() {
+    void shouldExtendTimeoutsByRoundTripTime() {
         measure(100, 300);
 
         assertThat(detector.reportNanos(Dialect.PUSH)).isEqualTo(millis(1500 + 3 * 300));
@@ -62,7 +62,7 @@ class FailureDetectorTest {
     }
 
     @Test
-    void shouldCapExtensionAtFifteenSeconds() {
+    void shouldCapTimeoutExtensionAtFifteenSeconds() {
         measure(1, 3_600_000);
 
         assertThat(detector.reportNanos(Dialect.PUSH)).isEqualTo(millis(16_500));

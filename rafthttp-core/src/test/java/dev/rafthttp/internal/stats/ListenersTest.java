@@ -49,7 +49,7 @@ class ListenersTest {
     }
 
     @Test
-    void shouldSkipListenerWhenForPeerThrows() {
+    void shouldSkipListenerWhenPeerListenerCreationFails() {
         Listeners listeners = after(id -> {
             throw new IllegalStateException("broken");
         });

@@ -55,14 +55,14 @@ class SlowPeerDetectorTest {
     }
 
     @Test
-    void shouldHaveNoStatusUntilEnoughSamples() {
+    void shouldHaveNoStatusWithTooFewSamples() {
         run(Duration.ofSeconds(3), at -> 1);
 
         assertThat(detector.status()).isEmpty();
     }
 
     @Test
-    void shouldNotBeSlowWhenPeerPausesBriefly() {
+    void shouldNotMarkPeerSlowAfterBriefPauses() {
         run(Duration.ofMinutes(10), at -> at % 3_000 == 0 ? 300 : 2);
 
         assertThat(changes).isEmpty();
@@ -70,7 +70,7 @@ class SlowPeerDetectorTest {
     }
 
     @Test
-    void shouldBeSlowWhenLatencyIncreaseIsSustained() {
+    void shouldMarkPeerSlowWhenLatencyIncreaseIsSustained() {
         run(Duration.ofMinutes(1), at -> 2);
         run(Duration.ofSeconds(10), at -> 52);
 
@@ -80,7 +80,7 @@ class SlowPeerDetectorTest {
     }
 
     @Test
-    void shouldNotBeSlowWhenLatencySpikeIsShort() {
+    void shouldNotMarkPeerSlowWhenLatencySpikeIsShort() {
         run(Duration.ofMinutes(1), at -> 2);
         run(Duration.ofSeconds(3), at -> 500);
         run(Duration.ofSeconds(10), at -> 2);
@@ -100,7 +100,7 @@ class SlowPeerDetectorTest {
     }
 
     @Test
-    void shouldNotBeSlowWhenLatencyIsConsistentlyHigh() {
+    void shouldNotMarkPeerSlowWhenLatencyIsConsistentlyHigh() {
         Random random = new Random(1);
 
         run(Duration.ofHours(3), at -> 180 + random.nextInt(20));
@@ -128,7 +128,7 @@ class SlowPeerDetectorTest {
     }
 
     @Test
-    void shouldBeSlowWhenQueueDelayIsHigh() {
+    void shouldMarkPeerSlowWhenQueueDelayIsHigh() {
         run(Duration.ofMinutes(1), at -> 2);
 
         for (int i = 0; i < 20; i++) {
@@ -144,7 +144,7 @@ class SlowPeerDetectorTest {
     }
 
     @Test
-    void shouldBeSlowWhenStreamsAreLostRepeatedly() {
+    void shouldMarkPeerSlowWhenStreamsAreLostRepeatedly() {
         run(Duration.ofMinutes(1), at -> 2);
         for (int i = 0; i < 3; i++) {
             // One outage closes the streams of both lanes.

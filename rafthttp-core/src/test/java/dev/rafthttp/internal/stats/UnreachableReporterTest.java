@@ -47,7 +47,7 @@ class UnreachableReporterTest {
     }
 
     @Test
-    void shouldDeferReportWhenLossFollowsWithinOneSecond() {
+    void shouldDeferSecondReportWithinOneSecond() {
         reporter.lost();
         fixture.scheduler.advance(Duration.ofMillis(500));
         reporter.lost();
@@ -58,7 +58,7 @@ class UnreachableReporterTest {
     }
 
     @Test
-    void shouldNotRepeatReportWithoutNewLoss() {
+    void shouldNotRepeatReportWithoutFurtherMessageLoss() {
         reporter.lost();
 
         fixture.scheduler.advance(Duration.ofSeconds(10));

@@ -43,7 +43,7 @@ class PeerTrustTest {
 
     /** An open connection survives the expiry of its certificate, but not the removal of its CA. */
     @Test
-    void shouldRejectOpenConnectionWhenUntrustedChainIsPadded() {
+    void shouldRejectUntrustedChainPaddedWithExpiredCertificate() {
         X509Certificate[] chain = {
             new TestCa("removed").issue("peer", "127.0.0.1").certificate(),
             ca.issueExpired("padding", "127.0.0.1").certificate(),

@@ -45,7 +45,7 @@ class RevokedCertificatesTest {
     }
 
     @Test
-    void shouldReadSingleOrMultipleCrlsInPemOrDer() throws Exception {
+    void shouldReadPemAndDerCrlFiles() throws Exception {
         X509CRL list = ca.revoke(one);
         X509CRL ofOther = other.revoke();
         ByteArrayOutputStream both = new ByteArrayOutputStream();
@@ -59,7 +59,7 @@ class RevokedCertificatesTest {
     }
 
     @Test
-    void shouldIgnoreSameSerialRevokedByOtherCa() throws Exception {
+    void shouldIgnoreSerialNumberRevokedByAnotherCa() throws Exception {
         X509Certificate ofOther = other.issue("any", "127.0.0.1").certificate();
         RevokedCertificates revoked = read(pem(other.revoke(ofOther)));
 

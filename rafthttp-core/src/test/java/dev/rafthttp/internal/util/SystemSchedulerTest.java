@@ -64,14 +64,14 @@ class SystemSchedulerTest {
     @Test
     void shouldNotRunCanceledTask() throws InterruptedException {
         Queue<String> ran = new ConcurrentLinkedQueue<>();
-        CountDownLatch cancelled = new CountDownLatch(1);
+        CountDownLatch canceled = new CountDownLatch(1);
         CountDownLatch done = new CountDownLatch(1);
-        scheduler.schedule(() -> awaitQuietly(cancelled), 0);
-        Scheduler.Cancellable task = scheduler.schedule(() -> ran.add("cancelled"), 0);
+        scheduler.schedule(() -> awaitQuietly(canceled), 0);
+        Scheduler.Cancellable task = scheduler.schedule(() -> ran.add("canceled"), 0);
         scheduler.schedule(done::countDown, 0);
 
         task.cancel();
-        cancelled.countDown();
+        canceled.countDown();
 
         assertThat(done.await(20, TimeUnit.SECONDS)).isTrue();
         assertThat(ran).isEmpty();

@@ -18,7 +18,7 @@ class NameServerIT {
     private Path directory;
 
     @Test
-    void shouldUseCachedAddressUntilNxdomain() throws Exception {
+    void shouldUseCachedAddressUntilNameServerReturnsNxdomain() throws Exception {
         Path config = directory.resolve("resolv.conf");
         Files.writeString(config, "nameserver 127.0.0.1\noptions timeout:10 attempts:1\n");
         String script = "ip link set lo up && mount --bind \"$1\" /etc/resolv.conf && shift && exec \"$@\"";

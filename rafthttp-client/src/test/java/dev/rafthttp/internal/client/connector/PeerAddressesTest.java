@@ -105,7 +105,7 @@ class PeerAddressesTest {
     }
 
     @Test
-    void shouldUseLateResultForNextDial() {
+    void shouldUseLateLookupResultForNextDial() {
         records.put("etcd-0", "10.0.0.1");
         dial("etcd-0");
         completeLookup();
