@@ -113,7 +113,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
      * #build} validates the combination. Durations range from 100 ms to 365 days unless noted. Not thread-safe.
      */
     sealed class Builder permits InternalBuilder {
-        /** Keeps the intervals that are derived from a timeout at several milliseconds or more. */
+        /** The minimum timeout, which keeps all derived intervals above a few milliseconds. */
         private static final Duration MIN_TIMEOUT = Duration.ofMillis(100);
 
         /** Effectively infinite, but does not overflow in nanoseconds. */
@@ -193,8 +193,8 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Sets the URLs at which members that do not know the local member can reach it. Defaults to the {@link
-         * #listen} addresses, excluding wildcard addresses such as {@code 0.0.0.0}.
+         * Sets the URLs that the local member advertises, so that members that do not know it yet can reach it.
+         * Defaults to the {@link #listen} addresses, excluding wildcard addresses such as {@code 0.0.0.0}.
          */
         public Builder advertisedUrls(List<URI> urls) {
             peerUrls = urls.isEmpty() ? List.of() : PeerUrls.check(urls);
@@ -252,14 +252,16 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
          * queued.
          */
         public Builder heartbeatCoalescing(Duration maxDelay) {
-            heartbeatCoalescing = inRange("heartbeat coalescing", maxDelay, Duration.ZERO, Duration.ofSeconds(1));
+            heartbeatCoalescing =
+                    inRange("the heartbeat coalescing delay", maxDelay, Duration.ZERO, Duration.ofSeconds(1));
             return this;
         }
 
         /**
-         * Sets the receiver for snapshots with separate data. By default, such snapshots are rejected.
+         * Sets the receiver that stores incoming snapshot data. By default, snapshots sent with {@link
+         * RaftTransport#sendSnapshot} are rejected.
          *
-         * @param receiver usually a {@link dev.rafthttp.spi.FileSnapshotStore}
+         * @param receiver the receiver, usually a {@link dev.rafthttp.spi.FileSnapshotStore}
          */
         public Builder snapshotReceiver(SnapshotReceiver receiver) {
             snapshots = requireNonNull(receiver, "receiver");
@@ -356,7 +358,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
          * to {@link Checksums#AUTO}.
          */
         public Builder checksums(Checksums mode) {
-            checksums = requireNonNull(mode, "when");
+            checksums = requireNonNull(mode, "mode");
             return this;
         }
 
@@ -399,13 +401,16 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
          * to 25 s.
          */
         public Builder proxiedStreamAge(Duration age) {
-            proxiedStreamAge = inRange("the proxied stream age", age, MIN_TIMEOUT, MAX_TIMEOUT);
+            proxiedStreamAge = inRange("the maximum age of proxied streams", age, MIN_TIMEOUT, MAX_TIMEOUT);
             return this;
         }
 
-        /** Sets the latency above the baseline at which a peer is slow, at least 1 ms. Defaults to 40 ms. */
+        /**
+         * Sets how far a peer's latency must exceed its baseline for the peer to be reported as slow, at least 1 ms.
+         * Defaults to 40 ms.
+         */
         public Builder slowDelay(Duration delay) {
-            slowDelay = inRange("the slow delay", delay, Duration.ofMillis(1), MAX_TIMEOUT);
+            slowDelay = inRange("the slow-peer threshold", delay, Duration.ofMillis(1), MAX_TIMEOUT);
             return this;
         }
 
@@ -416,11 +421,11 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Lowers the size limit for messages, excluding separate snapshot data. The size of a message is its encoded
-         * length, or more if it consists of many thousands of tiny entries.
+         * Lowers the message size limit, which does not apply to streamed snapshot data. The size of a message is its
+         * encoded length, or more if it consists of many thousands of tiny entries.
          *
-         * @param bytes at least 1 KiB, and at most the default: a quarter of the {@linkplain #maxMemoryBytes memory
-         *     budget}, up to 512 MiB
+         * @param bytes the limit, from 1 KiB to the default, which is a quarter of the {@linkplain #maxMemoryBytes
+         *     memory budget} and at most 512 MiB
          */
         public Builder maxMessageBytes(long bytes) {
             check(
@@ -551,7 +556,10 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
                     Optional.ofNullable(scheduler));
         }
 
-        /** Rejects user information first, because the exception from {@link URI#create} would reveal a password. */
+        /**
+         * Parses a peer URL. Checks for user information first, because a {@link URI#create} error would reveal the
+         * password.
+         */
         private static URI peerUrl(String text) {
             check(!text.contains("@"), "peer URL \"" + PeerUrls.redact(text) + "\" must not contain user information");
             return URI.create(text);

@@ -43,7 +43,10 @@ final class ListeningTransport extends PeerManager implements JettyRaftTransport
         server = new RaftHttpServer(runtime, loop, servlets, addresses);
     }
 
-    /** Returns whether a limit other than the body rate, which the servlets enforce, differs from its default. */
+    /**
+     * Returns whether the limits require the transport's own server. The servlets can enforce only the minimum body
+     * rate.
+     */
     static boolean needsOwnServer(AccessLimits access) {
         return !access.equals(AccessLimits.DEFAULT.withBodyBytesPerSecond(access.bodyBytesPerSecond()));
     }
@@ -98,8 +101,8 @@ final class ListeningTransport extends PeerManager implements JettyRaftTransport
     }
 
     /**
-     * Binds all addresses before dialing. A duplicate process for the same member fails to bind, and must not replace
-     * the streams of the first process before it does.
+     * Binds all addresses before dialing, so that a duplicate process fails before it can replace the streams of the
+     * running one.
      */
     @Override
     public void start() {

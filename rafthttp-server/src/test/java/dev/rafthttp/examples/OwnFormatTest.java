@@ -113,7 +113,7 @@ class OwnFormatTest {
     }
 
     @Test
-    void shouldCallProcessSnapshotOnlyWhenSnapshotHasSeparateData(@TempDir Path directory) throws Exception {
+    void shouldUseSnapshotCallbackOnlyForStreamedSnapshots(@TempDir Path directory) throws Exception {
         Message snapshot = wrap(A, B, "install".getBytes(UTF_8), false).toBuilder()
                 .setType(MessageType.MsgSnap)
                 .setSnapshot(Snapshot.newBuilder()

@@ -32,7 +32,7 @@ class BrokenStreamIT {
     private static final long SEED = 20261124;
     private static final int CUTS = 200;
 
-    /** Fewer, because etcd's dialect redials after 100 ms instead of 50 ms. */
+    /** The number of disconnects for etcd's dialect. It is lower because each redial takes 100 ms instead of 50 ms. */
     private static final int ETCD_CUTS = 60;
 
     private static final int MAX_MESSAGES_A_CUT = 3_000;
@@ -40,7 +40,10 @@ class BrokenStreamIT {
     private static final long RECEIVER = 2;
 
     private final List<String> violations = Collections.synchronizedList(new ArrayList<>());
-    /** The last index by lane and message type, because urgent messages may overtake MsgApp on the message lane. */
+    /**
+     * The last index by lane and message type. Types are tracked separately because urgent messages may overtake
+     * others.
+     */
     private final Map<String, Long> last = new ConcurrentHashMap<>();
 
     private final Set<Long> seen = Collections.synchronizedSet(new HashSet<>());
@@ -164,7 +167,11 @@ class BrokenStreamIT {
         lastReceivedNanos.set(System.nanoTime());
     }
 
-    /** @param carried the number of messages delivered or, in etcd's unacknowledged dialect, written to a stream */
+    /**
+     * The sender's message counts.
+     *
+     * @param carried the number of messages that were delivered or, in etcd's dialect, written to a stream
+     */
     private record Account(long carried, long inDoubt, long dropped) {}
 
     private static Account account(TestMember sender, TestMember receiver) {

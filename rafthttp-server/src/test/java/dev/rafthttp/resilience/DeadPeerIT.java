@@ -29,7 +29,7 @@ class DeadPeerIT {
     private static final MemberId PEER = new MemberId(2);
     private static final int FLOOD = 100_000;
 
-    /** Twice the size of a full queue, and a tenth of the flood. */
+    /** The limit on retained heap: twice the size of a full queue, and a tenth of the bytes sent. */
     private static final long KEPT_BYTES = 10L << 20;
 
     @Test

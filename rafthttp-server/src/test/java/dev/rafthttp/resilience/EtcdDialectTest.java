@@ -114,7 +114,7 @@ class EtcdDialectTest {
         awaitStreamDelivery(10);
     }
 
-    /** Retries, because messages written to a dropped connection are lost. */
+    /** Resends a heartbeat until it arrives on a stream, because a dropped connection loses messages. */
     private void awaitStreamDelivery(long index) {
         await().until(() -> {
             one.transport().send(heartbeat(1, 2, index));

@@ -304,7 +304,7 @@ class GroupsIT {
     }
 
     @Test
-    void shouldKeepStreamOpenWhenMessageOfTinyEntriesIsAtReceiverLimit() throws IOException {
+    void shouldAcceptManyTinyEntriesNearMessageSizeLimit() throws IOException {
         connect();
         int limit = receiver.status().memory().maxMessageBytes();
         Entry entry =
@@ -336,7 +336,7 @@ class GroupsIT {
     void shouldSeparateGroupSnapshotsWithSameTermAndIndex() throws IOException {
         connect();
 
-        // Exceeds the per-group limits for queued and small snapshots.
+        // Send enough snapshots to exceed the per-group limits on queued and small snapshots.
         List<CompletableFuture<Void>> sent = LongStream.rangeClosed(1, 70)
                 .mapToObj(group -> sender.sendSnapshot(
                                 snapshot(group),
@@ -398,7 +398,7 @@ class GroupsIT {
     }
 
     @Test
-    void shouldReportUnreachablePeerInsteadOfEachGroup() throws IOException {
+    void shouldNotReportGroupDropsWhenPeerIsUnreachable() throws IOException {
         connect();
         receiver.close();
         proxy.close();

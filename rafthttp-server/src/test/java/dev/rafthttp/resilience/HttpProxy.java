@@ -34,7 +34,7 @@ final class HttpProxy implements AutoCloseable {
     /** The number of message streams that ended normally. */
     final AtomicInteger endedStreams = new AtomicInteger();
 
-    /** The number of echo requests that started, and that ended normally. */
+    /** The number of echo requests that have started. */
     final AtomicInteger echoes = new AtomicInteger();
 
     final AtomicInteger endedEchoes = new AtomicInteger();
@@ -50,7 +50,7 @@ final class HttpProxy implements AutoCloseable {
     /** Whether the proxy responds to probes itself without a cluster ID, as etcd behind a relay does. */
     volatile boolean respondsToProbes;
 
-    /** A chunked request is aborted when a chunk arrives after this age. */
+    /** The maximum age of a chunked request, which is checked whenever a chunk arrives. */
     volatile Duration maxAge = Duration.ofDays(1);
 
     /** The handling of chunked requests. */
@@ -130,10 +130,10 @@ final class HttpProxy implements AutoCloseable {
     private void passChunks(InputStream in, OutputStream server) throws IOException {
         long start = System.nanoTime();
         for (int size = -1; size != 0; ) {
-            // Jetty sends the line break after a chunk with the next one.
+            // Jetty sends a chunk's trailing CRLF with the next chunk.
             String line = readThrough(in, "\r\n");
             if (System.nanoTime() - start > maxAge.toNanos()) {
-                throw new IOException("too old");
+                throw new IOException("request exceeded the maximum age");
             }
             write(server, line);
             if (!line.isBlank()) {

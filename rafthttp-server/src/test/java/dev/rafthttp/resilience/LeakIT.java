@@ -18,7 +18,7 @@ class LeakIT {
     private static final int CYCLES = 50;
     private static final int WARM_UP = 10;
 
-    /** Leaking one 64 KiB buffer per cycle would exceed this threefold. */
+    /** The allowed growth in direct memory. Leaking one 64 KiB buffer per cycle would exceed it threefold. */
     private static final long BUFFER_BYTES = 1 << 20;
 
     /** The number of polls between retransmissions. */

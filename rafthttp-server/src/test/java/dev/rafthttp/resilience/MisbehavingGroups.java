@@ -39,7 +39,7 @@ final class MisbehavingGroups implements RaftCallback {
     private static final long BUDGET_BYTES = 16 << 20;
 
     enum Behavior {
-        /** The receivers accept nothing, while the leaders send twice the memory budget in total. */
+        /** The receivers accept no messages, while the leaders send twice the memory budget in total. */
         STALLED,
         /** The leaders send twice the memory budget in each round. */
         FLOODING

@@ -75,7 +75,7 @@ class PeerTlsIT {
                 (lane, message) -> received.computeIfAbsent(lane, any -> new ConcurrentLinkedQueue<>())
                         .add(message),
                 config -> config.tls(tls)
-                        // This also bounds a probe, including its handshake.
+                        // This timeout also applies to probes, including their TLS handshake.
                         .unreachableTimeout(Duration.ofSeconds(10))
                         // A long timeout keeps streams open on a busy machine.
                         .streamTimeout(TIMEOUT));

@@ -17,7 +17,7 @@ class ProxyIT extends ProxyFixture {
     }
 
     @Test
-    void shouldSwitchToBatchesAndBackWithoutLossWhenProxyBuffers() {
+    void shouldUseBatchesOnlyWhileProxyBuffersStreams() {
         connect(HttpProxy.Chunked.BUFFERED);
         send(4 << 20);
         sendUntil(() -> areAttached(true) && !warnings().isEmpty());
@@ -32,7 +32,7 @@ class ProxyIT extends ProxyFixture {
     }
 
     @Test
-    void shouldLoseNothingWhenProxyLimitsRequestAge() {
+    void shouldNotLoseMessagesWhenProxyLimitsRequestDuration() {
         proxy.maxAge = Duration.ofSeconds(4);
         connect(HttpProxy.Chunked.PASSED);
 

@@ -13,7 +13,7 @@ class ProxyTest extends ProxyFixture {
     }
 
     @Test
-    void shouldTryEchoWhenProbeResponseLacksClusterId() {
+    void shouldDetectProxyWhenProbeResponseLacksClusterId() {
         proxy.respondsToProbes = true;
 
         connect(HttpProxy.Chunked.REFUSED);

@@ -131,7 +131,7 @@ class RepeatedRequestsIT {
 
     @ParameterizedTest
     @EnumSource
-    void shouldDeliverOnceWhenRequestsAreReplayedAfterPeerIsAddedAgain(Route route) throws IOException {
+    void shouldIgnoreReplayedRequestsAfterPeerIsAddedAgain(Route route) throws IOException {
         connect(route);
         sendAndAwait(route, COUNT);
         sender.close();
@@ -145,7 +145,7 @@ class RepeatedRequestsIT {
 
     @ParameterizedTest
     @EnumSource
-    void shouldDeliverOnceWhenRequestsAreReplayedAfterReceiverRestarts(Route route) throws IOException {
+    void shouldIgnoreReplayedRequestsAfterReceiverRestart(Route route) throws IOException {
         connect(route);
         if (route == Route.POSTS) {
             // The sender learns the receiver's incarnation from the first response.

@@ -333,7 +333,7 @@ class SnapshotUploadIT {
 
     @Test
     void shouldShrinkPartsWhenProxyRespondsWith413() throws IOException {
-        // Part growth depends on machine speed, so the proxy rejects the initial size.
+        // Make the proxy reject the initial part size, because later sizes depend on machine speed.
         proxy.maxBodyBytes = 1_000;
         AtomicInteger largest = new AtomicInteger();
         proxy.filter = (headers, body) -> largest.accumulateAndGet(body.length, Math::max);

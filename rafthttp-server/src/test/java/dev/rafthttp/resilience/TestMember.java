@@ -40,7 +40,7 @@ final class TestMember implements RaftCallback, AutoCloseable {
     /** Stream messages processed by this thread. The listener reports their lane afterward. */
     private final ThreadLocal<Deque<Message>> read = ThreadLocal.withInitial(ArrayDeque::new);
 
-    /** Released messages are reported on the pipeline lane. */
+    /** Holds messages to simulate a slow Raft node. Released messages are reported on the pipeline lane. */
     final Backpressure backpressure;
 
     final Queue<Long> unreachableAtNanos = new ConcurrentLinkedQueue<>();

@@ -39,7 +39,7 @@ class TlsRotationIT {
     /** Long enough to keep streams open on a busy machine. */
     private static final Duration STREAM_TIMEOUT = Duration.ofSeconds(30);
 
-    /** Short, so that tests can rotate certificates often. */
+    /** A short stream renewal period, so that tests can rotate certificates often. */
     private static final Duration RENEWAL = Duration.ofMillis(400);
 
     private final LogLines closed = LogLines.named("dev.rafthttp.internal.jetty.TrustSweep");
@@ -178,7 +178,7 @@ class TlsRotationIT {
 
     /** Rotates certificates 100 times and the CA 10 times, with both CAs trusted during each transition. */
     @Test
-    void shouldLoseNothingWhenCertificatesAndCasAreRotatedUnderLoad() throws Exception {
+    void shouldNotLoseMessagesWhenCertificatesRotateUnderLoad() throws Exception {
         RotatingFiles first = new RotatingFiles(directory, "one", ca);
         RotatingFiles second = new RotatingFiles(directory, "two", ca);
         TestMember one = rotating(1, first, Dialect.PUSH);
@@ -215,7 +215,7 @@ class TlsRotationIT {
 
     /** In etcd's dialect, the writer closes the old stream when the reader redials, possibly mid-message. */
     @Test
-    void shouldAccountForLossesDuringRotationInEtcdDialect() throws Exception {
+    void shouldCountLostMessagesDuringRotationInEtcdDialect() throws Exception {
         RotatingFiles first = new RotatingFiles(directory, "one", ca);
         RotatingFiles second = new RotatingFiles(directory, "two", ca);
         TestMember one = rotating(1, first, Dialect.ETCD);

@@ -24,7 +24,7 @@ class TwoProcessesIT {
     private final LogLines rejections = LogLines.named("dev.rafthttp.internal.server.ClusterGuard");
     private final LogLines outages = LogLines.named("dev.rafthttp.internal.stats.OutageLog");
     private final TestMember first = new TestMember(1, (lane, message) -> {});
-    // Both have the same host and advertised URL.
+    // Two processes for member 2 with the same host and advertised URL.
     private final TestMember one = second("http://10.0.0.2:2380");
     private final TestMember other = second("http://10.0.0.2:2380");
 
@@ -54,17 +54,17 @@ class TwoProcessesIT {
     }
 
     @Test
-    void shouldKeepOneProcessAndLogBoth() {
+    void shouldAcceptOneProcessAndLogBothWhenIdIsDuplicated() {
         first.addPeer(one, one.url());
         one.addPeer(first, first.url());
         other.addPeer(first, first.url());
 
-        // The first probe, at the latest, selects the process at the peer's URL.
+        // By the first probe, member 1 has selected the process that listens at the peer's URL.
         await().atMost(Duration.ofMinutes(1)).during(Duration.ofSeconds(2)).until(() -> hasAll(one) && hasNone(other));
 
         assertBothLogged();
         assertThat(posted(one)).isEqualTo("delivered");
-        // Posts are rejected once a stream of the same process has been rejected.
+        // Once a process's stream has been rejected, its posts are rejected too.
         await().atMost(Duration.ofMinutes(1))
                 .untilAsserted(() -> assertThat(posted(other)).isEqualTo("REFUSED"));
         one.close();
@@ -90,7 +90,7 @@ class TwoProcessesIT {
 
     @ParameterizedTest
     @EnumSource
-    void shouldLimitDuplicateWarnings(Dialect dialect) {
+    void shouldRateLimitDuplicateMemberWarnings(Dialect dialect) {
         first.transport().addPeer(one.id(), List.of(one.url()), dialect);
         one.transport().addPeer(first.id(), List.of(first.url()), dialect);
         other.transport().addPeer(first.id(), List.of(first.url()), dialect);

@@ -61,7 +61,7 @@ class BuilderTest {
     }
 
     @Test
-    void shouldScaleTimeoutsButNotHeartbeatsWithUnreachableTimeout() {
+    void shouldScaleOtherTimeoutsWithUnreachableTimeout() {
         assertThat(build(builder -> builder.unreachableTimeout(ofSeconds(15))).timers())
                 .returns(ofSeconds(50), Timers::streamTimeout)
                 .returns(ofSeconds(10), Timers::dialTimeout)
@@ -122,11 +122,11 @@ class BuilderTest {
                 error(b -> b.streamTimeout(ofSeconds(Long.MAX_VALUE)), "the stream timeout is 2562047788015215h30m7s"),
                 error(
                         b -> b.proxiedStreamAge(Duration.ZERO),
-                        "the proxied stream age is 0s, but must be between 0.1s and"),
+                        "the maximum age of proxied streams is 0s, but must be between 0.1s and"),
                 error(b -> b.closeTimeout(ofSeconds(-1)), "the close timeout is -1s, but must be between 0.001s and"),
                 error(
                         b -> b.heartbeatCoalescing(ofSeconds(2)),
-                        "heartbeat coalescing is 2s, but must be between 0s and 1s"),
+                        "the heartbeat coalescing delay is 2s, but must be between 0s and 1s"),
                 error(b -> b.snapshotRate(1), "snapshot rate must be 0 (unlimited) or at least 32768"),
                 error(b -> b.peer(MEMBER, "http://a:1"), "cannot add peer 1: it is the local member"),
                 error(

@@ -88,7 +88,7 @@ class InjectionTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void shouldDeliverWhenBothHaveTrustedCertificates(boolean clientCertAuth) throws Exception {
+    void shouldDeliverWhenBothMembersHaveTrustedCertificates(boolean clientCertAuth) throws Exception {
         connect(tls(context(ca, "127.0.0.1"), clientCertAuth), tls(context(ca, "127.0.0.1"), clientCertAuth));
 
         assertThat(transports.get(1).urls()).extracting(URI::getScheme).containsExactly("https");

@@ -123,7 +123,7 @@ class JettyRaftTransportTest {
     }
 
     @Test
-    void shouldExposeBlockedSelectorThroughThreads() throws Exception {
+    void shouldExposeBlockedSelectorToHealthChecks() throws Exception {
         CountDownLatch blocked = new CountDownLatch(1);
         CountDownLatch released = new CountDownLatch(1);
         RecordingCallback raft = new RecordingCallback().onProcess(message -> {

@@ -76,7 +76,7 @@ class SendListTest {
 
     /** Whether messages are dropped depends on the socket and on concurrent writers. */
     @Test
-    void shouldDeliverInOrderOrCountDropWhenListExceedsQueue() {
+    void shouldAccountForAllMessagesWhenListOverflowsQueue() {
         List<Message> batch =
                 LongStream.rangeClosed(1, 3 * QUEUE).mapToObj(TestMessages::app).toList();
 

@@ -131,10 +131,10 @@ class UserCodeIT {
         REMOVE_PEER(test -> test.a.removePeer(B), "PeerListener.closed"),
         REMOVAL(UserCodeIT::removeAtB, "RaftCallback.reportRemoved");
 
-        @SuppressWarnings("ImmutableEnumChecker") // A stateless lambda.
+        @SuppressWarnings("ImmutableEnumChecker") // The lambda is stateless.
         private final Consumer<UserCodeIT> cause;
 
-        @SuppressWarnings("ImmutableEnumChecker") // Unmodifiable.
+        @SuppressWarnings("ImmutableEnumChecker") // The list is unmodifiable.
         private final List<String> hooks;
 
         Event(Consumer<UserCodeIT> cause, String... hooks) {
@@ -158,7 +158,7 @@ class UserCodeIT {
 
     @ParameterizedTest(name = "{0}: {1} does {2}")
     @MethodSource("cases")
-    void shouldHoldNoLockAndKeepWorking(Event event, String hook, Call call) throws IOException {
+    void shouldTolerateReentrantAndThrowingCallbacks(Event event, String hook, Call call) throws IOException {
         this.hook = hook;
         this.call = call;
         start();

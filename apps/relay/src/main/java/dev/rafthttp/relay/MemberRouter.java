@@ -91,7 +91,10 @@ final class MemberRouter {
         }
     }
 
-    /** Keeps a known target until it fails. For uplinks, prefers the API, then the options, then the saved state. */
+    /**
+     * Returns the member's next hop. A known target is kept until it fails. An uplink is taken from the API, the
+     * options or the saved state, in that order.
+     */
     private URI nextHop(
             ListedMember member, String name, Optional<RelayMember> present, Map<MemberId, URI> reportedUplinks)
             throws NoRouteException {
@@ -111,7 +114,10 @@ final class MemberRouter {
                 .orElseThrow(() -> new NoRouteException("no uplink in --uplinks" + remedy));
     }
 
-    /** Prefers a configured name, then the cluster's, the previous one, a guess, and finally the ID. */
+    /**
+     * Returns the first available of: the configured name, the listed name, the previous name, the name in {@code
+     * --initial-cluster}, and the member ID.
+     */
     String name(ListedMember member, Optional<RelayMember> present) {
         Optional<String> known = present.filter(RelayMember::hasName).map(RelayMember::name);
         return Stream.of(
@@ -126,8 +132,8 @@ final class MemberRouter {
     }
 
     /**
-     * Replaces an unresponsive or wrong target with another candidate at which the member responds. If the current
-     * target now belongs to another member, an unresponsive candidate is accepted too. Blocks.
+     * Switches to another candidate target at which the member responds. If the current target now belongs to another
+     * member, an unresponsive candidate is also accepted. Blocks while probing.
      *
      * @return whether the target changed
      */
@@ -166,7 +172,7 @@ final class MemberRouter {
         return !claimants.isEmpty() && !claimants.contains(member.id());
     }
 
-    /** Returns a member's entry in the list, or one made from its frontends if it is not listed. */
+    /** Returns a member's list entry, or builds one from the member's frontends if it is not listed. */
     static ListedMember entryOf(RelayMember member, Map<MemberId, ListedMember> listed) {
         return listed.getOrDefault(
                 member.id(), new ListedMember(member.id(), Optional.empty(), member.frontends(), false));

@@ -31,7 +31,9 @@ import org.jspecify.annotations.Nullable;
  * Readers use an immutable snapshot and do not lock.
  */
 final class Membership {
-    /** Limits the removals to reconfirm after a restart. Older removed members receive 404 instead of 410. */
+    /**
+     * The maximum number of removals to reconfirm after a restart. Members removed earlier receive 404 instead of 410.
+     */
     private static final int MAX_FORMER = 32;
 
     private final Map<MemberId, String> names;
@@ -44,8 +46,8 @@ final class Membership {
     private final MemberProxies proxies;
 
     /**
-     * Former members whose removal was confirmed in this run. Only these are rejected, because restoring a backup can
-     * bring a member back, and a 410 would shut it down.
+     * Former members whose removal was confirmed in this run. Others are not rejected, because they may have been
+     * restored from a backup and a 410 would shut them down.
      */
     private final Set<MemberId> confirmed = ConcurrentHashMap.newKeySet();
 
@@ -108,8 +110,8 @@ final class Membership {
     }
 
     /**
-     * Merges a saved member with the name and uplink from the options or the API. The saved target is kept until it
-     * fails, because the options may predate a move.
+     * Merges a saved member with its configured name and uplink. The saved target takes precedence, because the member
+     * may have moved since it was configured.
      */
     private RelayMember merge(RelayMember saved, @Nullable RelayMember initial) {
         if (initial == null) {

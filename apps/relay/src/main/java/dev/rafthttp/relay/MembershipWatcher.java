@@ -32,19 +32,25 @@ import org.slf4j.LoggerFactory;
  * Polls {@code /members} at the relay's targets and keeps the {@link Membership} up to date. Any list may be stale, so
  * the lists are merged and passed to the {@link MemberRouter}, and only the {@link RemovalDetector} removes members.
  *
- * <p>A relay beside a member also polls the other relays in two cases. An unknown member connects: the local member may
- * have missed the addition of the leader, and needs that leader to catch up. Or the local member is unresponsive: it
- * may have moved.
+ * <p>A relay with a local member also polls the other relays when an unknown member connects, because that may be a
+ * leader whose addition the local member missed. It does the same when the local member is unresponsive, because that
+ * member may have moved.
  *
  * <p>A dedicated thread runs the rounds and owns the state. Any thread may read the results.
  */
 final class MembershipWatcher implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MembershipWatcher.class);
 
-    /** Rounds of polling the other relays after an unknown sender. Enough to also confirm a removal. */
+    /**
+     * The number of rounds in which other relays are polled after an unknown member connects. Enough to confirm a
+     * removal.
+     */
     private static final int RELAY_POLL_ROUNDS = 5;
 
-    /** Rounds without a response from the local member before the other relays are polled. Longer than a restart. */
+    /**
+     * The number of rounds that the local member may be unresponsive before other relays are polled. Outlasts a
+     * restart.
+     */
     private static final int SILENT_ROUNDS = 3;
 
     private static final String NEW_CLUSTER = "; to serve a new cluster, start the relay with an empty --state-dir";
@@ -136,7 +142,7 @@ final class MembershipWatcher implements AutoCloseable {
             removals.removeConfirmed(lists);
             Map<MemberId, ListedMember> all = merged(Stream.concat(lists.values().stream(), unknownRelayLists.stream())
                     .toList());
-            // A former member returns only if every list contains it, as after a restore from a backup.
+            // Restore a former member only if every list contains it, for example after recovery from a backup.
             all.keySet()
                     .removeIf(id -> membership.former().contains(id)
                             && (membership.isRejected(id)

@@ -39,8 +39,9 @@ final class RelayStatus implements AdminApi.Subject {
     /**
      * The response body of {@code GET /v1/status}.
      *
-     * @param form {@code alone} or {@code uplink}
-     * @param decodeErrors the total over all directions, as is {@code corrupt}
+     * @param form the deployment mode: {@code alone} or {@code uplink}
+     * @param decodeErrors the total number of undecodable posts and snapshots
+     * @param corrupt the total number of streams closed because of invalid framing
      * @param refused the number of rejected API requests, by status code
      * @param others the counters for messages whose sender or receiver is not a member
      */

@@ -15,7 +15,7 @@ import java.util.Set;
  * enough, because the list may be stale. The member that served the list must also respond with 410. Not thread-safe.
  */
 final class RemovalDetector {
-    /** etcd logs every confirmation request, so requests back off exponentially up to this interval. */
+    /** The maximum interval between confirmation requests, which back off exponentially because etcd logs each one. */
     private static final int MAX_BACKOFF_ROUNDS = 64;
 
     private final Topology topology;
@@ -34,8 +34,8 @@ final class RemovalDetector {
     }
 
     /**
-     * Processes the member lists of one round, blocking while it asks for confirmations. A member is not a witness to
-     * its own removal: a leader applies it first, while the others still need its messages to commit it.
+     * Processes the member lists of one round, blocking while it requests confirmations. A member cannot confirm its
+     * own removal, because a removed leader must still send messages until the others have committed the change.
      */
     void removeConfirmed(Map<RelayMember, MemberList> lists) {
         Set<MemberId> known = new LinkedHashSet<>(membership.former());
@@ -48,7 +48,7 @@ final class RemovalDetector {
                 .forEach(absence -> counted.put(absence, absences.getOrDefault(absence, 0) + 1)));
         absences = counted;
         counted.forEach((absence, count) -> {
-            // Skip the first round: the witness may be replaying its log, or lag by a moment.
+            // Skip the first round, because the witness may be replaying its log or lagging briefly.
             boolean isDue = count > 1 && (Integer.bitCount(count) == 1 || count % MAX_BACKOFF_ROUNDS == 0);
             if (isDue
                     && !membership.isRejected(absence.member())

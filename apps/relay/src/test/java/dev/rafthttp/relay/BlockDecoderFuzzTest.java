@@ -27,7 +27,10 @@ import org.junit.jupiter.params.provider.ArgumentsSource;
  * documented exceptions, produce the same output regardless of chunking and pauses, and release all memory.
  */
 public class BlockDecoderFuzzTest {
-    /** 18 blocks of 4 bytes can make the decoder replace its buffer of 132 KiB, and each input is decoded twice. */
+    /**
+     * The allocation limit per input byte. Just 72 bytes can reallocate the 132 KiB buffer, and each input is decoded
+     * twice.
+     */
     private static final int ALLOCATED_PER_BYTE = 5_000;
 
     private static final ZstdCompression ZSTD = new ZstdCompression();

@@ -163,7 +163,7 @@ class ForwardedMessagesIT {
                     .setFrom(Relays.B.value())
                     .build());
         }
-        // This heartbeat follows them on the same stream, so it arrives last.
+        // This heartbeat follows the forwarded messages on the same stream, so it arrives last.
         c.send(heartbeat(2));
         await().atMost(TIMEOUT).until(() -> wasReceived(heartbeat(2)));
     }

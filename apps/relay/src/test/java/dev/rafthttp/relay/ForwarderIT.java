@@ -158,7 +158,7 @@ class ForwarderIT {
 
     /** The client writes the entire request before it reads the response. */
     @Test
-    void shouldDeliver413WhenClientWritesEntireBodyFirst() {
+    void shouldRespond413WhenClientWritesEntireBodyFirst() {
         byte[] body = new byte[32 << 20];
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send("POST /other HTTP/1.1\nHost: a\nContent-Length: " + body.length + "\n\n")
@@ -212,7 +212,7 @@ class ForwarderIT {
 
     /** With the default election timeout, etcd's dial timeout is 2 s. */
     @Test
-    void shouldWaitLongerThanEtcdDialTimeoutWhenConnectStalls() throws IOException {
+    void shouldUseLongerConnectTimeoutThanEtcd() throws IOException {
         origin.fillBacklog();
         long startNanos = System.nanoTime();
 

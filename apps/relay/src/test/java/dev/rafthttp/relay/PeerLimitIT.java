@@ -58,7 +58,7 @@ class PeerLimitIT {
     }
 
     @Test
-    void shouldReportDiscoveredMemberAsUnroutedUntilItFits() {
+    void shouldReportMemberAsUnroutedWhileAtPeerLimit() {
         limitPeers(5);
         targetOfA.lists(listed(a), listed(b), listed(c));
         DiscoveryOptions discovery =

@@ -370,7 +370,7 @@ class PostIT extends RelayFixture {
                 .allSatisfy(counts -> assertThat(counts.types()).isEmpty());
     }
 
-    /** The member never responds in this test, so every response is the relay's. */
+    /** The member never responds in this test, so every response comes from the relay. */
     @ParameterizedTest
     @CsvSource({
         "post /raft, X-Server-From: b, 405",
@@ -442,7 +442,7 @@ class PostIT extends RelayFixture {
 
     @Test
     void shouldReencodeAmbiguousMessage() {
-        // The tag exceeds 32 bits, so Java decodes "from" as b, and Go as c.
+        // The field tag exceeds 32 bits, so Java decodes the sender as member b and Go decodes it as member c.
         byte[] ambiguous = ByteString.copyFrom(MESSAGE)
                 .concat(ByteString.fromHex("180c98808080100b"))
                 .toByteArray();
@@ -458,7 +458,7 @@ class PostIT extends RelayFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"200 OK", "204 No Content", "204 No Content\nX-Etcd-Cluster-ID: beef"})
-    void shouldRespond502AndCountInDoubtWhenNonMemberAcceptsMessage(String response) {
+    void shouldRespond502WhenNonMemberAcceptsMessage(String response) {
         assertThat(responseTo(response, "")).startsWith("HTTP/1.1 502 ");
 
         awaitCounts(1, 1, Map.of());

@@ -68,7 +68,7 @@ class RelayLoopTest {
     }
 
     @Test
-    void shouldDeliver508WhenClientWritesEntireSnapshotFirst() {
+    void shouldRespond508WhenClientWritesEntireSnapshotFirst() {
         String via = captureViaHeader();
         byte[] snapshotData = new byte[64 << 20];
         assertLoop(

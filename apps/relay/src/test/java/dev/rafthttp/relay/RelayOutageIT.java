@@ -46,8 +46,8 @@ class RelayOutageIT {
     }
 
     /**
-     * Waits until the relay has attached all eight streams to and from c. Member c accepts a stream before the relay
-     * notices, and a dial that succeeds after c has stopped would end the outage.
+     * Waits until the relay has attached all eight streams to and from member c. Otherwise a late dial could succeed
+     * after c has stopped, and end the outage.
      */
     private static void awaitStreams(EventReader events) throws IOException {
         Set<List<JsonElement>> attached = new HashSet<>();
@@ -76,7 +76,7 @@ class RelayOutageIT {
         }
     }
 
-    /** Excludes the members, which log on threads named after them. */
+    /** Returns the relay's log messages. The members' messages are excluded by thread name. */
     private static List<String> relayLines(LogLines log, Level minLevel) {
         return log.all().stream()
                 .filter(line -> !line.getThreadName().startsWith("rafthttp-"))
@@ -95,7 +95,7 @@ class RelayOutageIT {
     }
 
     @Test
-    void shouldWarnOnceAboutOutageAndNotAboutCleanShutdown() throws Exception {
+    void shouldWarnAboutOutageButNotCleanShutdown() throws Exception {
         try (Relay relay = new Relay(options);
                 JettyRaftTransport a = start(members.get(0));
                 JettyRaftTransport b = start(members.get(1));

@@ -45,12 +45,12 @@ class RelayRateIT {
     }
 
     private long rateLimitedCount() {
-        JsonObject refused = Relays.status(options)
+        JsonObject counts = Relays.status(options)
                 .getAsJsonArray("proxies")
                 .get(0)
                 .getAsJsonObject()
                 .getAsJsonObject("refusedConnections");
-        return refused.has("too_fast") ? refused.get("too_fast").getAsLong() : 0;
+        return counts.has("too_fast") ? counts.get("too_fast").getAsLong() : 0;
     }
 
     private void assertResponse(int status, String headers, byte[] body) {
@@ -67,7 +67,7 @@ class RelayRateIT {
     }
 
     @Test
-    void shouldNotDelayMembersWhenRateLimitIsExhaustedFromSameAddress() {
+    void shouldNotDelayMembersWhenAddressExceedsRateLimit() {
         byte[] message = Relays.heartbeatOfB();
         byte[] snapshot = Relays.snapshotHeader();
         exhaustRateLimit();

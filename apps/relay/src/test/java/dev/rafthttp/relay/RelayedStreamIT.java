@@ -79,7 +79,7 @@ class RelayedStreamIT {
             assertThat(headers).startsWith("HTTP/1.1 404 Not Found\n");
             assertThat(headers.toLowerCase(Locale.ROOT).lines().skip(1))
                     .containsExactlyInAnyOrder(
-                            // The servlet container omits the space.
+                            // The servlet container omits the space after the semicolon.
                             "content-type: text/plain;charset=utf-8",
                             "x-twice: 1",
                             "x-twice: 2",

@@ -111,7 +111,7 @@ class UplinkMembershipIT {
     }
 
     @Test
-    void shouldPreferApiThenOptionsThenSavedStateForUplink() throws InterruptedException {
+    void shouldApplyUplinkSettingsInOrderOfPrecedence() throws InterruptedException {
         a.lists(listedA, listedB);
         DiscoveringRelay before = start("member-a", a.url(), uplinkOfA, Map.of("member-b", Relays.freeUrl()));
         before.awaitMember(B);

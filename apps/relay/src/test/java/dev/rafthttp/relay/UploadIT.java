@@ -251,7 +251,7 @@ class UploadIT {
         "412, cluster ID mismatch, true, 412",
         "500, failed to save KV snapshot (full), true, 500"
     })
-    void shouldForwardRejectionAndReserve403ForRemoval(
+    void shouldForward403OnlyWhenMemberReportsRemoval(
             int memberStatus, String text, boolean isMember, int expectedStatus) {
         status = memberStatus;
         responseBody = text;

@@ -14,11 +14,11 @@ import org.eclipse.jetty.util.thread.Scheduler;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A listening socket on a selector. Accepts one connection per turn, so that a flood of new connections does not delay
- * the open ones.
+ * Accepts connections from a listening socket on a selector. Accepts only one per selection, so that a flood of new
+ * connections does not delay the open ones.
  */
 final class Acceptor implements ManagedSelector.Selectable, ManagedSelector.SelectorUpdate {
-    /** After a failed accept, the connection is still pending and would be selected again at once. Netty's value. */
+    /** The pause after a failed accept, which prevents a busy loop on the pending connection. Matches Netty. */
     private static final Duration PAUSE = Duration.ofSeconds(1);
 
     private final RateLimitedLogger log = new RateLimitedLogger(Acceptor.class);
@@ -44,7 +44,7 @@ final class Acceptor implements ManagedSelector.Selectable, ManagedSelector.Sele
         try {
             key = channel.register(selector, SelectionKey.OP_ACCEPT, this);
         } catch (ClosedChannelException ignored) {
-            // The connector was unbound while it started.
+            // The connector was unbound during startup.
         }
     }
 
@@ -72,7 +72,7 @@ final class Acceptor implements ManagedSelector.Selectable, ManagedSelector.Sele
 
     @Override
     public void updateKey() {
-        // The interest set is changed directly.
+        // Nothing to do, because setInterest() updates the key directly.
     }
 
     @Override

@@ -37,11 +37,10 @@ public final class EventLoop implements Executor {
     }
 
     /**
-     * Runs a task after the current thread has read all ready connections, so that one write can carry the output of
-     * all those reads.
+     * Defers a task until the current thread has read all ready connections, so that their output can share one write.
      *
-     * @param task must not block
-     * @throws IllegalStateException unless {@link #isCurrent}
+     * @param task the task, which must not block
+     * @throws IllegalStateException if {@link #isCurrent} returns false
      */
     public static void defer(Runnable task) {
         EventLoopThread.defer(task);
@@ -82,7 +81,7 @@ public final class EventLoop implements Executor {
     /** Delegates the creation of each connection to the connector that accepted it. */
     private static final class Manager extends SelectorManager {
         Manager(Executor executor) {
-            // The scheduler is never started: it only times out connects, and this selector makes none.
+            // The scheduler is only used for connect timeouts. This selector never dials, so it is never started.
             super(LoopSelector.pinning(executor), new ScheduledExecutorScheduler(), 1);
         }
 

@@ -115,8 +115,8 @@ public final class EventLoopConnector extends AbstractConnector {
         if (running != null) {
             selector = null;
             CountDownLatch closed = new CountDownLatch(1);
-            // The first update runs after all accepted sockets are registered. The last one runs after the select that
-            // releases them.
+            // The first task runs once all accepted sockets are registered. The latch opens after the next select,
+            // which releases the closed sockets.
             running.execute(() -> running.submit(keys -> {
                 running.execute(closed::countDown);
                 keys.keys().forEach(this::closeIfOwn);
@@ -164,7 +164,8 @@ public final class EventLoopConnector extends AbstractConnector {
             }
             loop.register(accepted, this);
         } catch (IOException e) {
-            // Some systems reject options after a reset. Propagating this would let any client pause the acceptor.
+            // Some systems reject socket options after a connection reset. Rethrowing would let any client pause the
+            // acceptor.
             LOG.debug("failed to configure {}", accepted, e);
             IO.close(accepted);
         }

@@ -33,7 +33,7 @@ final class MalformedRequestGuard implements Request.Handler {
         this.errors = errors;
     }
 
-    /** Guards a connector that is about to start. Connectors may share their server and their configuration. */
+    /** Installs the guard on a connector that is about to start. Connectors may share a server and a configuration. */
     static synchronized void addTo(EventLoopConnector connector) {
         HttpConfiguration.ConnectionFactory factory =
                 connector.getConnectionFactory(HttpConfiguration.ConnectionFactory.class);
@@ -61,7 +61,7 @@ final class MalformedRequestGuard implements Request.Handler {
         }
         EndPoint endPoint = request.getConnectionMetaData().getConnection().getEndPoint();
         Callback close = Callback.from(endPoint::close, endPoint::close);
-        // An error handler may rely on the exchange's completion for the last write.
+        // Finish the response here, because the error handler may leave the last write to Jetty.
         Callback finish = Callback.from(() -> response.write(true, BufferUtil.EMPTY_BUFFER, close), close::failed);
         if (!errors.handle(request, response, finish)) {
             finish.succeeded();

@@ -43,10 +43,10 @@ final class BatchPost {
             long length = request.getContentLengthLong();
             BodyBuffer.checkLength(length, Protocol.MAX_BATCH_BYTES);
             if (position != Position.MIDDLE && length > 0) {
-                throw invalid(positionHeader + " batch must be empty: length " + length);
+                throw invalid(positionHeader + " batch must be empty, but has Content-Length " + length);
             }
             if (position == Position.FIRST && offset != 0) {
-                throw invalid("first batch must start at 0: offset " + offset);
+                throw invalid("first batch must start at offset 0, not " + offset);
             }
             return new Headers(id, offset, position);
         }
@@ -63,7 +63,11 @@ final class BatchPost {
 
     private BatchPost() {}
 
-    /** @param charge accounts for the body until it is passed to the stream, which retains at most one batch */
+    /**
+     * Reads the batch body asynchronously and passes it to the stream.
+     *
+     * @param charge accounts for the body's memory until the stream receives it
+     */
     static void read(
             PeerEnvironment environment,
             ClusterGuard guard,
@@ -111,13 +115,13 @@ final class BatchPost {
             }
 
             @Override
-            public void reject(RejectionReason refusal, String reason) {
-                ignoreIfCompleted(() -> guard.reject(exchange, new RejectedException(refusal, reason)));
+            public void reject(RejectionReason rejection, String reason) {
+                ignoreIfCompleted(() -> guard.reject(exchange, new RejectedException(rejection, reason)));
             }
         };
     }
 
-    /** Ignores a request that was aborted while waiting, such as by an HTTP/2 reset, so that the stream survives. */
+    /** Writes a response unless the request was already aborted, for example by an HTTP/2 reset. */
     private static void ignoreIfCompleted(Runnable respond) {
         try {
             respond.run();

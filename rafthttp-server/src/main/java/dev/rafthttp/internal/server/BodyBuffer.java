@@ -22,7 +22,7 @@ import org.eclipse.jetty.util.BufferUtil;
  * the body.
  */
 final class BodyBuffer {
-    /** Small enough to avoid humongous allocations in a small heap. */
+    /** The maximum buffer size, which avoids G1 humongous allocations in a small heap. */
     private static final int MAX_PIECE_BYTES = 128 << 10;
 
     private final int limit;

@@ -79,8 +79,8 @@ final class ClusterGuard {
                 .filter(PeerTls::clientCertAuth)
                 .map(PeerTls::binding)
                 .orElse(MemberBinding.NONE);
-        for (RejectionReason refusal : RejectionReason.values()) {
-            logs.put(refusal, new LogLimiter(environment.scheduler()::nanoTime));
+        for (RejectionReason reason : RejectionReason.values()) {
+            logs.put(reason, new LogLimiter(environment.scheduler()::nanoTime));
         }
     }
 
@@ -119,7 +119,8 @@ final class ClusterGuard {
             return ServerVersion.ofHeader(request.getHeader(header));
         } catch (IllegalArgumentException malformed) {
             // WIRE: etcd panics here and drops the connection.
-            throw incompatible(header + " " + quoted(request.getHeader(header)) + " is not major.minor.patch");
+            throw incompatible(
+                    "invalid " + header + " " + quoted(request.getHeader(header)) + ": expected major.minor.patch");
         }
     }
 
@@ -178,7 +179,7 @@ final class ClusterGuard {
         }
     }
 
-    /** Returns the sender of an upload like {@link #postSender}, but requires the sender and recipient headers. */
+    /** Returns the sender of an upload. Unlike {@link #postSender}, this requires the sender and recipient headers. */
     Peer uploadSender(HttpServletRequest request) throws RejectedException {
         Peer peer = postSender(request)
                 .orElseThrow(() -> new RejectedException(RejectionReason.INVALID_FROM, "missing sender ID"));
@@ -283,7 +284,7 @@ final class ClusterGuard {
         }
     }
 
-    /** Rejects a stream or post that lacks required checksums. A relay's etcd side is exempt. */
+    /** Rejects a stream or post that lacks required checksums. Peers that use etcd's dialect are exempt. */
     void checkChecksums(Peer peer, boolean hasChecksums) throws RejectedException {
         if (!hasChecksums && config.checksums() == Checksums.ON && peer.dialect() == Dialect.PUSH) {
             throw new RejectedException(RejectionReason.CHECKSUMS_REQUIRED, "request has no checksums");
@@ -307,7 +308,8 @@ final class ClusterGuard {
     private static void rejectIfDuplicate(Peer peer, StreamOrigin origin, Optional<StreamOrigin> existing)
             throws RejectedException {
         if (existing.isPresent()) {
-            // Omit the ports from the response: they change with every dial, and the sender logs each new text.
+            // Omit the ports from the response. They change with every dial, and the sender logs every distinct
+            // response.
             throw new RejectedException(
                     RejectionReason.DUPLICATE_MEMBER,
                     "two processes claim to be member " + peer.id() + ": at " + existing.get() + " and " + origin,
@@ -354,7 +356,7 @@ final class ClusterGuard {
         return sender;
     }
 
-    /** Opens a memory charge for a post from the sender that {@link #postSender} returned. */
+    /** Opens a memory charge for a post. Only senders authenticated by a certificate have their own quota. */
     Quota.Charge charge(Optional<Peer> sender) {
         Optional<MemberId> authenticated = binding.templates().isEmpty() ? Optional.empty() : sender.map(Peer::id);
         return environment.memory().requests().of(authenticated).open();
@@ -434,7 +436,7 @@ final class ClusterGuard {
     }
 
     /**
-     * Tries to register an unknown sender as a remote, because the local member may have missed its addition.
+     * Tries to register an unknown sender as a remote, because the local member may have missed the membership change.
      *
      * @param requestDialect the dialect of the request; empty for a post
      */
@@ -453,7 +455,7 @@ final class ClusterGuard {
         Dialect dialect = config.checksums() == Checksums.ON ? Dialect.PUSH : requestDialect.orElse(guessed);
         if (!registry.introduced(id, urls, dialect)) {
             throw new RejectedException(
-                    RejectionReason.SENDER_NOT_FOUND, "remote " + id + " is registered with different URLs");
+                    RejectionReason.SENDER_NOT_FOUND, "remote " + id + " is already registered with different URLs");
         }
     }
 
@@ -500,10 +502,10 @@ final class ClusterGuard {
      */
     void reject(AsyncContext exchange, RejectedException rejection, Runnable then) {
         HttpServletRequest request = (HttpServletRequest) exchange.getRequest();
-        RejectionReason refusal = rejection.rejection();
-        // Both are routine during startup and shutdown. The sidecar logs once when its node detaches.
+        RejectionReason reason = rejection.rejection();
+        // Do not log these two reasons, which are routine during startup and shutdown.
         LogLimiter limiter =
-                refusal == RejectionReason.NO_NODE || refusal == RejectionReason.NOT_RUNNING ? null : logs.get(refusal);
+                reason == RejectionReason.NO_NODE || reason == RejectionReason.NOT_RUNNING ? null : logs.get(reason);
         if (limiter != null) {
             limiter.log(
                     LOG,

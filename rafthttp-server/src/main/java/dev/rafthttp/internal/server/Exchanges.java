@@ -70,7 +70,7 @@ final class Exchanges {
         write(exchange, true, body, then);
     }
 
-    /** Writes only the response headers, like {@link #respond}. */
+    /** Writes only the response headers, asynchronously. */
     static void commit(AsyncContext exchange, Runnable then) {
         write(exchange, false, BufferUtil.EMPTY_BUFFER, then);
     }
@@ -107,7 +107,7 @@ final class Exchanges {
         return reset;
     }
 
-    /** Fails a request unless it has completed, after which Jetty recycles its state. */
+    /** Fails a request that is still in flight. Jetty recycles completed requests, so they must not be touched. */
     private static final class StreamReset implements Runnable {
         private @Nullable ServletContextRequest request;
 
@@ -126,7 +126,7 @@ final class Exchanges {
             if (open != null) {
                 EofException cause = new EofException("request aborted locally");
                 open.fail(cause);
-                // fail() affects only reads and writes. Without an abort, the client would see a normal end.
+                // fail() affects only reads and writes. Without an abort, the response would appear to end normally.
                 open.getServletChannel().abort(cause);
             }
         }

@@ -42,7 +42,7 @@ final class GetServlet extends HttpServlet {
             guard.reject(Exchanges.open(request), e);
             return;
         }
-        // Build the body before going asynchronous, so that an Error can still produce a 503.
+        // Build the body before entering asynchronous mode, so that an Error can still produce a 503.
         String body = responder.respond(response);
         AsyncContext exchange = Exchanges.open(request);
         Exchanges.respond(exchange, body, () -> Exchanges.complete(exchange));

@@ -36,7 +36,8 @@ final class InboundPushStream implements ContentReader.Sink {
     private final ContentReader reader;
 
     /**
-     * Whether the response headers are flushed. No input is consumed earlier, because a message could close the stream.
+     * Whether the response headers have been flushed. Input is not consumed until then, because a message could close
+     * the stream.
      */
     private volatile boolean opened;
 
@@ -93,7 +94,7 @@ final class InboundPushStream implements ContentReader.Sink {
             return;
         }
         connection.release();
-        // A peer ends the body to reopen the stream or to shut down. On failure, it closes the connection instead.
+        // The peer ended the body normally, so it is reopening the stream or shutting down.
         finish(new Reopening());
     }
 

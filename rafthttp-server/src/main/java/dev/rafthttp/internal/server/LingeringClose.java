@@ -21,7 +21,7 @@ import org.eclipse.jetty.util.IO;
  * exchange completes, and a concurrent read would release a pooled buffer twice, so that two connections share it.
  */
 final class LingeringClose implements ContentReader.Sink {
-    /** Together with the pause, limits reads to about 1 Gbit/s. */
+    /** The number of bytes to read between pauses, which limits the rate to about 1 Gbit/s. */
     static final int BYTES_PER_PAUSE = 1 << 20;
 
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
@@ -82,7 +82,7 @@ final class LingeringClose implements ContentReader.Sink {
         }
     }
 
-    /** Closes the connection unless the exchange is complete. The reader then fails and completes it. Thread-safe. */
+    /** Closes the connection if the exchange is still in flight, which fails the reader. Thread-safe. */
     void timeOut() {
         if (!completed.get()) {
             IO.close(connection);
@@ -104,7 +104,7 @@ final class LingeringClose implements ContentReader.Sink {
         }
     }
 
-    /** Only completes the exchange, because the response has already been written. */
+    /** Completes the exchange without an error response, because a response has already been written. */
     @Override
     public void failed(Throwable cause) {
         if (completed.compareAndSet(false, true)) {

@@ -76,7 +76,7 @@ final class MessagePost implements ContentReader.Sink {
         } catch (RejectedException e) {
             rejectEarly(e);
         } catch (MemoryLimitException e) {
-            // The sender has too many posts in flight. Throttle it, or reading its retries would saturate the CPU.
+            // The sender has too many posts in flight. Throttle it so that its retries do not saturate the CPU.
             boolean isRateLimited = ConnectionLimiter.penalize(connection);
             rejectEarly(outOfMemory(e));
             if (isRateLimited) {
@@ -104,7 +104,7 @@ final class MessagePost implements ContentReader.Sink {
         if (drain != null) {
             drain.end();
         } else if (body.size() > ContentReader.TURN_BYTES) {
-            // Leave the selector thread: decoding a megabyte of small entries takes tens of milliseconds.
+            // Decode off the selector thread, because a megabyte of small entries takes tens of milliseconds.
             environment.executor().execute(this::process);
         } else {
             process();

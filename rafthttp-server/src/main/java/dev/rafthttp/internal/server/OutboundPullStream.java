@@ -78,7 +78,7 @@ final class OutboundPullStream implements StreamSink, Callback {
         try {
             response.write(isLast, buffer, this);
         } catch (RuntimeException | Error e) {
-            // Jetty has already ended the request after a connection failure, or the write ran out of memory.
+            // The connection has already failed, or the write ran out of memory.
             failed(e);
         }
     }
@@ -95,7 +95,7 @@ final class OutboundPullStream implements StreamSink, Callback {
             try {
                 aborter.run();
             } finally {
-                // Complete only after the abort, or the peer would see a normal end.
+                // Complete the request only after the abort, or the response would appear to end normally.
                 if (!state.compareAndSet(State.CLOSING, State.ABORTED)) {
                     complete();
                 }

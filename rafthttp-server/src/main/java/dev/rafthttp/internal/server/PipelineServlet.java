@@ -19,7 +19,8 @@ final class PipelineServlet extends HttpServlet {
     private final transient ClusterGuard guard;
 
     /**
-     * Continues reading large bodies. Reads never block, so more threads would only compete with the streams for CPU.
+     * The single-threaded executor that reads large bodies. Reads never block, so more threads would only compete with
+     * the streams for CPU.
      */
     private final transient Executor readers;
 

@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
 public final class RaftHttpServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RaftHttpServer.class);
 
-    /** Responses are one line, or eight bytes per acknowledgement. */
+    /** A small buffer suffices, because a response is one line and an acknowledgement is eight bytes. */
     private static final int OUTPUT_BUFFER_BYTES = 4 << 10;
 
     /** Minimum idle timeout of a connection. */
@@ -195,7 +195,7 @@ public final class RaftHttpServer implements AutoCloseable {
         return connectors.rejectedRequests();
     }
 
-    /** Returns the event loop by name, or an empty map if the server is not running. */
+    /** Returns the event loop, keyed by its name, or an empty map if the server is not running. */
     public Map<String, Executor> selectors() {
         return jetty == null ? Map.of() : Map.of("event loop", loop);
     }

@@ -64,7 +64,8 @@ final class RejectedException extends Exception {
     }
 
     /**
-     * Returns a relay's rejection for a request that failed at the next hop. Forwards the next hop's response if safe.
+     * Returns the rejection for a request that failed at a relay's next hop. The next hop's response is forwarded
+     * unless it would mislead the sender.
      */
     static RejectedException ofNextHop(RejectionReason.RequestKind asked, RaftTransportException cause) {
         RejectionReason rejection = RejectionReason.of(asked, cause).orElse(RejectionReason.PEER_UNREACHABLE);
@@ -98,7 +99,7 @@ final class RejectedException extends Exception {
         return rejection;
     }
 
-    /** Returns whether the cause is a rejection by, or an outage of, a relay's next hop. */
+    /** Returns whether a relay's next hop rejected the request or was unreachable. */
     boolean isFromNextHop() {
         return forwarded != null
                 || rejection == RejectionReason.PEER_UNREACHABLE
@@ -127,10 +128,10 @@ final class RejectedException extends Exception {
             response.setHeader("X-Content-Type-Options", "nosniff");
             Exchanges.respond(exchange, body + "\n", then);
         } else {
-            // Only streams need this header, and the rejection must be forwarded unchanged.
+            // Remove this stream-only header, so that the rejection is forwarded unchanged.
             response.setHeader(Protocol.ACCEL_BUFFERING, null);
             if (forwarded.header(Protocol.CLUSTER_ID) == null && !response.containsHeader(Protocol.SERVER_VERSION)) {
-                // The sender of a post must not mistake a proxy's response for the member's.
+                // Omit the cluster ID, so that the sender does not mistake a proxy's response for the member's.
                 response.setHeader(Protocol.CLUSTER_ID, null);
             }
             forwarded.headers().forEach((name, values) -> {

@@ -16,9 +16,8 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
 /**
- * Passes each request with a sequence number to its servlet at most once. A duplicate receives the original response as
- * soon as it is available. Only authentication precedes this check, so rejections are as final as successes.
- * Thread-safe.
+ * Passes each request with a sequence number to its servlet at most once. A duplicate receives the original response,
+ * even if that was a rejection. Only authentication precedes this check. Thread-safe.
  */
 final class ReplayGuard extends HttpServlet {
     private static final Pattern SEQUENCE = Pattern.compile("\\d{1,18}");
@@ -59,7 +58,7 @@ final class ReplayGuard extends HttpServlet {
         response.setHeader(Protocol.INCARNATION, current);
         String expected = request.getHeader(Protocol.INCARNATION);
         if (expected != null && !expected.equals(current)) {
-            // The previous process may have accepted a copy, and a new Raft node must not receive old messages.
+            // The previous incarnation may have accepted a copy of this request, so it must not be delivered again.
             reject(request, response, "request was sent to a previous incarnation of this member");
             return;
         }
@@ -68,8 +67,8 @@ final class ReplayGuard extends HttpServlet {
         if (original.isPresent()) {
             Exchanges.open(request);
             original.get()
-                    .thenAccept(known -> known.ifPresentOrElse(
-                            repeated -> bodies.discard(request, repeated::replay),
+                    .thenAccept(result -> result.ifPresentOrElse(
+                            originalResponse -> bodies.discard(request, originalResponse::replay),
                             () -> reject(request, response, "duplicate request")));
             return;
         }
@@ -81,7 +80,7 @@ final class ReplayGuard extends HttpServlet {
         servlet.service(request, response);
     }
 
-    /** Returns empty if the request has no sequence number, or if the servlet is going to reject its credentials. */
+    /** Returns the request's ID, or empty if the request has no sequence number or fails authentication. */
     private Optional<RequestHistory.RequestId> idOf(HttpServletRequest request) {
         String sequence = request.getHeader(Protocol.SEQUENCE);
         String instance = request.getHeader(Protocol.INSTANCE);

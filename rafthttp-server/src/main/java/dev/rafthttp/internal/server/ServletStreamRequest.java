@@ -116,7 +116,8 @@ final class ServletStreamRequest implements StreamRequest {
             guard.closeWhenUntrusted(peer, connection, completed, receiver::close);
             new InboundPushStream(exchange, core, stream, receiver, environment).open();
         } catch (Error e) {
-            // The previous stream is already closed. Close this one normally, so that it is counted and logged.
+            // The previous stream is already closed. Close the new stream through its receiver, so that the failure is
+            // counted and logged.
             receiver.close(e);
             Exchanges.complete(exchange);
         }
@@ -156,7 +157,7 @@ final class ServletStreamRequest implements StreamRequest {
 
     /** Accepts a stream whose response body carries the local member's messages. */
     private void acceptPull() {
-        // A relay may have learned the version since the request arrived.
+        // Set the header again, because a relay may have learned the member's version since the request arrived.
         response()
                 .setHeader(
                         Protocol.SERVER_VERSION, environment.announcedVersion().toString());

@@ -44,7 +44,7 @@ final class SnapshotPipe implements SnapshotSource {
         }
     }
 
-    /** Returns false if the pipe is closed. */
+    /** Waits until the pending buffer is consumed. Returns false if the pipe is closed. */
     private synchronized boolean awaitEmpty() throws InterruptedIOException {
         try {
             while (pending.hasRemaining() && !isClosed) {

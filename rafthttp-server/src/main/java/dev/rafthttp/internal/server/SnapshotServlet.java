@@ -215,11 +215,11 @@ final class SnapshotServlet extends HttpServlet {
             return notSaved(cause);
         }
         String message = String.valueOf(cause.getMessage());
-        RejectionReason refusal = RejectionReason.ofSnapshot(cause);
-        return switch (refusal) {
+        RejectionReason reason = RejectionReason.ofSnapshot(cause);
+        return switch (reason) {
             case SNAPSHOT_NOT_PROCESSED -> notProcessed(cause);
-            case SNAPSHOT_CLOSING -> new RejectedException(refusal, "Raft is closing: " + message, cause);
-            default -> new RejectedException(refusal, message, cause);
+            case SNAPSHOT_CLOSING -> new RejectedException(reason, "Raft is closing: " + message, cause);
+            default -> new RejectedException(reason, message, cause);
         };
     }
 

@@ -82,8 +82,9 @@ final class StreamConnection implements InboundStream {
     }
 
     /**
-     * Completes the request, or defers that to a thread that is still closing the connection so that the sender cannot
-     * see a normal end. The reader calls this once, after {@link #close} or {@link #release}.
+     * Completes the request. If another thread is still closing the connection, that thread completes it instead, so
+     * that the response never appears to end normally. The reader calls this once, after {@link #close} or {@link
+     * #release}.
      */
     void complete(Runnable complete) {
         if (state.get() == State.RELEASED) {

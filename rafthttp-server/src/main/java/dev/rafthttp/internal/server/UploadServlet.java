@@ -145,16 +145,16 @@ final class UploadServlet extends HttpServlet {
         return new RejectedException(RejectionReason.POST_OUT_OF_MEMORY, String.valueOf(cause.getMessage()), cause);
     }
 
-    private static RejectedException rejectionOf(Rejected refused) {
-        return WITHOUT_CAUSE.contains(refused.rejection())
-                ? new RejectedException(refused.rejection(), refused.reason())
-                : new RejectedException(refused.rejection(), refused.reason(), refused.reason());
+    private static RejectedException rejectionOf(Rejected rejected) {
+        return WITHOUT_CAUSE.contains(rejected.rejection())
+                ? new RejectedException(rejected.rejection(), rejected.reason())
+                : new RejectedException(rejected.rejection(), rejected.reason(), rejected.reason());
     }
 
     private void respond(AsyncContext exchange, UploadResponse result) {
         try {
-            if (result instanceof Rejected refused) {
-                guard.reject(exchange, rejectionOf(refused));
+            if (result instanceof Rejected rejected) {
+                guard.reject(exchange, rejectionOf(rejected));
                 return;
             }
             HttpServletResponse response = (HttpServletResponse) exchange.getResponse();

@@ -169,7 +169,7 @@ class EventLoopTest {
     }
 
     @Test
-    void shouldRejectDeferFromOtherThread() {
+    void shouldRejectDeferredTaskOutsideEventLoop() {
         assertThat(EventLoop.isCurrent()).isFalse();
         assertThatIllegalStateException().isThrownBy(() -> EventLoop.defer(() -> {}));
     }

@@ -100,7 +100,7 @@ class JettyAssumptionsTest {
     }
 
     @Test
-    void shouldKeepSelectorThreadWhenExecutorPins() throws Exception {
+    void shouldKeepSelectorThreadWithPinningExecutor() throws Exception {
         ManagedSelector selector = start(new BareManager());
         Thread selectorThread = threadOf(selector);
 
@@ -224,7 +224,7 @@ class JettyAssumptionsTest {
         Socket socket = connect(connector, tls);
         write(socket, "POST / HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\n\r\n");
         Request request = handled.get(30, SECONDS);
-        // Until the handler has returned, its thread would run the callback. The selector occupies one thread.
+        // Wait for the handler to return, or its thread would run the callback. Only the selector thread remains busy.
         await().until(() -> pool.getBusyThreads() == 1);
         CompletableFuture<Thread> reader = new CompletableFuture<>();
 
@@ -326,7 +326,7 @@ class JettyAssumptionsTest {
         }
     }
 
-    /** The shortest possible turn: one read and one write per selection. */
+    /** An endpoint that allows only one read and one write per selection. */
     private static final class OneCallPerSelection extends SocketChannelEndPoint {
         private final AtomicBoolean mayRead = new AtomicBoolean();
         private final AtomicBoolean mayWrite = new AtomicBoolean();
@@ -353,7 +353,7 @@ class JettyAssumptionsTest {
         }
     }
 
-    /** A key that is ready at once, and returns its task a single time. */
+    /** A selectable that is ready immediately and returns its task only once. */
     private record OneShot(SelectableChannel channel, Runnable task) implements ManagedSelector.Selectable {
         @Override
         public Runnable onSelected() {

@@ -55,7 +55,7 @@ class TurnLimitTest {
 
     @ParameterizedTest
     @EnumSource(names = {"NON_BLOCKING", "BLOCKING"})
-    void shouldEndTurnOfEndlessReadAndContinueOffLoop(InvocationType type) throws Exception {
+    void shouldMoveEndlessReadOffEventLoop(InvocationType type) throws Exception {
         EndPoint socket = connectRaw();
         client.write(ByteBuffer.allocate(BLOCK_BYTES));
 
@@ -79,7 +79,7 @@ class TurnLimitTest {
     }
 
     @Test
-    void shouldEndTurnOfEndlessWriteAndResumeLater() throws Exception {
+    void shouldSuspendAndResumeEndlessWrite() throws Exception {
         EndPoint socket = connectRaw();
         Callback.Completable resumed = new Callback.Completable();
 

@@ -73,7 +73,7 @@ class AcknowledgementTest {
     }
 
     @Test
-    void shouldRepeatLastCountWhenIdle() throws Exception {
+    void shouldRepeatLastAcknowledgementWhenIdle() throws Exception {
         start(Duration.ofMillis(20), Duration.ofMillis(40));
         Frames frames = new Frames(StreamType.MESSAGE);
         try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
@@ -136,7 +136,7 @@ class AcknowledgementTest {
 
                 assertThat(peer.readAck()).as("delivered").isEqualTo(3L * round);
                 if (isFull) {
-                    assertThat(peer.readAck()).as("refused").isEqualTo(2L * round);
+                    assertThat(peer.readAck()).as("rejected").isEqualTo(2L * round);
                     assertThat(peer.readAck()).as("link heartbeats").isEqualTo(round);
                 }
             }

@@ -94,13 +94,13 @@ class BatchPostTest {
                         "400 invalid batch (X-Rafthttp-Position"),
                 arguments(
                         Request.batch(0, 1).with(Protocol.POSITION, "first"),
-                        "400 invalid batch (first batch must be empty: length 1"),
+                        "400 invalid batch (first batch must be empty, but has Content-Length 1"),
                 arguments(
                         Request.batch(0, 1).with(Protocol.POSITION, "last"),
-                        "400 invalid batch (last batch must be empty: length 1"),
+                        "400 invalid batch (last batch must be empty, but has Content-Length 1"),
                 arguments(
                         Request.batch(1, 0).with(Protocol.POSITION, "first"),
-                        "400 invalid batch (first batch must start at 0: offset 1"),
+                        "400 invalid batch (first batch must start at offset 0, not 1"),
                 arguments(
                         Request.batch(0, Protocol.MAX_BATCH_BYTES + 1),
                         "413 raft message too large (the limit is 524288 bytes)"),
@@ -116,8 +116,8 @@ class BatchPostTest {
 
     @ParameterizedTest(name = "{1}")
     @MethodSource("badRequests")
-    void shouldRejectInvalidRequestAndKeepStream(Request request, String refusal) throws IOException {
-        assertThat(outcome(request)).startsWith(refusal);
+    void shouldRejectInvalidRequestAndKeepStream(Request request, String expected) throws IOException {
+        assertThat(outcome(request)).startsWith(expected);
 
         assertThat(post(0)).isEqualTo("204 0 0 0");
     }
@@ -153,19 +153,19 @@ class BatchPostTest {
     @Test
     void shouldNotLogErrorWhenServerClosesWithPendingPost() throws IOException {
         try (LogLines errors = LogLines.of(Mailbox.class);
-                ReceivingMember patient =
+                ReceivingMember receiver =
                         new ReceivingMember(builder -> builder.unreachableTimeout(Duration.ofMinutes(1))
                                 .acknowledgements(Duration.ofMillis(100), Duration.ofSeconds(30)));
-                ScriptedPeer peer = new ScriptedPeer(patient.url())) {
-            patient.backpressure.holdWhen(message -> true);
+                ScriptedPeer peer = new ScriptedPeer(receiver.url())) {
+            receiver.backpressure.holdWhen(message -> true);
             peer.send(Request.firstBatch().bytes());
             assertThat(peer.readResponse().status()).isEqualTo(204);
             peer.send(Request.batch(0, frame.length).bytes());
             peer.send(frame);
-            await().until(() -> patient.backpressure.held() == 1);
+            await().until(() -> receiver.backpressure.held() == 1);
 
-            patient.closeServer();
-            patient.backpressure.release();
+            receiver.closeServer();
+            receiver.backpressure.release();
 
             await().during(Duration.ofMillis(200)).until(errors::texts, List::isEmpty);
         }

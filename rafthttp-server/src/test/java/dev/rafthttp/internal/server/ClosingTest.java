@@ -138,14 +138,14 @@ class ClosingTest {
         try (Socket post = new Socket(url.getHost(), url.getPort())) {
             post.getOutputStream().write(post(message(MessageType.MsgHeartbeat).build()));
             transport.sendSnapshot(Envelope.of(snapshot()), SnapshotSource.of(new BlockingSnapshotData(), -1));
-            // More than the pool has threads, so that some reports are queued.
+            // Send more snapshots than the pool has threads, so that some reports are queued.
             int snapshots = 250;
             for (int i = 0; i < snapshots; i++) {
                 transport.send(snapshot());
             }
             await().atMost(Duration.ofSeconds(30)).until(() -> blocked.get() >= 150);
 
-            // May take over ten seconds on a busy machine, but would hang if any component ignored the deadline.
+            // Closing can take over ten seconds on a busy machine. It hangs if any component ignores the deadline.
             assertThat(CompletableFuture.runAsync(transport::close)).succeedsWithin(Duration.ofSeconds(60));
 
             released.countDown();

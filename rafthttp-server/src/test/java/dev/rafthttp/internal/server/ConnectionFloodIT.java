@@ -23,28 +23,28 @@ import org.junit.jupiter.params.provider.ValueSource;
  * address.
  */
 class ConnectionFloodIT {
-    private static final AccessLimits FEW = new AccessLimits(64, 8, Duration.ofMinutes(1), 0, 0);
-    private static final int CROWD = 4 * FEW.connections();
+    private static final AccessLimits LOW_LIMITS = new AccessLimits(64, 8, Duration.ofMinutes(1), 0, 0);
+    private static final int FLOOD_SIZE = 4 * LOW_LIMITS.connections();
 
-    private final List<ScriptedPeer> crowd = new ArrayList<>();
+    private final List<ScriptedPeer> clients = new ArrayList<>();
     private ReceivingMember member =
-            new ReceivingMember(builder -> builder.access(FEW).streamTimeout(Duration.ofMinutes(1)));
+            new ReceivingMember(builder -> builder.access(LOW_LIMITS).streamTimeout(Duration.ofMinutes(1)));
 
     @AfterEach
     void close() throws IOException {
-        for (ScriptedPeer each : crowd) {
+        for (ScriptedPeer each : clients) {
             each.close();
         }
         member.close();
     }
 
     private void open(String prefix) throws IOException {
-        for (int i = 0; i < CROWD; i++) {
+        for (int i = 0; i < FLOOD_SIZE; i++) {
             ScriptedPeer client = new ScriptedPeer(member.url());
-            crowd.add(client);
+            clients.add(client);
             client.send(prefix);
         }
-        await().untilAsserted(() -> assertThat(member.connections()).isLessThanOrEqualTo(FEW.connections()));
+        await().untilAsserted(() -> assertThat(member.connections()).isLessThanOrEqualTo(LOW_LIMITS.connections()));
     }
 
     @ParameterizedTest
@@ -93,9 +93,9 @@ class ConnectionFloodIT {
 
     @Test
     void shouldRejectPostWhenMemberReachesConnectionLimit() throws Exception {
-        for (int i = 0; i < FEW.connectionsPerMember(); i++) {
+        for (int i = 0; i < LOW_LIMITS.connectionsPerMember(); i++) {
             ScriptedPeer slow = new ScriptedPeer(member.url());
-            crowd.add(slow);
+            clients.add(slow);
             slow.send(Request.post(100).with("Expect", "100-continue").bytes());
             assertThat(slow.readHeaders().status()).isEqualTo(100);
         }
@@ -187,15 +187,15 @@ class ConnectionFloodIT {
                 .without(Protocol.SERVER_FROM)
                 .bytes();
         try (ScriptedPeer oldest = new ScriptedPeer(member.url())) {
-            for (int i = 0; i <= FEW.unauthenticatedConnectionsPerAddress(); i++) {
+            for (int i = 0; i <= LOW_LIMITS.unauthenticatedConnectionsPerAddress(); i++) {
                 ScriptedPeer other = new ScriptedPeer(member.url());
-                crowd.add(other);
+                clients.add(other);
                 for (ScriptedPeer each : List.of(other, oldest)) {
                     each.send(probe);
                     assertThat(each.readResponse().status()).isEqualTo(200);
                 }
             }
-            crowd.get(0).readToEndOfConnection();
+            clients.get(0).readToEndOfConnection();
         }
     }
 

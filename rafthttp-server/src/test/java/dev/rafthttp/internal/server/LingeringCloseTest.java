@@ -30,7 +30,7 @@ class LingeringCloseTest {
 
         assertThat(closed).isTrue();
         assertThat(exchange.isDone())
-                .as("whether it has ended while the reader may be reading")
+                .as("exchange completed before the reader stopped")
                 .isFalse();
 
         rest.failed(new IOException("closed"));

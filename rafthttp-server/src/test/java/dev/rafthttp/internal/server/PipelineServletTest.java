@@ -187,7 +187,7 @@ class PipelineServletTest {
 
     @ParameterizedTest(name = "{0}: {4} {5}")
     @MethodSource("rejections")
-    void shouldRejectWithEtcdResponse(
+    void shouldRejectInvalidPostWithEtcdResponse(
             String what, Request request, Consumer<ReceivingMember> given, byte[] body, int status, String expectedBody)
             throws Exception {
         given.accept(member);
@@ -215,7 +215,7 @@ class PipelineServletTest {
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(Request.post(body.length).bytes());
             peer.send(Arrays.copyOf(body, body.length - 1));
-            // Now only the last byte is missing.
+            // Wait until the server has buffered all but the last byte.
             await().until(() -> member.received.usedBytes() >= body.length - 1 - Quota.FREE_BYTES);
             peer.send(new byte[] {body[body.length - 1]});
 
@@ -229,7 +229,7 @@ class PipelineServletTest {
     /** This client reads only after writing its entire body. Closing with unread data would reset the connection. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void shouldDeliver413WhenClientWritesEntireBodyFirst(boolean isChunked) throws Exception {
+    void shouldRespondWith413WhenClientWritesEntireBodyFirst(boolean isChunked) throws Exception {
         byte[] body = new byte[16 * LIMIT];
         Request request = isChunked
                 ? Request.post(0).without("Content-Length").with("Transfer-Encoding", "chunked")
@@ -257,7 +257,7 @@ class PipelineServletTest {
 
     @Test
     void shouldRejectMessageWhenDecodedSizeExceedsLimit() throws Exception {
-        // Empty entries.
+        // Fill the body with empty entries.
         byte[] body = new byte[LIMIT];
         for (int i = 0; i < LIMIT; i += 2) {
             body[i] = 0x3a;

@@ -251,7 +251,7 @@ class PullStreamTest {
     }
 
     @Test
-    void shouldAbortStalledReaderAndBoundQueue() throws Exception {
+    void shouldAbortStreamAndLimitQueueWhenReaderStalls() throws Exception {
         restart(builder -> builder.linkHeartbeatInterval(Duration.ofMillis(50))
                 .queue(100, 8L << 20)
                 .pullStreams(Duration.ofMillis(600), Duration.ofMillis(100)));
@@ -366,7 +366,7 @@ class PullStreamTest {
     }
 
     @Test
-    void shouldWriteWhenMountedInApplicationServer() throws Exception {
+    void shouldServePullStreamFromApplicationServer() throws Exception {
         Server server = new Server();
         ServerConnector connector = new ServerConnector(server);
         connector.setHost("127.0.0.1");

@@ -37,7 +37,7 @@ class PushStreamTest {
 
     @ParameterizedTest
     @EnumSource
-    void shouldSend100ContinueAndAcceptBeforeBody(StreamType type) throws Exception {
+    void shouldAcceptStreamAfter100Continue(StreamType type) throws Exception {
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(Request.stream(type).bytes());
 
@@ -54,7 +54,7 @@ class PushStreamTest {
     }
 
     @Test
-    void shouldAcceptBeforeBodyWithoutExpectHeader() throws Exception {
+    void shouldAcceptStreamWithoutExpectHeader() throws Exception {
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(Request.stream(StreamType.MESSAGE).without("Expect").bytes());
 

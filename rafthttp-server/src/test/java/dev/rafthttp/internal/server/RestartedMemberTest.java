@@ -20,7 +20,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests recovery when, without TLS, another client occupies a member's lane while the member restarts. */
+/** Tests that a restarted member reclaims its lane from an unauthenticated client. */
 class RestartedMemberTest {
     private static JettyRaftTransport started(MemberId id, RecordingCallback raft, int port) {
         JettyRaftTransport transport = JettyRaftTransport.builder(id, new ClusterId(0xcafe))
@@ -65,7 +65,7 @@ class RestartedMemberTest {
         try {
             peer.sendChunk(frame);
             return false;
-        } catch (SocketException cut) {
+        } catch (SocketException closed) {
             return true;
         }
     }

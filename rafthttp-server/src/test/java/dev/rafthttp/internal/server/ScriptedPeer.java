@@ -201,7 +201,7 @@ final class ScriptedPeer implements AutoCloseable {
     void readToEndOfConnection() throws IOException {
         try {
             while (in.read() >= 0) {
-                // Discard.
+                // Discard the byte.
             }
         } catch (SocketException reset) {
             // A reset also counts as a close. It occurs if data was sent after the server closed.

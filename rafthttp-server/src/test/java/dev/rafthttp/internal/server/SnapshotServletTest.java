@@ -335,7 +335,7 @@ class SnapshotServletTest {
 
     @ParameterizedTest(name = "{0}: {4} {5}")
     @MethodSource("rejections")
-    void shouldRejectWithEtcdResponse(
+    void shouldRejectInvalidSnapshotWithEtcdResponse(
             String what, Request request, Consumer<ReceivingMember> given, byte[] body, int status, String expectedBody)
             throws Exception {
         given.accept(member);
@@ -362,7 +362,7 @@ class SnapshotServletTest {
     }
 
     @Test
-    void shouldRejectWhenStoreFails() throws Exception {
+    void shouldRejectSnapshotWhenStoreFails() throws Exception {
         Files.delete(directory);
 
         Response response = ScriptedPeer.exchange(member, post(), BODY);

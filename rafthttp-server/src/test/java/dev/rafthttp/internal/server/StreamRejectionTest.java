@@ -74,8 +74,8 @@ class StreamRejectionTest {
                         415,
                         "Unsupported Media Type (Content-Encoding \"gzip\" is not supported)"),
                 rejection("other dialect", Request.pull(StreamType.MSGAPP), 412, "dialect mismatch"),
-                rejection("no addressee", push().without(Protocol.RAFT_TO), 412, "to field mismatch"),
-                rejection("other addressee", push().with(Protocol.RAFT_TO, "2"), 412, "to field mismatch"));
+                rejection("no recipient", push().without(Protocol.RAFT_TO), 412, "to field mismatch"),
+                rejection("other recipient", push().with(Protocol.RAFT_TO, "2"), 412, "to field mismatch"));
     }
 
     static Stream<Arguments> pushCheckOrder() {
@@ -119,7 +119,7 @@ class StreamRejectionTest {
                 rejection("no stream", Request.pull("/raft/stream"), 404, "invalid path"),
                 rejection("no member", Request.pull("/raft/stream/message"), 404, "invalid path"),
                 rejection("unknown stream", Request.pull("/raft/stream/msgprop/2"), 404, "invalid path"),
-                rejection("the push dialect's", Request.pull("/raft/stream/msgappv2/2"), 404, "invalid path"),
+                rejection("push dialect path", Request.pull("/raft/stream/msgappv2/2"), 404, "invalid path"),
                 rejection("deeper path", Request.pull(message + "x/2"), 404, "invalid path"),
                 rejection("empty member", Request.pull(message), 404, "invalid from"),
                 rejection("malformed member", Request.pull(message + "zz"), 404, "invalid from"),
@@ -127,8 +127,8 @@ class StreamRejectionTest {
                 rejection("long member", Request.pull(message + "00000000000000002"), 404, "invalid from"),
                 rejection("removed", pull(), m -> m.removed.add(ReceivingMember.PEER), 410, "removed member"),
                 rejection("unknown member", Request.pull(message + "77"), 404, "error sender not found"),
-                rejection("no addressee", pull().without(Protocol.RAFT_TO), 412, "to field mismatch"),
-                rejection("other addressee", pull().with(Protocol.RAFT_TO, "9"), 412, "to field mismatch"));
+                rejection("no recipient", pull().without(Protocol.RAFT_TO), 412, "to field mismatch"),
+                rejection("other recipient", pull().with(Protocol.RAFT_TO, "9"), 412, "to field mismatch"));
     }
 
     static Stream<Arguments> pullCheckOrder() {
@@ -200,12 +200,12 @@ class StreamRejectionTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource({"pushCheckOrder", "pullCheckOrder"})
-    void shouldCheckInSameOrderAsEtcd(String what, Request request, String body) throws Exception {
+    void shouldValidateRequestInSameOrderAsEtcd(String what, Request request, String body) throws Exception {
         assertThat(ScriptedPeer.exchange(member, request, NO_BODY).body()).isEqualTo(body + "\n");
     }
 
     @Test
-    void shouldOfferUnknownPushSenderAsRemote() throws Exception {
+    void shouldRegisterUnknownPushSenderAsRemote() throws Exception {
         ScriptedPeer.exchange(member, push().with(Protocol.SERVER_FROM, "77"), NO_BODY);
 
         assertThat(member.introduced).containsOnly(Map.entry(new MemberId(0x77), "http://127.0.0.1:2380"));
@@ -213,14 +213,14 @@ class StreamRejectionTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", ",", "http://", "ftp://a:1", "not a URL", "http://a:1,,http://b:1", "http://a:1/path"})
-    void shouldNotOfferRemoteWithInvalidUrls(String urls) throws Exception {
+    void shouldNotRegisterRemoteWithInvalidUrls(String urls) throws Exception {
         ScriptedPeer.exchange(member, push().with(Protocol.SERVER_FROM, "77").with(Protocol.PEER_URLS, urls), NO_BODY);
 
         assertThat(member.introduced).isEmpty();
     }
 
     @Test
-    void shouldOfferUnknownPullSenderAsRemote() throws Exception {
+    void shouldRegisterUnknownPullSenderAsRemote() throws Exception {
         ScriptedPeer.exchange(member, Request.pull("/raft/stream/msgapp/77"), NO_BODY);
 
         assertThat(member.introduced).containsOnly(Map.entry(new MemberId(0x77), "http://127.0.0.1:2380"));
@@ -253,7 +253,7 @@ class StreamRejectionTest {
     }
 
     @Test
-    void shouldNotOfferRemoteFromAnotherCluster() throws Exception {
+    void shouldNotRegisterRemoteFromAnotherCluster() throws Exception {
         ScriptedPeer.exchange(
                 member, push().with(Protocol.SERVER_FROM, "77").with(Protocol.CLUSTER_ID, "beef"), NO_BODY);
 
@@ -261,7 +261,7 @@ class StreamRejectionTest {
     }
 
     @Test
-    void shouldAcceptWhenOnlyPatchVersionsDiffer() throws Exception {
+    void shouldAcceptStreamWhenOnlyPatchVersionsDiffer() throws Exception {
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(push().with(Protocol.MIN_CLUSTER_VERSION, "3.6.9")
                     .with(Protocol.SERVER_VERSION, "3.0.0-rc.1")

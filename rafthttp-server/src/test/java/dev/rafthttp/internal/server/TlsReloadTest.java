@@ -188,7 +188,7 @@ class TlsReloadTest {
     }
 
     @Test
-    void shouldRejectTlsVersionsBelow12() throws Exception {
+    void shouldRejectObsoleteTlsVersions() throws Exception {
         try (Connection connection = new Connection(peer)) {
             connection.socket.setEnabledProtocols(new String[] {"TLSv1.2"});
 

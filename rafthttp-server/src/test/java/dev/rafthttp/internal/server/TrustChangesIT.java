@@ -130,7 +130,7 @@ class TrustChangesIT {
         "REMOVED_FROM_TRANSPORT, 404",
         "REMOVED_FROM_CLUSTER, 403"
     })
-    void shouldRejectPostWhenSenderChangesMidBody(Change change, int status) throws Exception {
+    void shouldRejectPostWhenMembershipChangesMidBody(Change change, int status) throws Exception {
         start(Dialect.PUSH);
         try (ScriptedPeer peer = send(old, Request.post(VOTE.length).with("Expect", "100-continue"))) {
             assertThat(peer.readHeaders().status()).isEqualTo(100);
@@ -145,7 +145,7 @@ class TrustChangesIT {
 
     @ParameterizedTest
     @EnumSource
-    void shouldRejectSnapshotWhenSenderChangesMidBody(Change change) throws Exception {
+    void shouldRejectSnapshotWhenMembershipChangesMidBody(Change change) throws Exception {
         start(Dialect.PUSH);
         try (ScriptedPeer peer = send(old, SnapshotPosts.chunked())) {
             peer.sendChunk(SnapshotPosts.body(SnapshotPosts.MESSAGE, new byte[100]));
@@ -197,7 +197,7 @@ class TrustChangesIT {
                     .bytes());
             assertThat(peer.readResponse().status()).isEqualTo(200);
             return new Outcome(created, true);
-        } catch (SSLException | SocketException | EOFException refused) {
+        } catch (SSLException | SocketException | EOFException rejected) {
             return new Outcome(created, false);
         }
     }

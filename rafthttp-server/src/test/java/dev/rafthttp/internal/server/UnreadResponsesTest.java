@@ -106,7 +106,7 @@ class UnreadResponsesTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("requests")
-    void shouldNotBlockWhenRespondingToHeaders(String what, Request request, Dialect dialect) throws Exception {
+    void shouldNotBlockWhenClientNeverReadsResponse(String what, Request request, Dialect dialect) throws Exception {
         start(dialect);
 
         client.send(request.with(UNREAD, "1").bytes());

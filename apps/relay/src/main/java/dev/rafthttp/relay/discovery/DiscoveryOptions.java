@@ -26,7 +26,7 @@ public record DiscoveryOptions(
         OptionalInt portOffset,
         Map<String, URI> uplinks,
         Duration interval) {
-    /** Matches etcd's election timeout, which is also roughly a member's startup time. */
+    /** The default polling interval. Matches etcd's election timeout, which is also roughly a member's startup time. */
     public static final Duration INTERVAL = Duration.ofSeconds(1);
 
     /** The highest TCP port, and therefore the maximum offset. */
@@ -66,7 +66,7 @@ public record DiscoveryOptions(
 
     /**
      * Returns the name that {@code --initial-cluster} assigns to the member's peer URL. A replacement member often
-     * reuses both.
+     * reuses its predecessor's name and URL.
      */
     public Optional<String> initialNameOf(ListedMember member) {
         return initial.entrySet().stream()

@@ -22,7 +22,7 @@ public record MemberList(ClusterId cluster, List<ListedMember> members) {
     /** The response size limit, enough for about a thousand members. */
     public static final int MAX_BYTES = 256 << 10;
 
-    /** Restrictive because names appear in options, logs and shell commands. */
+    /** The valid member names. The syntax is restrictive because names appear in options, logs and shell commands. */
     private static final Pattern NAME = Pattern.compile("\\w[\\w.:@+-]{0,252}");
 
     public MemberList {

@@ -48,7 +48,7 @@ public final class MemberListClient implements AutoCloseable {
     /** An ID that no member can have. */
     private static final String NO_RECIPIENT = "0";
 
-    /** The request tag for an unknown member. It is never checked against a certificate. */
+    /** The placeholder ID that tags requests to an unknown member. It is never checked against a certificate. */
     private static final MemberId UNKNOWN_MEMBER = new MemberId(1);
 
     private final Optional<PeerTls> tls;
@@ -83,7 +83,7 @@ public final class MemberListClient implements AutoCloseable {
             return list.filter(found -> found.cluster().equals(cluster));
         }
 
-        /** Returns the reason that {@link #of} is empty. */
+        /** Returns the reason that this reply contains no member list for the given cluster. */
         public String failureFor(ClusterId cluster) {
             return list.map(found -> "cluster ID mismatch (expected " + cluster + ", got " + found.cluster() + ")")
                     .orElse(failure);
@@ -130,9 +130,8 @@ public final class MemberListClient implements AutoCloseable {
     /**
      * Checks whether the process at a member's target is that member. Never completes exceptionally.
      *
-     * <p>WIRE: etcd's responses do not identify the responder. However, a member is the only listed member that is not
-     * its own peer, so it responds with 404 to a stream request from its own ID, and with 412 to one from any other
-     * listed ID.
+     * <p>WIRE: etcd's responses do not identify the responder. However, a member is not its own peer, so it responds
+     * with 404 to a stream request from its own ID, and with 412 to one from any other listed ID.
      */
     public CompletableFuture<Verdict> identify(RelayMember member, ClusterId cluster) {
         return fetchFromTarget(member.nextHop(), Optional.of(member.id()))

@@ -60,8 +60,8 @@ public final class Forwarder extends ProxyHandler.Reverse {
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
 
     /**
-     * Effectively unlimited. The frontend already limits connections and prioritizes members. A second limit here would
-     * let unauthenticated clients block members.
+     * The connection limit for the next hop, which is effectively unlimited. The frontend already limits connections,
+     * and a second limit would let unauthenticated clients block members.
      */
     private static final int MAX_CONNECTIONS = 1 << 16;
 
@@ -73,8 +73,8 @@ public final class Forwarder extends ProxyHandler.Reverse {
     private static final Duration MAX_UPLINK_CONNECTION_AGE = Duration.ofSeconds(30);
 
     /**
-     * WIRE: some etcd versions buffer these bodies without a limit. Members send only a few bytes, always with a
-     * Content-Length.
+     * The request body limit. WIRE: some etcd versions buffer bodies without a limit. Members send only a few bytes,
+     * always with a Content-Length.
      */
     private static final int MAX_BODY_BYTES = 4 << 10;
 
@@ -168,18 +168,18 @@ public final class Forwarder extends ProxyHandler.Reverse {
 
     /** Responds in the format of Go's {@code http.Error}, as etcd does. */
     private void reject(Request request, Response response, Callback callback, Route.Rejection rejection) {
-        RejectionReason refusal = rejection.refusal();
+        RejectionReason reason = rejection.refusal();
         rejections.warn(
                 "rejected a request from {} to member {} with \"{}\": {}",
                 Request.getRemoteAddr(request),
                 member,
-                refusal.text(),
+                reason.text(),
                 rejection.reason());
-        response.setStatus(refusal.status());
+        response.setStatus(reason.status());
         rejection.allow().ifPresent(method -> response.getHeaders().put(HttpHeader.ALLOW, method));
         response.getHeaders().put(HttpHeader.CONTENT_TYPE, "text/plain;charset=utf-8");
         response.getHeaders().put("X-Content-Type-Options", "nosniff");
-        Content.Sink.write(response, true, refusal.text() + "\n", Rejections.lingering(request, response, callback));
+        Content.Sink.write(response, true, reason.text() + "\n", Rejections.lingering(request, response, callback));
     }
 
     /** A request with a buffered body, which isolates Jetty's client from the inbound connection. */
@@ -245,8 +245,8 @@ public final class Forwarder extends ProxyHandler.Reverse {
     }
 
     /**
-     * Aborts in-flight requests after a next hop change. WIRE: etcd 3.4 waits forever for {@code /version} before it
-     * serves. A new member that listens at the former target would wait for itself.
+     * Aborts in-flight requests after the next hop changes. WIRE: a starting etcd 3.4 member waits indefinitely for
+     * {@code /version}, and would deadlock if its request had been forwarded to its own address.
      */
     public void abortAll() {
         List<org.eclipse.jetty.client.Request> inFlight;

@@ -125,7 +125,7 @@ public final class PeerPaths {
         if (known.isEmpty()) {
             return Route.rejected(
                     RejectionReason.ofUnknownPath(path),
-                    LogText.quoted(method + " " + path) + " is not an etcd peer endpoint or in --forward-paths");
+                    LogText.quoted(method + " " + path) + " is neither an etcd peer endpoint nor in --forward-paths");
         }
         String allowed = known.get().method;
         return new Route(

@@ -20,8 +20,8 @@ public final class WireTypes {
 
     /** Returns whether any field, at any depth, has the wrong wire type. Allocates only if there are unknown fields. */
     public static boolean hasMismatch(Message message) {
-        // WIRE: raft-rs votes have a varint in field 14, where raftpb has messages. etcd tolerates this except in a
-        // MsgApp.
+        // WIRE: raft-rs votes contain a varint in field 14, which raftpb defines as a message. etcd tolerates this
+        // except in a MsgApp.
         return hasMismatch(
                 message, message.getType() == MessageType.MsgApp ? NO_FIELD : Message.RESPONSES_FIELD_NUMBER);
     }
@@ -57,7 +57,9 @@ public final class WireTypes {
                                 && (hasValue(part, known) || !isNewValue(known, unknown.getField(known.getNumber()))));
     }
 
-    /** If an enum field has both a known and an unknown value, Java uses the known one but Go uses the last. */
+    /**
+     * Returns whether the field also has a recognized value. Java would use that value, whereas Go uses the last one.
+     */
     private static boolean hasValue(MessageOrBuilder part, FieldDescriptor known) {
         return !known.isRepeated() && part.hasField(known);
     }

@@ -13,11 +13,11 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens and closes the two streams of a {@link Link} together, so that members observe the same as on a direct
- * connection. Messages arrive on the <em>source</em> and leave on the <em>sink</em>.
+ * Opens and closes the two streams of a {@link Link} together, so that the link behaves like a direct connection.
+ * Messages arrive on the <em>source</em> and leave on the <em>sink</em>.
  *
- * <p>In etcd's dialect the reader dials, so demand comes first: the source opens only while a reader is waiting or the
- * sink is open. A waiting reader is accepted once the source is open.
+ * <p>In etcd's dialect the reader dials, so the source opens only while a reader is waiting or the sink is open. A
+ * waiting reader is accepted once the source is open.
  *
  * <p>A stream that closes with {@link Reopening} does not close the other one, so each can switch certificates without
  * losing messages (ADR 6).
@@ -50,7 +50,7 @@ final class Coupling {
         OPENING,
         OPEN,
         REOPENING,
-        /** Closed by this class. The next source cannot open until the transport confirms that. */
+        /** A close was requested. The next source cannot open until the transport confirms the close. */
         CLOSING
     }
 
@@ -68,7 +68,7 @@ final class Coupling {
 
     /** Controls the streams of the link. Must not block. */
     interface Streams {
-        /** Dials the source once. Returns false if another relay offers it instead. */
+        /** Dials the source once. Returns false if the other relay dials the source instead. */
         boolean dialSource();
 
         void closeSource(Throwable cause);
@@ -95,7 +95,10 @@ final class Coupling {
         return status == Status.ATTACHED;
     }
 
-    /** Completes when the source may be read. Until the sink is open, its messages would have no route. */
+    /**
+     * Returns a stage that completes when both streams are open. The source must not be read earlier, because its
+     * messages would have no route.
+     */
     CompletionStage<Void> whenAttached() {
         CompletableFuture<Void> attached = new CompletableFuture<>();
         post(() -> readable = attached);
@@ -122,13 +125,13 @@ final class Coupling {
         post(() -> sink = Sink.OPEN);
     }
 
-    /** Also called when dialing the sink fails. */
+    /** Called when the sink closes or cannot be dialed. */
     void onSinkClosed(Throwable cause) {
         post(() -> {
             if (cause instanceof Reopening && isAttached()) {
                 sink = Sink.REOPENING;
             } else if (sink != Sink.CLOSED) {
-                // In state CLOSED, the event is about an earlier sink and must not disturb the next one.
+                // If the sink is already CLOSED, the event refers to an earlier sink and is ignored.
                 sink = Sink.CLOSED;
                 closeSource(asFailure(cause));
             }
@@ -163,7 +166,7 @@ final class Coupling {
                     waiting.accept();
                 }
             } else if (source == Source.OPEN) {
-                // The previous stream broke during a renewal, and its close event is still to come.
+                // The previous stream failed during a renewal, and its close event is still pending.
                 closeBoth(notReopened());
             } else {
                 closeSource(new PeerUnreachableException("no reader is waiting for " + link));
@@ -171,7 +174,7 @@ final class Coupling {
         });
     }
 
-    /** Passes the writer's rejection on to the reader. */
+    /** Forwards the writer's rejection to the reader. */
     void onSourceDialFailed(RaftTransportException cause) {
         post(() -> {
             if (source == Source.OPENING) {
@@ -196,7 +199,10 @@ final class Coupling {
         post(() -> reject(cause));
     }
 
-    /** Closes the sink unless it carries messages. A dial of the source continues: etcd logs abandoned dials. */
+    /**
+     * Closes the sink unless it is carrying messages. An in-flight source dial is not aborted, because etcd would log
+     * that.
+     */
     void closeIdleSink(Throwable cause) {
         post(() -> {
             if (!hasSource()) {
@@ -205,7 +211,7 @@ final class Coupling {
         });
     }
 
-    /** Ends the coupling because one of its members was removed. The streams close with that member's proxy. */
+    /** Shuts down the coupling after one of its members is removed. The streams close with that member's proxy. */
     void remove() {
         post(() -> {
             detach(removed());
@@ -267,7 +273,7 @@ final class Coupling {
     private void sourceLost(Throwable cause) {
         if (hasSource() || source == Source.OPENING) {
             detach(cause);
-            // The sink's own log lines name only the reader, which is not the member that failed.
+            // Name the writer in the cause, because the sink's log messages mention only the reader.
             closeSink(new PeerUnreachableException(
                     "stream from member " + link.from() + " closed: " + cause.getMessage(), cause));
         }
@@ -287,7 +293,7 @@ final class Coupling {
 
     private void closeSource(Throwable cause) {
         detach(cause);
-        // While reopening, there may be no stream that could confirm the close.
+        // Skip CLOSING while reopening, because there may be no stream to confirm the close.
         source = source == Source.CLOSED || source == Source.REOPENING ? Source.CLOSED : Source.CLOSING;
         streams.closeSource(cause);
     }
@@ -307,7 +313,7 @@ final class Coupling {
         }
     }
 
-    /** A {@link Reopening} must not reach the other stream, which would then wait for a successor. */
+    /** Converts a {@link Reopening} into a failure, so that the other stream does not wait for a replacement. */
     private Throwable asFailure(Throwable cause) {
         return cause instanceof Reopening ? notReopened() : cause;
     }
@@ -317,6 +323,6 @@ final class Coupling {
     }
 
     private PeerUnreachableException removed() {
-        return new PeerUnreachableException("a member of " + link + " has been removed");
+        return new PeerUnreachableException("an endpoint of link " + link + " has been removed");
     }
 }

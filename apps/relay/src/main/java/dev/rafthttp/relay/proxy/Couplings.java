@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
 final class Couplings {
     private static final Logger LOG = LoggerFactory.getLogger(Couplings.class);
 
-    /** Several redial intervals of the other relay. */
+    /** How long a removal notice is retained. Covers several redial intervals of the other relay. */
     private static final Duration REMOVAL_NOTICE_TTL = Duration.ofSeconds(5);
 
     private final Topology topology;
@@ -52,16 +52,16 @@ final class Couplings {
     private final Map<Link, Coupling> couplings = new ConcurrentHashMap<>();
     private final Map<Link, UplinkDialer> dialers = new ConcurrentHashMap<>();
 
-    /** The etcd version that each member announced. Its proxy announces the same. */
+    /** The etcd version that each member announced, which its proxy announces in turn. */
     private final Map<MemberId, ServerVersion> versions = new ConcurrentHashMap<>();
 
-    /** Members that another member rejected as removed and has not accepted since. Only used for the status. */
+    /** Members that are currently rejected as removed by another member. Used only for status reporting. */
     private final Map<MemberId, Removal> removals = new ConcurrentHashMap<>();
 
     /** Rejections to pass on to another relay when it next offers the source of a link. */
     private final Map<Link, RaftTransportException> removalNotices = new ConcurrentHashMap<>();
 
-    /** Notified of what dials reveal about the members' targets. Must not block. */
+    /** Notified when a dial confirms or casts doubt on a member's target. Must not block. */
     interface TargetListener {
         /** The target has accepted a stream request that was addressed to the member. */
         default void confirmed(MemberId member) {}
@@ -90,7 +90,7 @@ final class Couplings {
         return new ProxyCoupler(proxied, forwarder);
     }
 
-    /** Creates the links from a member to a peer. Call once, or again after one of them was forgotten. */
+    /** Creates the links from a member to a peer. Call once per pair, and again after {@link #forget}. */
     void addPeer(MemberId proxied, MemberId peer) {
         for (StreamType type : StreamType.values()) {
             Link link = new Link(proxied, peer, type);
@@ -145,7 +145,9 @@ final class Couplings {
         return couplings.computeIfAbsent(link, key -> new Coupling(link, new LinkStreams(link), scheduler, events));
     }
 
-    /** Never creates a coupling, because late events of a removed member would leak it. */
+    /**
+     * Passes an event to the link's coupling, if it exists. Creating one here would leak it after a member is removed.
+     */
     private void withCoupling(Link link, Consumer<Coupling> event) {
         Optional.ofNullable(couplings.get(link)).ifPresent(event);
     }
@@ -166,7 +168,7 @@ final class Couplings {
         withDialer(link, dialer -> dialer.redial(cause));
     }
 
-    /** Redials the idle uplinks of a member. Other relays learn its version only from a dial. */
+    /** Redials a member's idle uplinks, because other relays learn its version only from a stream request. */
     private void onVersionChanged(MemberId member) {
         Throwable cause = new PeerUnreachableException("version of member " + member + " changed");
         dialers.keySet().stream()
@@ -175,8 +177,8 @@ final class Couplings {
     }
 
     /**
-     * Notifies the reader of a link that the writer has rejected it as removed. A reader behind an uplink is notified
-     * when its relay next dials the opposite direction.
+     * Notifies a link's reader that the writer has rejected it as removed. A reader behind an uplink is notified when
+     * its relay next dials this relay.
      */
     private void forwardRemoval(Link link, RemovedMemberException cause) {
         Removal removal = Removal.reported(link.to(), cause);
@@ -226,7 +228,7 @@ final class Couplings {
 
         @Override
         public void unreachable(MemberId peer, StreamType type, RaftTransportException cause) {
-            // forwardRemoval logs removals.
+            // Removals are logged by forwardRemoval().
             if (!(cause instanceof RemovedMemberException)) {
                 outages.onDialFailed(peer, cause);
             }
@@ -262,7 +264,7 @@ final class Couplings {
             }
         }
 
-        /** The relay pulls from members and pushes to other relays. */
+        /** Returns whether this relay dials the stream. It pulls from members and pushes to other relays. */
         private boolean isDialed(MemberId peer, Direction direction) {
             return topology.isDirect(peer) == (direction == Direction.INBOUND);
         }
@@ -270,7 +272,7 @@ final class Couplings {
         @Override
         public CompletionStage<Void> whenReadable(MemberId peer, StreamType type) {
             Coupling coupling = couplings.get(inbound(peer, type));
-            // Without a coupling, one of the members was removed, which also closes the stream.
+            // A missing coupling means that a member was removed, so the stream is about to close.
             return coupling == null ? new CompletableFuture<>() : coupling.whenAttached();
         }
 

@@ -91,7 +91,7 @@ final class Crossing implements RaftCallback, PostForwarder {
                 .orElse(null);
     }
 
-    /** Publishes a valid message to the tap, or drops a message that etcd could not decode and returns false. */
+    /** Validates a message and publishes it to the tap. Drops it and returns false if etcd could not decode it. */
     private boolean validate(Envelope envelope) {
         Message message = envelope.message();
         if (!WireTypes.hasMismatch(message)) {
@@ -261,6 +261,6 @@ final class Crossing implements RaftCallback, PostForwarder {
 
     @Override
     public void reportRemoved(RemovedMemberException cause) {
-        // Called only for the first such response. Couplings forwards all of them.
+        // Nothing to do. Couplings forwards every removal response, whereas this callback reports only the first.
     }
 }

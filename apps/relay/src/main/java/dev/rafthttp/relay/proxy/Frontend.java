@@ -38,8 +38,8 @@ final class Frontend implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Frontend.class);
 
     /**
-     * The timeout for connections between requests, as in etcd. It also releases the connections that a stopped member
-     * would have closed.
+     * The idle timeout between requests, as in etcd. It also closes the connections that are left over after a member
+     * stops.
      */
     private static final Duration KEEP_ALIVE_TIMEOUT = Duration.ofSeconds(5);
 

@@ -137,16 +137,16 @@ public final class MemberProxies implements AutoCloseable {
 
     /** Returns the rejection that etcd would send if it verified the recipient of a post. */
     private PeerUnreachableException misrouted(RelayMember member) {
-        RejectionReason refusal = RejectionReason.TO_FIELD_MISMATCH;
+        RejectionReason reason = RejectionReason.TO_FIELD_MISMATCH;
         return new PeerUnreachableException(
                 "cannot forward to member " + member.id() + ": another member listens at " + member.nextHop(),
                 new RejectionResponse(
-                        refusal.status(),
+                        reason.status(),
                         Map.of(Protocol.CLUSTER_ID, List.of(topology.cluster().toString())),
-                        refusal.text() + "\n"));
+                        reason.text() + "\n"));
     }
 
-    /** Returns a member without a proxy that has sent a request to the uplink since the last call. */
+    /** Returns and clears the last unknown member that sent a request to the uplink. */
     public Optional<MemberId> takeUnknownSender() {
         return Optional.ofNullable(unknownSender.getAndSet(null));
     }
@@ -337,7 +337,7 @@ public final class MemberProxies implements AutoCloseable {
         return topology.local().map(proxies::get).map(MemberProxy::transport);
     }
 
-    /** Returns the threads that traffic depends on, by description. Does not lock. */
+    /** Returns the threads that forward traffic, by name. Does not lock. */
     public Map<String, Executor> threads() {
         Map<String, Executor> all = new LinkedHashMap<>();
         all.put("thread pool", threads.pool());

@@ -118,7 +118,10 @@ public final class MemberProxy implements AutoCloseable {
                 settings.access());
     }
 
-    /** A request on behalf of a member behind an uplink proves only that its relay is running. */
+    /**
+     * Marks a directly connected sender as alive. A request through an uplink proves only that the sender's relay is
+     * running.
+     */
     private void markAlive(MemberId sender, Traffic traffic) {
         if (topology.isDirect(sender)) {
             traffic.raft().markAlive(sender);
@@ -161,12 +164,12 @@ public final class MemberProxy implements AutoCloseable {
             RelayMember member, Topology topology, Duration grace, TransportSettings settings) {
         JettyRaftTransport.Builder config = settings.builder(member.id(), topology.cluster())
                 .advertisedUrls(member.frontends())
-                // Only the membership adds routes.
+                // Reject remotes, because routes are added only through the membership.
                 .remotePolicy(RemotePolicy.DENY_ALL)
                 .unknownTypes(true)
                 .closeTimeout(grace);
         if (!topology.isLocal(member.id())) {
-            // The snapshot options apply to uplinks. This transport posts directly to a member, whose fsync may be
+            // The snapshot options apply only to uplinks. This transport posts directly to a member, whose fsync may be
             // slow.
             config.snapshotRate(0).snapshotTimeout(Forwarder.IDLE_TIMEOUT);
         }
@@ -244,7 +247,7 @@ public final class MemberProxy implements AutoCloseable {
         return internals;
     }
 
-    /** Returns the threads that this proxy's traffic depends on, by description. */
+    /** Returns the threads that forward this proxy's traffic, by name. */
     Map<String, Executor> threads() {
         Map<String, Executor> threads = transport.threads();
         threads.putAll(frontend.selectors());
@@ -255,10 +258,7 @@ public final class MemberProxy implements AutoCloseable {
         return transport.status();
     }
 
-    /**
-     * Returns the etcd version that the member announced, or empty before its first stream. The proxy announces the
-     * same.
-     */
+    /** Returns the etcd version that the member announced, or empty before its first stream. */
     public Optional<ServerVersion> version() {
         return couplings.versionOf(member.id());
     }

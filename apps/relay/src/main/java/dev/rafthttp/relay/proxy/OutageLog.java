@@ -16,17 +16,20 @@ import org.slf4j.LoggerFactory;
 final class OutageLog {
     private static final Logger LOG = LoggerFactory.getLogger(OutageLog.class);
 
-    /** The minimum outage to log. Another relay routinely rejects a dial that precedes its member's request. */
+    /**
+     * The minimum duration of a logged outage. Another relay routinely rejects dials until its member requests the
+     * stream.
+     */
     private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** A graceful close explains only an outage that follows it closely. Members also close streams to replace them. */
+    /** The maximum time between a graceful close and an outage for the outage to count as a shutdown. */
     private static final long SHUTDOWN_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private final Clock clock;
     private final Map<MemberId, Outage> outages = new HashMap<>();
     private final Map<MemberId, Long> gracefulCloseNanos = new HashMap<>();
 
-    /** What has been logged about an outage. It only ever escalates. */
+    /** The most severe event logged for an outage, in increasing order of severity. */
     private enum Logged {
         NOTHING,
         SHUTDOWN,

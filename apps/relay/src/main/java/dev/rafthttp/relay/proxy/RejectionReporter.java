@@ -95,7 +95,7 @@ final class RejectionReporter extends Handler.Wrapper {
         public void write(boolean last, ByteBuffer content, Callback callback) {
             if (HttpStatus.isClientError(getStatus()) || HttpStatus.isServerError(getStatus())) {
                 capture(content);
-                // The servlet container issues a second last write.
+                // Report only once, because the servlet container writes twice with the "last" flag set.
                 if (last && !hasLastWrite()) {
                     Optional<MemberId> sender = sender(getRequest());
                     events.requestRejected(frontend, sender, kind, getStatus(), text());

@@ -21,7 +21,7 @@ import java.util.Optional;
  * <p>Thread-safe and non-blocking.
  */
 public final class RelayEvents implements Coupling.Listener {
-    /** Keeps events timely without flooding the log during a long outage. */
+    /** The interval at which repeated events are published during a long outage. */
     static final Duration COALESCE_INTERVAL = Duration.ofSeconds(10);
 
     private final Topology topology;

@@ -17,7 +17,10 @@ import java.util.function.LongSupplier;
  * target before posting. Thread-safe.
  */
 public final class TargetVerifier {
-    /** How long a verdict is cached. etcd logs every probe, and cannot restart faster than this. */
+    /**
+     * How long a verdict is cached. Caching avoids flooding etcd's log with probes, and a restart takes longer than
+     * this.
+     */
     private static final long VERDICT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     /** How long a mismatch is reported without reconfirmation. Members request streams ten times per second. */

@@ -6,12 +6,15 @@ import dev.rafthttp.internal.util.Scheduler;
 import java.time.Duration;
 import java.util.Random;
 
-/** Keeps dialing one stream to another relay, which accepts it only while its member is waiting for it. Thread-safe. */
+/**
+ * Keeps dialing one stream to another relay, which accepts the stream only after its local member requests it.
+ * Thread-safe.
+ */
 final class UplinkDialer {
     /** WIRE: etcd redials at this interval. */
     private static final Duration MIN_DELAY = Duration.ofMillis(100);
 
-    /** Members post their messages while they have no stream, so this delay does not interrupt Raft. */
+    /** The maximum redial delay. Members fall back to posts in the meantime, so Raft is not interrupted. */
     private static final Duration MAX_DELAY = Duration.ofSeconds(1);
 
     private final Scheduler scheduler;
@@ -43,7 +46,10 @@ final class UplinkDialer {
         return backoff.nextNanos();
     }
 
-    /** Call when the source opens. An open uplink is not enough: it is closed again if the local member is down. */
+    /**
+     * Resets the backoff when the source opens. An open uplink is not sufficient, because it closes again if the local
+     * member is down.
+     */
     synchronized void resetBackoff() {
         backoff.reset();
     }

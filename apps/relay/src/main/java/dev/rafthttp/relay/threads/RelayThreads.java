@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The thread pool and timer shared by all member proxies. Each member adds only three selector threads. One thread must
- * start this before the proxies and close it after them.
+ * The thread pool and timer shared by all member proxies. Each member adds only three selector threads. Must be started
+ * before the proxies and closed after them, by the same thread.
  */
 public final class RelayThreads implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RelayThreads.class);

@@ -23,7 +23,10 @@ public final class DirectionCounts {
     private final LongAdder undecodable = new LongAdder();
     private final LongAdder corrupt = new LongAdder();
 
-    /** In-flight snapshots. They do not count as forwarded yet, because the receiver may still reject them. */
+    /**
+     * The number of in-flight snapshots. They do not count as forwarded yet, because the receiver may still reject
+     * them.
+     */
     private final AtomicInteger snapshots = new AtomicInteger();
 
     private record Drop(MessageType type, String reason) {}

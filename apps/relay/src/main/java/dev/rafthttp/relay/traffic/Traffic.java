@@ -18,8 +18,8 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Counts relayed messages, both streamed and posted. Traffic between current or former members is counted per
- * direction, and all other traffic is aggregated. Thread-safe.
+ * Counts relayed messages, both streamed and posted. Traffic between current or former members is counted per sender
+ * and receiver. All other traffic is aggregated. Thread-safe.
  */
 public final class Traffic {
     private static final Comparator<MemberPair> BY_IDS =
@@ -60,7 +60,7 @@ public final class Traffic {
                 : others;
     }
 
-    /** Returns the counters for each direction, ordered by member ID. */
+    /** Returns the counters for each sender and receiver pair, ordered by member ID. */
     public Map<MemberPair, DirectionCounts> directions() {
         Map<MemberPair, DirectionCounts> sorted = new TreeMap<>(BY_IDS);
         sorted.putAll(directions);

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 
-/** Feeds a coupling the events of its two streams, in every order in which they can arrive. */
+/** Tests a coupling against the possible orderings of source and sink events. */
 class CouplingTest {
     private static final Link LINK = new Link(new MemberId(0xa), new MemberId(0xb), StreamType.MSGAPP);
     private static final PeerUnreachableException LOST = new PeerUnreachableException("connection reset");
@@ -83,7 +83,7 @@ class CouplingTest {
 
             @Override
             public void reject(RaftTransportException cause) {
-                log.add("refuse " + name + ": " + cause.getMessage());
+                log.add("reject " + name + ": " + cause.getMessage());
             }
         };
     }
@@ -135,18 +135,18 @@ class CouplingTest {
     }
 
     @Test
-    void shouldForwardWritersRejectionToReader() {
+    void shouldForwardWriterRejectionToReader() {
         Coupling coupling = withDialedSource();
         coupling.onSinkRequested(request("b"));
         log.clear();
 
         coupling.onSourceDialFailed(new RemovedMemberException(Relays.A, "member was removed"));
 
-        assertThat(log).contains("refuse b: member was removed");
+        assertThat(log).contains("reject b: member was removed");
     }
 
     @Test
-    void shouldCloseIdleSinkOnlyWithoutSource() {
+    void shouldCloseIdleSinkOnlyWhenSourceIsNotOpen() {
         Coupling coupling = withDialedSource();
         coupling.onSinkOpened();
         coupling.closeIdleSink(LOST);
@@ -197,7 +197,7 @@ class CouplingTest {
     }
 
     @Test
-    void shouldReportDetachOnNewRequestAndOnRemoval() {
+    void shouldDetachWhenStreamIsReplacedOrMemberIsRemoved() {
         Coupling coupling = open();
         events.clear();
         coupling.onSinkRequested(request("newer"));
@@ -211,7 +211,7 @@ class CouplingTest {
                 .containsExactly(
                         "detached a → b (msgapp): the reader of a → b (msgapp) requested a new stream",
                         "attached a → b (msgapp)",
-                        "detached a → b (msgapp): a member of a → b (msgapp) has been removed");
+                        "detached a → b (msgapp): an endpoint of link a → b (msgapp) has been removed");
     }
 
     @Test
@@ -242,7 +242,7 @@ class CouplingTest {
     }
 
     @Test
-    void shouldCloseBothAndRedialWhenReaderRequestsNewStream() {
+    void shouldRedialSourceWhenReaderRequestsNewStream() {
         Coupling coupling = open();
 
         coupling.onSinkRequested(request("newer"));
@@ -278,11 +278,11 @@ class CouplingTest {
         coupling.onSinkRequested(request("second"));
         coupling.onSourceOpened();
 
-        assertDone("dial source", "refuse first: replaced by a newer request for the same stream", "accept second");
+        assertDone("dial source", "reject first: replaced by a newer request for the same stream", "accept second");
     }
 
     @Test
-    void shouldCloseSourceThatOpensWithoutDemand() {
+    void shouldCloseSourceWhenNoReaderIsWaiting() {
         Coupling coupling = open();
         coupling.onSinkClosed(LOST);
         coupling.onSourceClosed(LOST);
@@ -294,16 +294,16 @@ class CouplingTest {
     }
 
     @Test
-    void shouldRejectOfferWithoutDemand() {
+    void shouldRejectOfferedSourceWhenNoReaderIsWaiting() {
         Coupling coupling = withOfferedSource();
 
         coupling.onSourceOffered(request("push"), NOT_NEEDED);
 
-        assertDone("refuse push: not needed");
+        assertDone("reject push: not needed");
     }
 
     @Test
-    void shouldAcceptReaderAtFirstByteOfOfferedSource() {
+    void shouldAcceptReaderWhenOfferedSourceOpens() {
         Coupling coupling = withOfferedSource();
         coupling.onSinkRequested(request("b"));
         assertDone();
@@ -316,7 +316,7 @@ class CouplingTest {
     }
 
     @Test
-    void shouldKeepReaderWaitingWhenOfferEndsBeforeFirstByte() {
+    void shouldKeepReaderWaitingWhenOfferedSourceFailsToOpen() {
         Coupling coupling = withOfferedSource();
         coupling.onSinkRequested(request("b"));
         coupling.onSourceOffered(request("push"), NOT_NEEDED);
@@ -330,7 +330,7 @@ class CouplingTest {
     }
 
     @Test
-    void shouldCloseBothWhenNewSourceIsOffered() {
+    void shouldCloseBothStreamsWhenNewSourceIsOffered() {
         Coupling coupling = withOfferedSource();
         coupling.onSinkRequested(request("b"));
         coupling.onSourceOffered(request("push"), NOT_NEEDED);
@@ -340,11 +340,11 @@ class CouplingTest {
 
         coupling.onSourceOffered(request("newer"), NOT_NEEDED);
 
-        assertDone("refuse newer: not needed", "close sink", "close source");
+        assertDone("reject newer: not needed", "close sink", "close source");
     }
 
     @Test
-    void shouldAcceptOfferWhenSinkOpensAfterSourceWasLost() {
+    void shouldAcceptReplacementSourceWhenSinkOpensLate() {
         Coupling coupling = withOfferedSource();
         coupling.onSinkRequested(request("b"));
         coupling.onSourceOffered(request("push"), NOT_NEEDED);
@@ -394,11 +394,11 @@ class CouplingTest {
         coupling.remove();
         coupling.onSinkRequested(request("again"));
 
-        assertThat(log).hasSize(2).allSatisfy(action -> assertThat(action).startsWith("refuse"));
+        assertThat(log).hasSize(2).allSatisfy(action -> assertThat(action).startsWith("reject"));
     }
 
     @Test
-    void shouldHandleNestedEventAfterCurrentOne() {
+    void shouldQueueReentrantEvents() {
         Coupling coupling = withDialedSource();
         duringDial = coupling::onSourceOpened;
 
@@ -449,7 +449,7 @@ class CouplingTest {
     }
 
     @Test
-    void shouldCloseBothWhenSinkDoesNotReopenInTime() {
+    void shouldCloseBothStreamsWhenSinkReopenTimesOut() {
         Coupling coupling = attached(withDialedSource());
         coupling.onSinkClosed(new Reopening());
 
@@ -471,7 +471,7 @@ class CouplingTest {
     }
 
     @Test
-    void shouldRedialWhenReaderRequestsNewStreamWhileSourceReopens() {
+    void shouldRedialWhenReaderReconnectsDuringSourceReopen() {
         Coupling coupling = attached(withDialedSource());
         coupling.onSourceClosed(new Reopening());
 
@@ -481,7 +481,7 @@ class CouplingTest {
     }
 
     @Test
-    void shouldTimeEachReopeningSeparately() {
+    void shouldResetTimeoutForEachReopening() {
         Coupling coupling = attached(withDialedSource());
         coupling.onSourceClosed(new Reopening());
         scheduler.advance(TIMEOUT.minusSeconds(1));
@@ -495,7 +495,7 @@ class CouplingTest {
     }
 
     @Test
-    void shouldCloseBothWhenNewSourceOpensBeforeOldOneCloses() {
+    void shouldCloseBothStreamsWhenSourcesOverlap() {
         Coupling coupling = attached(withDialedSource());
 
         coupling.onSourceOpened();

@@ -74,7 +74,7 @@ class CouplingsTest {
         }
     };
 
-    /** Streams whose dials all fail at once. */
+    /** A stream control that fails every dial immediately. */
     private final class Streams implements StreamControl {
         private final MemberId proxied;
 
@@ -188,7 +188,7 @@ class CouplingsTest {
     }
 
     @Test
-    void shouldRedialUplinkAtOnceWhenItReopens() {
+    void shouldRedialImmediatelyWhenUplinkReopens() {
         couplings.addPeer(Relays.A, Relays.B);
         dials.clear();
 
@@ -236,7 +236,7 @@ class CouplingsTest {
     }
 
     @Test
-    void shouldRespondToRequestThatPrecedesAddPeer() {
+    void shouldRespondToRequestReceivedBeforePeerIsAdded() {
         couplings.of(Relays.B, NO_POSTS).requested(Relays.A, StreamType.MESSAGE, Direction.OUTBOUND, rejected);
 
         couplings.forget(Relays.A);

@@ -67,7 +67,7 @@ class OutageLogTest {
     }
 
     @Test
-    void shouldNotWarnAboutCleanShutdownButAboutNextCrash() {
+    void shouldWarnAboutCrashAfterEarlierCleanShutdown() {
         outages.onClosedGracefully(B);
         failForTwoSeconds(B, REFUSED);
         outages.onDialSucceeded(B);

@@ -57,7 +57,7 @@ public final class ClientTrust {
         return context == null ? Optional.empty() : rejectionReason(connection, context);
     }
 
-    /** An SSLContext does not expose its trust managers, so require that it performed the handshake. */
+    /** Requires that the given SSLContext performed the handshake, because it does not expose its trust managers. */
     private static Optional<String> rejectionReason(ConnectionMetaData connection, TlsContext required) {
         if (!(connection.getConnection().getEndPoint() instanceof SslConnection.SslEndPoint)) {
             return Optional.of(NO_TLS);

@@ -42,7 +42,7 @@ import org.slf4j.LoggerFactory;
  * Tracks the connections to the peer port and enforces the connection and request limits. See docs/adr/0007.
  *
  * <p>A connection is unauthenticated until a peer sends a request on it. When there are too many unauthenticated
- * connections, the address with the most loses its least recently used one. Members identify themselves promptly, so
+ * connections, the least recently used one from the busiest address is closed. Members identify themselves promptly, so
  * they can connect even while other clients hold connections open. Jetty's own limit would stop accepting instead.
  *
  * <p>Requests that no member would send are rate-limited per address. All other requests are limited per connection, so
@@ -285,7 +285,7 @@ public final class ConnectionLimiter implements Connection.Listener {
         if (!mayBeMember) {
             return rate.waitNanos(tracked.address, 1, now);
         }
-        // WIRE: a member's post rate follows client load and is unbounded, but it sends only a few GETs per second.
+        // WIRE: count only requests without a body. A member's post rate depends on client load and is unbounded.
         boolean hasBody = HttpMethod.POST.is(request.getMethod()) || HttpMethod.PATCH.is(request.getMethod());
         return tracked.rate.waitNanos(tracked.address, hasBody ? 0 : 1, now);
     }
@@ -326,7 +326,7 @@ public final class ConnectionLimiter implements Connection.Listener {
         synchronized (this) {
             TrackedConnection tracked = all.get(outermost(endPoint));
             if (tracked == null || member.equals(tracked.member)) {
-                // Already closed or already assigned.
+                // The connection is already closed or already assigned to this member.
                 return true;
             }
             Set<TrackedConnection> connections = byMember.getOrDefault(member, Set.of());

@@ -44,7 +44,7 @@ final class HandshakeFailureLog implements SslHandshakeListener {
         REJECTED_BY_CLIENT("client rejected the server certificate or TLS version", "received fatal alert"),
         NO_TLS("client sent plaintext; check that its peer URL uses https", "plaintext connection"),
         CLOSED("client closed the connection; it may not trust the server certificate", "broken pipe|connection reset"),
-        OTHER("TLS failed", "");
+        OTHER("handshake failed", "");
 
         private final String text;
         private final Pattern pattern;
@@ -85,7 +85,7 @@ final class HandshakeFailureLog implements SslHandshakeListener {
     @Override
     public void handshakeFailed(Event event, Throwable failure) {
         SocketAddress from = event.getEndPoint().getRemoteSocketAddress();
-        // No address means a local close: the server is stopping, or ConnectionLimiter has logged the reason.
+        // The address is null after a local close, which needs no further log message.
         if (from != null) {
             log(from, failure);
         }

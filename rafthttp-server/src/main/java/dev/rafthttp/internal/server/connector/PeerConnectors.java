@@ -28,7 +28,7 @@ import org.eclipse.jetty.server.Server;
  * and stops the connectors with its server. Thread-safe.
  */
 public final class PeerConnectors {
-    /** The largest size that Jetty pools. A larger buffer would be allocated and zeroed for every read. */
+    /** The largest buffer size that Jetty pools. A larger buffer would be allocated and zeroed for every read. */
     private static final int INPUT_BUFFER_BYTES = 64 << 10;
 
     private final HttpConfiguration http;

@@ -6,12 +6,10 @@ import java.util.concurrent.TimeUnit;
 
 /** A per-sender rate limiter that computes request delays. Allows bursts of {@link #BURST} requests. Thread-safe. */
 final class RequestRate {
-    /** Large enough for hundreds of members at one address to redial after a restart without delay. */
+    /** The burst size, which lets hundreds of members at one address redial without delay after a restart. */
     static final int BURST = 1000;
 
-    /**
-     * Caps the delay. Otherwise a client that abandons its requests could delay later ones from its address for hours.
-     */
+    /** The maximum delay. Without it, abandoned requests could delay later ones from the same address for hours. */
     static final long MAX_DELAY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** The cost of an invalid body, in requests. Decoding one can take a hundred times the usual work. */
@@ -31,7 +29,7 @@ final class RequestRate {
         return intervalNanos > 0;
     }
 
-    /** Counts zero or more requests and returns the sender's delay in nanoseconds. */
+    /** Records the given number of requests and returns the sender's delay in nanoseconds. */
     synchronized long waitNanos(Object sender, int requests, long now) {
         long used = consume(sender, requests, now);
         return Math.min(Math.max(0, used - BURST * intervalNanos), MAX_DELAY_NANOS);

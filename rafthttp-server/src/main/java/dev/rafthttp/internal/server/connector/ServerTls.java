@@ -32,8 +32,8 @@ final class ServerTls {
         trust = ClientTrust.of(files);
         tls.setNeedClientAuth(files.files().clientCertAuth());
         ReloadingTls.follow(files, tls, "incoming connections");
-        // Start the factory here, or the first connector would manage it and stop TLS for all others when it stops. The
-        // factory owns no threads.
+        // Start the shared factory here. Otherwise the first connector would manage its lifecycle, and stopping that
+        // connector would disable TLS for the others.
         LifeCycle.start(tls);
     }
 
@@ -64,7 +64,10 @@ final class ServerTls {
         connector.addBean(failureLog);
     }
 
-    /** Wraps a handler to close connections of {@linkplain ClientTrust untrusted} clients as failed handshakes. */
+    /**
+     * Wraps a handler to close the connections of {@linkplain ClientTrust untrusted} clients, which count as failed
+     * handshakes.
+     */
     Handler before(Handler handler) {
         return new Handler.Wrapper(handler) {
             @Override

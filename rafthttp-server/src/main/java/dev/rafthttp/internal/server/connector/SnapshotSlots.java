@@ -14,8 +14,8 @@ import java.util.function.LongSupplier;
  */
 public final class SnapshotSlots {
     /**
-     * The total limit: above any legitimate load, but a small share of the 200 pooled threads. A sender that holds no
-     * slot may exceed it.
+     * The limit on concurrent snapshots from all senders, which reserves most of the 200 pooled threads for other work.
+     * A sender's first snapshot is exempt.
      */
     static final int MAX_TOTAL = 32;
 

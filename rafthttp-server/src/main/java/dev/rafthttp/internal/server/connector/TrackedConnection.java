@@ -25,7 +25,7 @@ final class TrackedConnection {
 
     private volatile boolean isInUse;
 
-    // Written when a request ends, and by the timer between requests.
+    // The number of bytes received when the last request ended.
     private volatile long bytesBefore;
     private volatile long headersStartNanos;
     private volatile boolean readingHeaders = true;

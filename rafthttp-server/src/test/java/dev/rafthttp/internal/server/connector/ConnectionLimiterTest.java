@@ -72,21 +72,21 @@ class ConnectionLimiterTest {
     @Test
     void shouldEvictOldestConnectionAtPerAddressLimit() {
         FakeConnection other = new FakeConnection("10.0.0.2");
-        List<FakeConnection> crowd = connect(5, "10.0.0.1");
+        List<FakeConnection> connections = connect(5, "10.0.0.1");
 
-        assertThat(crowd).extracting(FakeConnection::isOpen).containsExactly(false, true, true, true, true);
+        assertThat(connections).extracting(FakeConnection::isOpen).containsExactly(false, true, true, true, true);
         assertThat(other.isOpen()).isTrue();
         assertThat(limiter.count(Reason.TOO_MANY_FROM_ADDRESS)).isOne();
     }
 
     @Test
     void shouldEvictOldestConnectionAtUnauthenticatedLimit() {
-        List<FakeConnection> crowd = new ArrayList<>();
+        List<FakeConnection> connections = new ArrayList<>();
         for (int i = 1; i <= 9; i++) {
-            crowd.add(new FakeConnection("10.0.0." + i));
+            connections.add(new FakeConnection("10.0.0." + i));
         }
 
-        assertThat(crowd)
+        assertThat(connections)
                 .extracting(FakeConnection::isOpen)
                 .startsWith(false, true)
                 .doesNotContainSequence(true, false);

@@ -38,7 +38,7 @@ class HandshakeFailureLogTest {
                 "Received fatal alert: certificate_unknown | client rejected the server certificate",
                 "Unrecognized SSL message, plaintext connection? | client sent plaintext",
                 "Broken pipe | client closed the connection",
-                "anything else | TLS failed",
+                "anything else | handshake failed",
             })
     void shouldLogReasonForHandshakeFailure(String message, String reason) {
         failHandshake(message);
@@ -85,6 +85,6 @@ class HandshakeFailureLogTest {
     void shouldLogExceptionTypeWhenMessageIsMissing() {
         handshakes.log(new InetSocketAddress("192.0.2.7", 1), new IOException());
 
-        assertThat(log.warnings()).singleElement().asString().contains("TLS failed (unexpected IOException at ");
+        assertThat(log.warnings()).singleElement().asString().contains("handshake failed (unexpected IOException at ");
     }
 }

@@ -34,7 +34,7 @@ class SnapshotSlotsTest {
     }
 
     @Test
-    void shouldAdmitOnlyFirstSnapshotPerSenderAtTotalLimit() {
+    void shouldAdmitOneSnapshotPerSenderWhenAllSlotsAreUsed() {
         for (int i = 0; i < SnapshotSlots.MAX_TOTAL; i++) {
             assertThat(slots.acquire(peer(1 + i / SnapshotSlots.PER_SENDER))).isEmpty();
         }
