@@ -36,7 +36,7 @@
         <artifactId>maven-clean-plugin</artifactId>
         <executions>
           <execution>
-            <id>folder</id>
+            <id>directory</id>
             <phase>prepare-package</phase>
             <goals>
               <goal>clean</goal>
@@ -102,14 +102,14 @@
         <executions>
           <execution>
             <!-- Creates target/rafthttp, which the checkout's bin/rafthttp runs. -->
-            <id>folder</id>
+            <id>directory</id>
             <phase>package</phase>
             <goals>
               <goal>single</goal>
             </goals>
             <configuration>
               <descriptors>
-                <descriptor>src/main/assembly/folder.xml</descriptor>
+                <descriptor>src/main/assembly/directory.xml</descriptor>
               </descriptors>
               <finalName>rafthttp</finalName>
               <appendAssemblyId>false</appendAssemblyId>

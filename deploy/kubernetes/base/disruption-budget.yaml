@@ -1,4 +1,5 @@
-# A three-member cluster tolerates one unavailable member. With five, this leaves room for one unplanned failure.
+# A three-member cluster tolerates one unavailable member. With five members, this budget leaves room for one unplanned
+# failure.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

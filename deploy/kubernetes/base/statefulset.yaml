@@ -52,7 +52,7 @@ spec:
           # A native sidecar starts before the node and stops after it, so that a leader can transfer leadership.
           restartPolicy: Always
           image: rafthttp
-          # Untagged images default to Always, which would ignore a locally loaded image.
+          # The default pull policy for untagged images is Always, which would ignore a locally loaded image.
           imagePullPolicy: IfNotPresent
           args:
             - sidecar

@@ -59,8 +59,8 @@ public final class Main {
     }
 
     /**
-     * Logs an uncaught exception. An {@link Error} leaves the process in an unknown state, so it also halts the JVM to
-     * let a supervisor restart it.
+     * Logs an uncaught exception. After an {@link Error}, the process is in an unknown state, so this method also halts
+     * the JVM for a supervisor to restart.
      */
     private static void onUncaughtException(Thread thread, Throwable failure) {
         try {

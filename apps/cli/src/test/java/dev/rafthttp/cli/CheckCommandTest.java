@@ -62,7 +62,7 @@ class CheckCommandTest {
     }
 
     @Test
-    void shouldReportGapsWhenTapMissedMessagesOrWasKilled() throws IOException {
+    void shouldReportMissedMessagesAndTruncatedLastLine() throws IOException {
         String line = LINE.formatted("MsgHeartbeat", 1);
         Path trace = Files.writeString(directory.resolve("gaps"), line + "{\"missed\":7}\n" + line.substring(0, 40));
 

@@ -239,7 +239,7 @@ class DecodeTest {
 
     @ParameterizedTest
     @CsvSource({"crc32c, 1000", "zstd, 1000", "'full-acks, crc32c-optional, zstd', 100000"})
-    void shouldPrintSameOutputWhenFramesAreInBlocks(String extensions, int blockBytes) throws IOException {
+    void shouldDecodeFramesInChecksummedOrCompressedBlocks(String extensions, int blockBytes) throws IOException {
         List<String> expected = linesOf("random");
         Path file = write("blocks", blocks("random", extensions, blockBytes));
 

@@ -65,7 +65,7 @@ class MainTest {
     }
 
     @Test
-    void shouldPrintUnsignedIdsWhenDecimalIsSet() {
+    void shouldPrintUnsignedIdsWhenDecimalOptionIsSet() {
         int status = run("member-id", "--decimal", "--name=c", "--initial-cluster", LAB, "--initial-cluster-token=lab");
 
         assertThat(status).isZero();
@@ -87,7 +87,7 @@ class MainTest {
     }
 
     @Test
-    void shouldTreatEmptyVariableAsUnset() throws IOException {
+    void shouldTreatEmptyEnvironmentVariableAsUnset() throws IOException {
         environment.put("RAFTHTTP_INITIAL_CLUSTER_TOKEN", "");
         environment.put("RAFTHTTP_NAME", "");
         environment.put("RAFTHTTP_CONFIG_FILE", "");
@@ -103,7 +103,7 @@ class MainTest {
     }
 
     @Test
-    void shouldWarnWhenVariableIsUnrecognized() {
+    void shouldWarnWhenEnvironmentVariableIsUnrecognized() {
         environment.put("RAFTHTTP_INITIAL_CLUSTR", "x");
         environment.put("RAFTHTTP_CONFIG", "x");
         environment.put("RAFTHTTP_CALLBACK_URL", "http://127.0.0.1:1");
@@ -371,7 +371,7 @@ class MainTest {
     }
 
     @Test
-    void shouldNotExpandAtFileArguments() {
+    void shouldNotExpandArgumentFiles() {
         int status = run("member-id", "@.");
 
         assertThat(status).isEqualTo(2);

@@ -149,7 +149,7 @@ class TapCommandTest {
     }
 
     @Test
-    void shouldWriteTraceReadableByCheck() throws Exception {
+    void shouldWriteTraceReadableByCheckCommand() throws Exception {
         CountDownLatch stop = new CountDownLatch(1);
         Path trace = directory.resolve("trace.jsonl");
         Running tap = tap(stop, "--output=" + trace);

@@ -63,7 +63,7 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
 
     private static final String TOKEN = "junit";
 
-    /** Waits normally take seconds; the margin is for busy machines. */
+    /** Timeout for all waits. They normally take seconds; the margin is for busy machines. */
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     private final Map<String, MemberUrls> members = new LinkedHashMap<>();

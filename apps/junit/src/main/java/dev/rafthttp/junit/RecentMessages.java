@@ -56,7 +56,10 @@ final class RecentMessages {
         return await(() -> Optional.ofNullable(latestByType.get(type)), timeout);
     }
 
-    /** Waits until the latest leader message of the highest term matches the predicate. Returns empty on timeout. */
+    /**
+     * Waits until the latest message from the leader of the highest term matches the predicate. Returns empty on
+     * timeout.
+     */
     Optional<Message> awaitLeader(Predicate<Message> condition, Duration timeout) throws InterruptedException {
         return await(() -> Optional.ofNullable(latestFromLeader).filter(condition), timeout);
     }

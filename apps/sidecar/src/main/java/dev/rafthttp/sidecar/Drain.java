@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 final class Drain {
     private static final Logger LOG = LoggerFactory.getLogger(Drain.class);
 
-    /** Draining polls, because no event signals that the last queue is empty. */
+    /** Interval for polling the queues, because no event signals that the last one is empty. */
     private static final long POLL_INTERVAL_MILLIS = 10;
 
     /** Minimum time to flush the last messages, even if the node has used up the grace period. */
@@ -32,7 +32,7 @@ final class Drain {
         this.snapshots = snapshots;
     }
 
-    /** Starts the grace period before {@link #await} is called. */
+    /** Starts the grace period. Without this call, the period starts in {@link #await}. */
     void begin() {
         startNanos = OptionalLong.of(System.nanoTime());
     }

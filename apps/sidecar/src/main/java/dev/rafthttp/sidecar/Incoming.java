@@ -48,7 +48,10 @@ final class Incoming implements IncomingSnapshots.Node {
         return faults.isEmpty() ? enqueue(envelope) : faults.get().pass(routed, path(routed, () -> enqueue(envelope)));
     }
 
-    /** Only a snapshot outside of groups keeps its request open until delivery. Group snapshots share a stream. */
+    /**
+     * Queues a message for the node. An ungrouped snapshot keeps its request open until delivery; group snapshots
+     * cannot, because they share a stream.
+     */
     private CompletionStage<Void> enqueue(Envelope envelope) {
         boolean isPostedSnapshot =
                 envelope.group() == Envelope.NO_GROUP && envelope.message().getType() == MessageType.MsgSnap;
@@ -74,7 +77,7 @@ final class Incoming implements IncomingSnapshots.Node {
     }
 
     private RoutedMessage observe(Envelope envelope) {
-        // After a suspension, this call detaches the node so that it does not receive this stale message.
+        // Check for a suspension first. If there was one, the node is detached and never receives this stale message.
         suspension.epoch();
         RoutedMessage routed = RoutedMessage.receivedBy(member, envelope);
         instruments.tap().observe(routed);

@@ -223,7 +223,7 @@ public final class Sidecar implements Service {
         api.drain(grace());
     }
 
-    /** Open posts count too: they may still contain the last messages of a node that has exited. */
+    /** Also returns true while a POST is open, because it may contain the last messages of a node that has exited. */
     @Override
     public boolean isAttached() {
         return attachment.isAttached() || outgoing.hasOpenPosts();
@@ -249,7 +249,7 @@ public final class Sidecar implements Service {
     public void close() {
         outgoing.close();
         if (drain.await(options.grace())) {
-            // Close the transport before detaching the node, which peers would treat as a failure.
+            // Close the transport before detaching the node, because peers would treat a detached node as a failure.
             api.detach();
             transport.close();
         }

@@ -21,7 +21,7 @@ import java.util.Optional;
  * Sidecar settings.
  *
  * @param callback the endpoint to which received messages are posted; empty if the node reads them
- * @param snapshotSourceDir the directory from which the node may send snapshot files; empty to disable this
+ * @param snapshotSourceDir the directory from which the node may send snapshot files; empty to disallow sending files
  * @param grace the shutdown grace period
  */
 public record SidecarOptions(
@@ -55,7 +55,7 @@ public record SidecarOptions(
     /**
      * The node's endpoint for received messages.
      *
-     * @param trustedCa verifies an https URL; empty for the JVM's trust store
+     * @param trustedCa the CA that verifies an https URL; empty for the JVM's trust store
      */
     public record Callback(URI url, Optional<TrustedCa> trustedCa) {}
 

@@ -45,7 +45,7 @@ class ApiDocumentTest extends SidecarFixture {
     /** Statuses covered by an operation's default response. */
     private static final Set<Integer> COMMON_STATUSES = Set.of(401, 403, 405);
 
-    /** One message per line, including one with the wrong sender, which is dropped, and one with unknown fields. */
+    /** JSON messages, one per line. Includes a message with the wrong sender and a message with unknown fields. */
     private static final String MESSAGES = """
             {"type":"MsgHeartbeat","from":"10","to":"11"}
             {"type":"MsgHeartbeat","from":"12","to":"11"}

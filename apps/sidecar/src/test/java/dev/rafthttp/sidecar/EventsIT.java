@@ -20,7 +20,7 @@ class EventsIT extends SidecarFixture {
                 return id + " " + events.readLine();
             }
         }
-        throw new AssertionError("the events ended before " + name);
+        throw new AssertionError("event stream ended without a " + name + " event");
     }
 
     @Test
@@ -75,7 +75,7 @@ class EventsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldStartWithRunEventAndKeepPositionWhenResuming() throws Exception {
+    void shouldSendRunEventAtResumePosition() throws Exception {
         a();
         BufferedReader first = lines(nodeA.resolve("/v1/events"));
         b(Optional.empty());

@@ -32,7 +32,7 @@ class GarbageTest extends SidecarFixture {
 
             assertThat(response).startsWith("HTTP/1.1 413 ").contains("offset 0");
             assertThat(writer.isAlive())
-                    .as("whether the client was still writing")
+                    .as("client is still writing when the response arrives")
                     .isTrue();
         }
 

@@ -72,7 +72,7 @@ class InlineSnapshotsIT extends SidecarFixture {
 
     @ParameterizedTest
     @CsvSource({"0, 100", "0, 600000", "0, 10000000", "7, 100", "7, 10000000"})
-    void shouldDeliverSameMessageAndLeaveNoFiles(long group, int bytes) throws Exception {
+    void shouldDeliverSnapshotUnchangedAndDeleteTemporaryFiles(long group, int bytes) throws Exception {
         BufferedReader events = startA();
         start(optionsOfB(Optional.empty()));
         awaitStreams();
@@ -149,7 +149,7 @@ class InlineSnapshotsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldInlineSeparateDataWhenRequested() throws Exception {
+    void shouldEmbedSnapshotDataInMessageWhenRequested() throws Exception {
         startA();
         startWithoutNode(optionsOfB(Optional.empty()));
         DataInputStream reader = open(nodeB.resolve("/v1/messages?snapshot-data=inline"));
@@ -165,7 +165,7 @@ class InlineSnapshotsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldFallBackToSizeLimitedPostWhenPeerIsNotSidecar() throws Exception {
+    void shouldSendSnapshotAsMessageWhenPeerIsNotSidecar() throws Exception {
         BufferedReader events = startA();
         BlockingQueue<Message> received = new LinkedBlockingQueue<>();
         RaftTransport library = JettyRaftTransport.builder(Sidecars.B, ClusterId.parse("cafe"))
@@ -192,7 +192,7 @@ class InlineSnapshotsIT extends SidecarFixture {
 
     @ParameterizedTest
     @CsvSource({"true, cannot spool the snapshot", "false, not enough space for the snapshot"})
-    void shouldShowProblemWithCauseWhenSnapshotKeepsFailing(boolean atSender, String cause) throws Exception {
+    void shouldReportProblemWhenSnapshotKeepsFailing(boolean atSender, String cause) throws Exception {
         start(Sidecars.withQuota(optionsOfA(), atSender ? LIMIT_BYTES : Storage.NO_QUOTA));
         start(Sidecars.withQuota(optionsOfB(Optional.empty()), LIMIT_BYTES));
         BufferedReader events = lines(nodeA.resolve("/v1/events"));

@@ -133,7 +133,7 @@ class MetricsTest extends SidecarFixture {
         }
         String queries = Files.readString(Checkout.resolve("docs/prometheus/rules.yml"))
                 + Files.readString(Checkout.resolve("docs/grafana/rafthttp.json"));
-        // Only a relay exports the first two families, and the third needs a leader.
+        // Exclude the relay, safety and Raft metrics, which need a relay, the safety checker or a leader.
         List<String> queried = Pattern.compile("\\b(etcd_network|rafthttp(?!_relay_|_safety_|_raft_))_[a-z_]+")
                 .matcher(queries)
                 .results()

@@ -156,7 +156,7 @@ class NodeHttpTest extends SidecarFixture {
     }
 
     @Test
-    void shouldReportSizeWhenRangeIsNotSatisfiable() throws Exception {
+    void shouldReportFileSizeWhenRangeIsNotSatisfiable() throws Exception {
         a();
         Path snapshotData = directory.resolve("snapshots-a").resolve("0000000000000001-0000000000000009.snap.db");
         Files.write(snapshotData, new byte[100]);
@@ -185,7 +185,7 @@ class NodeHttpTest extends SidecarFixture {
 
     /** Some clients write the entire request before they read the response. */
     @Test
-    void shouldReturn413WhenClientWritesOversizedPutBeforeReading() throws Exception {
+    void shouldReturn413WhenPutBodyIsTooLarge() throws Exception {
         a();
         try (Socket client = new Socket("127.0.0.1", nodeA.getPort())) {
             client.setSoTimeout((int) TIMEOUT.toMillis());

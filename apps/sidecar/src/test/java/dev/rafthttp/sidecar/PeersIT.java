@@ -99,7 +99,7 @@ class PeersIT extends SidecarFixture {
     }
 
     @Test
-    void shouldNotifyUnknownMemberOfRemoval() throws Exception {
+    void shouldNotifyRemovedMemberThatIsNotPeer() throws Exception {
         a();
         delete(one("b"));
         put(peers, "{\"peers\":{},\"removed\":[]}");
@@ -142,7 +142,7 @@ class PeersIT extends SidecarFixture {
     }
 
     @Test
-    void shouldRejectPeerSetAboveLimit() throws Exception {
+    void shouldRejectPeerSetWithTooManyPeers() throws Exception {
         a();
         String many = IntStream.rangeClosed(1, ApiSettings.MAX_PEERS + 1)
                 .mapToObj(id -> "\"" + Integer.toHexString(0x1000 + id) + "\":" + peer(peerB))
@@ -204,7 +204,7 @@ class PeersIT extends SidecarFixture {
             assertRejected(put(peers, invalid[0]), 400, invalid);
         }
         for (String[] conflict : new String[][] {
-            {"{\"peers\":{" + c + "},\"removed\":[\"c\"]}", "member c", "both peers and removed"},
+            {"{\"peers\":{" + c + "},\"removed\":[\"c\"]}", "member c", "both \"peers\" and \"removed\""},
         }) {
             assertRejected(put(peers, conflict[0]), 409, conflict);
         }
@@ -215,7 +215,7 @@ class PeersIT extends SidecarFixture {
     }
 
     @Test
-    void shouldIgnoreLocalMemberAmongPeers() throws Exception {
+    void shouldIgnoreLocalMemberInPeerList() throws Exception {
         a();
 
         HttpResponse<String> response =

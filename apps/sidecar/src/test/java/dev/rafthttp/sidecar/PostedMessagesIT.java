@@ -85,7 +85,7 @@ class PostedMessagesIT extends SidecarFixture {
     }
 
     @Test
-    void shouldReportOffsetAndCountsWhenJsonIsInvalid() throws Exception {
+    void shouldReportOffsetAndMessageCountsWhenJsonIsInvalid() throws Exception {
         a();
 
         HttpResponse<String> response = postJson(heartbeat(1) + "\n" + heartbeat(2) + "\nnonsense");
@@ -109,7 +109,7 @@ class PostedMessagesIT extends SidecarFixture {
     }
 
     @Test
-    void shouldRejectObjectWithoutType() throws Exception {
+    void shouldRejectJsonObjectWithoutMessageType() throws Exception {
         a();
 
         for (String each : List.of("{}", "{\"term\":\"7\"}", "{\"responses\":[]}")) {
@@ -123,7 +123,7 @@ class PostedMessagesIT extends SidecarFixture {
     }
 
     @Test
-    void shouldSuggestDecimalIdWhenIdIsHexadecimal() throws Exception {
+    void shouldSuggestDecimalFormWhenMemberIdIsHexadecimal() throws Exception {
         a();
         request(
                 "PUT",
@@ -252,11 +252,11 @@ class PostedMessagesIT extends SidecarFixture {
                         .getAsJsonObject();
             }
         }
-        throw new AssertionError("the events ended");
+        throw new AssertionError("event stream ended without a message-dropped event");
     }
 
     @Test
-    void shouldReportTypeNumberWhenUnknownTypeIsDropped() throws Exception {
+    void shouldReportNumericTypeWhenDroppingUnknownMessageType() throws Exception {
         a();
         BufferedReader events = lines(nodeA.resolve("/v1/events"));
 
@@ -305,7 +305,7 @@ class PostedMessagesIT extends SidecarFixture {
                 .contains("first frame", "big-endian u64 length");
     }
 
-    /** The response must survive even if the client writes the entire body before it reads. */
+    /** The client must receive the response even if it writes the entire body before reading. */
     @Test
     void shouldRespondWhenClientWritesEntireBodyBeforeReading() throws Exception {
         a();
@@ -331,7 +331,7 @@ class PostedMessagesIT extends SidecarFixture {
     }
 
     @Test
-    void shouldReportCountsWhenChunkIsMalformed() throws Exception {
+    void shouldReportMessageCountsWhenHttpChunkIsMalformed() throws Exception {
         a();
         try (Socket client = new Socket("127.0.0.1", nodeA.getPort())) {
             client.setSoTimeout((int) TIMEOUT.toMillis());

@@ -75,7 +75,7 @@ class SidecarClientIT extends SidecarFixture {
     }
 
     @Test
-    void shouldDeliverSnapshotDataAndReportFinish() throws Exception {
+    void shouldDeliverSnapshotDataAndReportSuccess() throws Exception {
         a.sendSnapshot(Envelope.of(snapshot(Sidecars.B)), new ByteArrayInputStream(snapshotData));
 
         await().until(() -> raftB.processed().size() == 1);
@@ -143,7 +143,7 @@ class SidecarClientIT extends SidecarFixture {
     }
 
     @Test
-    void shouldDeliverSeparateDataInsideMessageWhenReceiverHasNotOptedIn() throws Exception {
+    void shouldEmbedSnapshotDataInMessageByDefault() throws Exception {
         Message.Builder snapshot = snapshot(Sidecars.A).toBuilder().setFrom(Sidecars.B.value());
 
         b.sendSnapshot(Envelope.of(snapshot.build()), new ByteArrayInputStream(snapshotData));

@@ -148,7 +148,7 @@ class SidecarIT extends SidecarFixture {
         JsonObject response = json(post(largeFrames(40_000)));
         await().atMost(AWAIT_TIMEOUT)
                 .until(() -> nodeStatus(nodeB).get("backpressured").getAsInt() == 1);
-        // The 4 MiB window of the flow fills before its limit of 4,096 messages.
+        // The flow's 4 MiB window fills before the 4,096-message limit is reached.
         assertThat(nodeStatus(nodeB).get("waitingMessages").getAsInt()).isBetween(1, 4095);
         assertThat(response.get("dropped").getAsLong()).isPositive();
         DataInputStream in = read();
@@ -257,7 +257,7 @@ class SidecarIT extends SidecarFixture {
     }
 
     @Test
-    void shouldNotBeReadyBeforeTheCallbackResponds() throws Exception {
+    void shouldNotBeReadyUntilCallbackResponds() throws Exception {
         URI callback = Sidecars.freeUrl();
         b(Optional.of(callback.resolve("/take")));
         assertThat(get(nodeB.resolve("/readyz")).statusCode()).isEqualTo(503);
@@ -292,7 +292,7 @@ class SidecarIT extends SidecarFixture {
                 .isEqualTo(200);
     }
 
-    /** The temporary path at which the socket is created must fit within the limit too. */
+    /** The socket's temporary path must also fit within the path length limit. */
     @Test
     void shouldListenOnUnixSocketWithMaximumPathLength() throws Exception {
         int left = 102 - directory.toString().length() - "//a.sock".length();

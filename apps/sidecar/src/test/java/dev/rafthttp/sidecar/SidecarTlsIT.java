@@ -130,7 +130,7 @@ class SidecarTlsIT extends SidecarFixture {
     @Test
     void shouldRejectClientCertificateFromUntrustedCa() throws Exception {
         startA();
-        // The client trusts the sidecar's CA, so that the rejection is the sidecar's.
+        // The client trusts the sidecar's CA, so only the sidecar can fail the handshake.
         PeerTls untrusted = new TestCa("other").mutual(directory, "untrusted", "127.0.0.1");
         SSLContext context = TlsContexts.load(PeerTls.mutual(
                 untrusted.certFile(),

@@ -113,7 +113,7 @@ class SnapshotsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldSendSnapshotWithExpectContinue() throws Exception {
+    void shouldAcceptSnapshotWithExpect100ContinueHeader() throws Exception {
         a();
         b(Optional.empty());
         DataInputStream in = read();
@@ -441,7 +441,7 @@ class SnapshotsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldBypassSpoolThenEvictThenRejectWhenQuotasAreSmall() throws Exception {
+    void shouldEnforceSnapshotQuotasAtSenderAndReceiver() throws Exception {
         FileSnapshotStore earlier = new FileSnapshotStore(directory.resolve("snapshots-b"));
         for (int index = 1; index <= 3; index++) {
             Files.setLastModifiedTime(
@@ -483,7 +483,7 @@ class SnapshotsIT extends SidecarFixture {
         Files.write(sources.resolve("good.db"), snapshotData);
         Files.createSymbolicLink(sources.resolve("link"), secret);
         Files.createSymbolicLink(sources.resolve("up"), directory);
-        Files.createDirectory(sources.resolve("folder"));
+        Files.createDirectory(sources.resolve("subdirectory"));
         Command.of("mkfifo", sources.resolve("pipe")).check();
         byte[] frame = Sidecars.frame(snapshot(60));
         DataInputStream in = read();
@@ -494,7 +494,7 @@ class SnapshotsIT extends SidecarFixture {
                 secret.toString(),
                 "link",
                 "up/secret",
-                "folder",
+                "subdirectory",
                 "pipe",
                 "..",
                 "",

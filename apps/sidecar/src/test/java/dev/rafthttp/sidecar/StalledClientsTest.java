@@ -136,7 +136,7 @@ class StalledClientsTest extends SidecarFixture {
     }
 
     @Test
-    void shouldRemainResponsiveAndRejectExcessWhenSnapshotsStall() throws Exception {
+    void shouldRemainResponsiveWhenSnapshotUploadsStall() throws Exception {
         a();
         b(Optional.empty());
         awaitStreams();

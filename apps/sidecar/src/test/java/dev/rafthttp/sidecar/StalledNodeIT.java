@@ -57,7 +57,7 @@ class StalledNodeIT extends SidecarFixture {
                 Optional.empty(),
                 Duration.ofMillis(500),
                 Experiment.NONE));
-        // Larger than the socket buffers, so that its write blocks all later messages.
+        // This message exceeds the socket buffers, so writing it blocks all later messages.
         byte[] large = message(0, MessageType.MsgVote).toBuilder()
                 .setContext(ByteString.copyFrom(new byte[16 << 20]))
                 .build()
@@ -147,7 +147,7 @@ class StalledNodeIT extends SidecarFixture {
         stream(1, Lane.MESSAGE, Sidecars.frame(vote));
         awaitCount("waitingMessages", CAPACITY + 1);
 
-        // The flood may use one round-robin turn first.
+        // The flooding peer may get one round-robin turn before the vote is delivered.
         List<Message> first = new ArrayList<>();
         while (first.size() < CAPACITY / 10) {
             first.add(next(reader));
@@ -178,7 +178,7 @@ class StalledNodeIT extends SidecarFixture {
         await().atMost(AWAIT_TIMEOUT).until(() -> threads() < 20);
         assertThat(node().get("backpressured").getAsInt()).isEqualTo(held);
         for (Socket each : streams) {
-            // Reads the headers and repeated acknowledgments of 13 bytes per chunk.
+            // Read the response headers and several acknowledgments, which are 13 bytes each.
             assertThat(each.getInputStream().readNBytes(400)).hasSize(400);
         }
         assertThat(get(peerB.resolve("/raft/probing")).statusCode()).isEqualTo(200);

@@ -26,7 +26,7 @@ class UnknownTypesIT extends SidecarFixture {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void shouldDeliverUnknownTypeOnlyWhenEnabled(boolean isRequested) throws Exception {
+    void shouldDeliverUnknownMessageTypeOnlyWhenEnabled(boolean isRequested) throws Exception {
         SidecarOptions b = Sidecars.options(
                 Sidecars.B, peerB, Sidecars.A, peerA, nodeB, directory, Optional.empty(), Optional.empty());
         start(isRequested ? Sidecars.withUnknownTypes(b) : b);

@@ -40,7 +40,7 @@ record EtcdRelease(String version, String etcd, String etcdctl, String snapshotT
 
     private static Optional<Path> directory(String version) {
         try {
-            return Optional.of(Path.of(Command.of(script(), "folder", version)
+            return Optional.of(Path.of(Command.of(script(), "dir", version)
                     .timeout(TIMEOUT)
                     .check()
                     .strip()));

@@ -129,7 +129,10 @@ public final class AdminApi implements AutoCloseable {
         instruments.events().draining(grace);
     }
 
-    /** Stops health checks, fault injection and event streams. Call before closing a transport, which emits events. */
+    /**
+     * Stops health checks, fault injection and event streams. Call this before closing a transport, so that the
+     * transport's shutdown events are not published.
+     */
     public void detach() {
         health.close();
         events.close();

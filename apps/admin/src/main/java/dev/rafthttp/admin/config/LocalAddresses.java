@@ -13,8 +13,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Detects whether a URL points to a local listener, even if one uses a host name and the other an IP address or
- * 0.0.0.0.
+ * Detects whether a URL points to a local listener. Compares resolved addresses, so that host names, IP addresses and
+ * 0.0.0.0 can match each other.
  */
 public final class LocalAddresses {
     /** Timeout for DNS lookups. */

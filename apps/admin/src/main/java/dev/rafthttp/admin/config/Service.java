@@ -21,8 +21,8 @@ public interface Service extends AutoCloseable {
     boolean isAttached();
 
     /**
-     * Returns the grace period, which limits both the wait for a node to detach after {@link #drain} and {@link
-     * #close}.
+     * Returns the shutdown grace period. It applies once while the node detaches after {@link #drain}, and again during
+     * {@link #close}.
      */
     Duration grace();
 

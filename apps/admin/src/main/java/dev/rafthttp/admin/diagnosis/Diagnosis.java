@@ -28,9 +28,9 @@ public final class Diagnosis {
     /** Shorter lags are usually transient. Matches the threshold of the RafthttpFollowerLags alert. */
     private static final double MAX_LAG_SECONDS = 5;
 
-    /** Raft may start with a few messages that reveal no state, such as forwarded proposals. */
+    /** Warning threshold for uninterpreted messages. A few are normal at startup, such as forwarded proposals. */
     private static final long MIN_UNINTERPRETED = 100;
-    /** Raft recovers from a shorter burst by itself. */
+    /** Warning threshold for memory pressure. Raft recovers from shorter bursts on its own. */
     private static final Duration SUSTAINED_PRESSURE = Duration.ofSeconds(3);
 
     private final Function<MemberId, String> names;
@@ -89,7 +89,7 @@ public final class Diagnosis {
                         + cause);
     }
 
-    /** Reports that entries to a peer are repeatedly dropped from its queue. */
+    /** Records that the send queue for a peer keeps overflowing. */
     public void queueOverflowing(MemberId peer) {
         add(
                 Kind.QUEUE_OVERFLOWING,
@@ -120,7 +120,7 @@ public final class Diagnosis {
         if (memory.pressure().compareTo(SUSTAINED_PRESSURE) >= 0) {
             add(
                     Kind.MEMORY_PRESSURE,
-                    "The memory budget of " + LogText.size(memory.limitBytes()) + " has been short for "
+                    "The memory budget of " + LogText.size(memory.limitBytes()) + " has been under pressure for "
                             + memory.pressure().toSeconds()
                             + " s, so entries are dropped or delayed: look for a slow member,"
                             + " lower Raft's in-flight limit (MaxInflightBytes in etcd's Raft), or increase the heap");

@@ -116,8 +116,8 @@ public final class EventLog {
         }
 
         /**
-         * Adds an event that is replayed to each new reader after the {@code run} event, until another of its kind
-         * replaces it.
+         * Adds an event that is replayed to each new reader after the {@code run} event. A later announcement of the
+         * same kind replaces it.
          */
         public void announce(String kind, Object data) {
             EventLog.this.add(this, kind, kind, data, true);
@@ -254,7 +254,7 @@ public final class EventLog {
         Position now = end();
         long number = Long.parseLong(id.group(2));
         long counted = Long.parseLong(id.group(3));
-        // Clamp IDs from the future. Otherwise the reader would skip all events up to that ID.
+        // Clamp an ID that is ahead of the log. Otherwise the reader would skip all events up to that ID.
         return new EventPages(
                 this,
                 number > now.number() || counted > now.counted() ? now : new Position(number, counted),

@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 
-/** An installed fault rule with its counters and per-direction state. Thread-safe. */
+/** An installed fault rule with its counters and its state for each directed link. Thread-safe. */
 final class ActiveRule {
     private final FaultRule rule;
     private final long seed;
@@ -21,7 +21,9 @@ final class ActiveRule {
     private final LongAdder overflowed = new LongAdder();
 
     private static final class DirectionState {
-        /** Each direction has its own generator, so a seed is reproducible regardless of interleaving. */
+        /**
+         * Each directed link has its own generator, so results do not depend on how traffic on the links interleaves.
+         */
         private final SplittableRandom random;
 
         /** Earliest time at which the throttle allows the next message. Guarded by this. */

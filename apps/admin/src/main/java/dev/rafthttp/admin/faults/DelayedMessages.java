@@ -29,7 +29,7 @@ final class DelayedMessages implements AutoCloseable {
     private final AtomicLong bytes = new AtomicLong();
     private final MemoryBudget budget = MemoryBudget.ofProcess();
 
-    /** The sizes of the messages that are not due yet, which closing must release. */
+    /** The sizes of the messages that are not yet due, so that {@link #close} can release their memory. */
     private final Map<Object, Long> waiting = new ConcurrentHashMap<>();
 
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(task -> {

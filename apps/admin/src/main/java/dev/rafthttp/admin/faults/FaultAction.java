@@ -10,7 +10,7 @@ enum FaultAction {
     DELAY,
     /** Sends the message twice. */
     DUPLICATE,
-    /** Sends the message after the next one in the same direction. */
+    /** Sends the message after the next message between the same sender and receiver. */
     REORDER,
     /** Drops the message and closes the stream that would have carried it. */
     CUT,

@@ -28,7 +28,7 @@ public final class FaultInjector implements AutoCloseable {
 
     private final DelayedMessages delayed = new DelayedMessages();
 
-    /** Reordered messages, each held until the next message with the same direction and group is sent. */
+    /** Messages held for reordering. Each waits for the next message with the same sender, receiver and group. */
     private final Map<Sequence, Waiting> waiting = new ConcurrentHashMap<>();
 
     private volatile Active active = Active.NONE;

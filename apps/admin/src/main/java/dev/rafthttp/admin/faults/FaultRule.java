@@ -18,7 +18,7 @@ import java.util.Set;
  * @param probability the probability that the rule fires for a matching message, from 0 to 1
  * @param delay the delay for {@link FaultAction#DELAY}, or the maximum hold time for {@link FaultAction#REORDER}
  * @param jitter the maximum random addition to the delay
- * @param bytesPerSecond the per-direction rate for {@link FaultAction#THROTTLE}
+ * @param bytesPerSecond the rate of each directed link for {@link FaultAction#THROTTLE}
  * @param limit the maximum number of times that the rule fires
  */
 record FaultRule(

@@ -44,7 +44,7 @@ public final class FaultsApi {
         }
         FaultInjector injector = faults.get();
         if (HttpMethod.PUT.is(request.getMethod())) {
-            JsonBody.read(request, response, callback, "a JSON object with rules", body -> {
+            JsonBody.read(request, response, callback, "a JSON object with the field \"rules\"", body -> {
                 injector.set(FaultPlan.parse(body, names));
                 Json.respond(response, callback, HttpStatus.OK_200, injector.document());
             });

@@ -23,7 +23,7 @@ public final class AcceptHeader {
 
     private AcceptHeader() {}
 
-    /** Selects a media type like {@link #of}, and responds with 406 if none is acceptable. */
+    /** Selects the best offered media type, or responds with 406 if none is acceptable. */
     public static Optional<String> negotiate(Request request, Response response, Callback callback, String... offered) {
         Optional<String> type = of(request, offered);
         if (type.isEmpty()) {

@@ -42,7 +42,7 @@ public final class ApiServer implements AutoCloseable {
     /** Limits concurrent request handling, so that the API cannot starve a transport that shares the pool. */
     private static final int REQUEST_THREADS = 16;
 
-    /** The largest size that Jetty pools. A larger buffer would be allocated and zeroed for every read. */
+    /** The largest buffer size that Jetty pools. A larger buffer would be allocated and zeroed for every read. */
     private static final int INPUT_BUFFER_BYTES = 64 << 10;
 
     /**

@@ -48,7 +48,7 @@ final class DashboardFiles extends Handler.Wrapper {
             Map.entry("/dashboard/uplot.js", new File(UPLOT + "uPlot.iife.min.js", SCRIPT)),
             Map.entry("/dashboard/uplot.css", new File(UPLOT + "uPlot.min.css", STYLE)));
 
-    /** Indicates to the dashboard whether a token is required, which avoids a rejected and logged first request. */
+    /** Marks whether the API requires a token, so that the dashboard need not find out through a rejected request. */
     private static final String NO_TOKEN = "<meta name=\"token\" content=\"none\">";
 
     private static final String TOKEN = "<meta name=\"token\" content=\"needed\">";

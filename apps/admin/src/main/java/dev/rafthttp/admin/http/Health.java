@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 public final class Health implements AutoCloseable {
     public static final String PATH = "/healthz";
 
-    /** Several election timeouts, after which the other members consider this member dead. */
+    /** Spans several election timeouts. By then, the other members consider this member dead. */
     static final int STUCK_TICKS = 5;
 
     private static final Logger LOG = LoggerFactory.getLogger(Health.class);
@@ -59,7 +59,7 @@ public final class Health implements AutoCloseable {
             try {
                 thread.execute(() -> pending.remove(name));
             } catch (RuntimeException e) {
-                // Propagating would cancel the timer. The task remains pending, so a persistent failure is reported as
+                // Rethrowing would cancel the timer. The check stays pending, so repeated rejections mark the thread as
                 // stuck.
                 LOG.debug("{} rejected a health check", name, e);
             }

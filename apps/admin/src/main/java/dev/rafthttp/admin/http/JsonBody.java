@@ -33,8 +33,8 @@ public final class JsonBody implements RequestBody.Sink {
     }
 
     /**
-     * Parses the body and passes it to a handler, which must send the response. Rejects the request if the body is not
-     * a JSON object, exceeds 64 KiB, or the handler throws an exception that {@link Json#statusOf} maps.
+     * Parses the body and passes it to a handler, which must send the response. Rejects bodies that are not a JSON
+     * object or exceed 64 KiB. {@link Json#statusOf} maps the handler's exceptions to error responses.
      *
      * @param expected a description of the expected object, for error messages
      */

@@ -45,7 +45,10 @@ public final class PagedResponse extends IteratingCallback {
 
     /** Supplies the response content. */
     public interface Pages {
-        /** Returns content that has not been returned yet, or an empty array. Signals if it leaves some for later. */
+        /**
+         * Returns the next page, or an empty array if there is no new content. Must signal the response if more
+         * remains.
+         */
         byte[] next();
     }
 
@@ -103,7 +106,7 @@ public final class PagedResponse extends IteratingCallback {
         iterate();
     }
 
-    /** Completes the response after the content that has been added. */
+    /** Completes the response once all pending content has been written. */
     public void end() {
         closed = true;
         executor.execute(this::iterate);

@@ -20,7 +20,8 @@ public final class RejectionLog {
     private static final int MAX_PATH_CHARS = 100;
 
     /**
-     * Exceeds the number of distinct API errors. Further reasons must contain client input, and share one rate limit.
+     * Maximum number of reasons with their own rate limit; more than the API has distinct errors. Additional reasons
+     * share one rate limit.
      */
     private static final int MAX_REASONS = 64;
 

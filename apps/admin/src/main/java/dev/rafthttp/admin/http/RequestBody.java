@@ -44,8 +44,7 @@ public final class RequestBody implements Runnable {
         void end();
 
         /**
-         * Called when the connection fails or an earlier call throws. No further calls follow unless this method
-         * throws.
+         * Called when the connection fails or another sink method throws. This is the last call, unless it throws too.
          */
         void failed(Throwable cause);
 

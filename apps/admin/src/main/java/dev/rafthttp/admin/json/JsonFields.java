@@ -41,7 +41,7 @@ public final class JsonFields {
         });
     }
 
-    /** Rejects all fields except the given ones. */
+    /** Records an error for each field whose name is not listed. */
     public JsonFields only(String... names) {
         List<String> known = List.of(names);
         json.keySet().stream()

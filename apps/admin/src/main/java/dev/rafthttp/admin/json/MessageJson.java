@@ -35,8 +35,7 @@ public final class MessageJson {
     }
 
     /**
-     * Formats a received message for the node. A group message starts with {@code group} and the sending {@code
-     * member}.
+     * Formats a received message for the node. A group message starts with the {@code group} and {@code member} fields.
      */
     public static String print(Envelope envelope) {
         return new MessageJsonEncoder()
@@ -55,7 +54,7 @@ public final class MessageJson {
         return appendFields(routed, new MessageJsonEncoder()).remainingText();
     }
 
-    /** Appends the same {@link #fields} to an encoder, and returns it. */
+    /** Appends the fields of a tap or trace line to an encoder, and returns the encoder. */
     public static MessageJsonEncoder appendFields(RoutedMessage routed, MessageJsonEncoder encoder) {
         String route = routed.isInGroup()
                 ? "\"group\":\"" + Long.toUnsignedString(routed.group()) + "\",\"from\":\""

@@ -20,8 +20,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes messages as {@linkplain MessageJson JSON} in pieces, with memory that does not depend on their size. The
- * caller appends the parts of a text, and {@link #next} encodes them on demand. Not thread-safe.
+ * Encodes messages as {@linkplain MessageJson JSON} incrementally, so that memory use does not depend on message size.
+ * The caller appends parts, and {@link #next} encodes them on demand. Not thread-safe.
  */
 public final class MessageJsonEncoder {
     /** A multiple of three, so that consecutive pieces of Base64 can be concatenated. */
@@ -46,7 +46,7 @@ public final class MessageJsonEncoder {
         return this;
     }
 
-    /** Appends the fields that precede those of a received message in a group: {@code group} and {@code member}. */
+    /** Appends the {@code group} and {@code member} fields if the received message belongs to a group. */
     public MessageJsonEncoder route(Envelope envelope) {
         return envelope.group() == Envelope.NO_GROUP
                 ? this
@@ -54,7 +54,7 @@ public final class MessageJsonEncoder {
                         + Long.toUnsignedString(envelope.peer().value()) + "\"");
     }
 
-    /** Appends a string with the Base64 of a stream's content. */
+    /** Appends a stream's content as a Base64 string. */
     public MessageJsonEncoder base64(InputStream content) {
         pending.addAll(List.of("\"", content, "\""));
         return this;
@@ -81,7 +81,7 @@ public final class MessageJsonEncoder {
         return piece.isEmpty() ? null : ByteBuffer.wrap(piece.toString().getBytes(StandardCharsets.US_ASCII));
     }
 
-    /** Encodes everything at once. */
+    /** Encodes all remaining parts and returns them as one string. */
     public String remainingText() {
         StringBuilder text = new StringBuilder();
         for (ByteBuffer piece = next(); piece != null; piece = next()) {

@@ -7,13 +7,14 @@ import java.util.List;
 public final class MessageText {
     private MessageText() {}
 
-    /** Returns a suffix such as {@code " of group 7"}, or an empty string outside of groups. */
+    /** Returns a suffix such as {@code " of group 7"}, or an empty string if there is no group. */
     public static String ofGroup(long group) {
         return Documents.group(group).map(" of group "::concat).orElse("");
     }
 
     /**
-     * Formats from, to, type, term, index, entries, bytes and commit. IDs are hexadecimal, and {@code -} means none.
+     * Formats the sender, recipient, type, term, index, entry count, size and commit index. Member IDs are hexadecimal,
+     * and a missing ID is shown as {@code -}.
      *
      * @param bytes the encoded message size
      */
@@ -21,9 +22,7 @@ public final class MessageText {
         return line(RoutedMessage.of(message), bytes);
     }
 
-    /**
-     * Formats a message with member IDs as from and to. For a group message, appends the decimal group and replica IDs.
-     */
+    /** Formats a message between two members. For a group message, appends the group and replica IDs in decimal. */
     public static String line(RoutedMessage routed, long bytes) {
         Message message = routed.message();
         String line = "%16s → %-16s  %-16s  term %s  index %s  entries %d  bytes %d  commit %s"

@@ -56,7 +56,7 @@ public record RoutedMessage(long group, long from, long to, Message message) {
         return isInGroup() ? Lane.inGroup(message.getType()) : Lane.of(message.getType());
     }
 
-    /** Returns an envelope addressed to {@code to}, which must not be 0. */
+    /** Returns an envelope addressed to the receiving member, whose ID must not be 0. */
     public Envelope toEnvelope() {
         return new Envelope(new MemberId(to), group, message);
     }

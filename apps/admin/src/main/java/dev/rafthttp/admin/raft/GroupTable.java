@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class GroupTable {
 
-    /** A group needs about 1 KiB, and all of them may use a sixteenth of the heap. Further groups are not observed. */
+    /** Limits the table to a sixteenth of the heap, at about 1 KiB per group. Additional groups are not observed. */
     static final int MAX_GROUPS = (int) Math.min(20_000, MemoryBudget.HEAP_BYTES >> 14);
 
     /** Randomized so that a peer cannot craft colliding IDs. */

@@ -56,8 +56,8 @@ final class Links {
     }
 
     /**
-     * Records a stream request from a member. This proves that the member is running, even if it has no link because
-     * all others are down.
+     * Records a stream request from a member. The request proves that the member is running, even if its links are
+     * down.
      */
     synchronized void markAlive(MemberId member) {
         if (links.stream().anyMatch(link -> link.to.equals(member))) {

@@ -28,7 +28,7 @@ final class ObservedGroup {
     /** A typical election timeout. A leader seen within this time is considered current, even during a campaign. */
     private static final long LEASE = TimeUnit.SECONDS.toNanos(1);
 
-    /** Spans several heartbeats or campaigns in any Raft library. Activity that is older is considered finished. */
+    /** Age after which a leader or campaign is considered inactive. Spans several heartbeats in any Raft library. */
     private static final long STALE = TimeUnit.SECONDS.toNanos(10);
 
     /** The commit rate is averaged over the last one to two intervals. */
@@ -97,10 +97,7 @@ final class ObservedGroup {
         return seenAt;
     }
 
-    /**
-     * Returns whether a message reveals Raft state. Other message types may be forwarded for other members and have no
-     * term.
-     */
+    /** Returns whether a message reveals Raft state. Forwarded requests do not, because they carry no term. */
     static boolean isInformative(Message message) {
         // Values of 2^63 and above, which are negative here, never occur in practice.
         return message.getTerm() > 0

@@ -70,7 +70,11 @@ final class Outages {
         }
     }
 
-    /** @param losses the failed links by target member; outages of all other members are closed */
+    /**
+     * Opens, updates and closes outages to match the current link state.
+     *
+     * @param losses the failed links by target member; outages of all other members are closed
+     */
     void update(Map<MemberId, Loss> losses, Set<MemberId> unreachable, long now) {
         for (Outage outage : List.copyOf(open.values())) {
             if (!losses.containsKey(outage.member)) {

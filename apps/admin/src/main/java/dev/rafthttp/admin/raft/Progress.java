@@ -13,7 +13,9 @@ final class Progress {
     /** Twice a typical election timeout, to tolerate a single slow fsync. */
     private static final long RESPONSE_TIMEOUT = TimeUnit.SECONDS.toNanos(2);
 
-    /** With eight marks, the lag of a stalled follower is underestimated by at most about 25%. */
+    /**
+     * Number of commit index samples. With eight, the lag of a stalled follower is underestimated by at most about 25%.
+     */
     private static final int MARKS = 8;
 
     private static final long MARK_INTERVAL = TimeUnit.MILLISECONDS.toNanos(100);
@@ -65,8 +67,8 @@ final class Progress {
     }
 
     /**
-     * Records a MsgHeartbeatResp. WIRE: a heartbeat's commit index is capped at the follower's match index, and is the
-     * only evidence of it in an idle group. MicroRaft has no such cap, but its followers respond with MsgAppResp.
+     * Records a MsgHeartbeatResp. WIRE: a heartbeat's commit index is capped at the follower's match index, so it
+     * reveals the match index in an idle group. MicroRaft has no such cap, but its followers respond with MsgAppResp.
      */
     void heartbeatConfirmed() {
         matched(heartbeatCommit);
@@ -103,7 +105,7 @@ final class Progress {
         markTimes[marks++] = since;
     }
 
-    /** Returns the interior mark whose neighbors are closest in time. */
+    /** Returns the index of the sample whose neighbors are closest in time, excluding the first and last samples. */
     private int densestMark() {
         int densest = 1;
         for (int i = 2; i < marks - 1; i++) {

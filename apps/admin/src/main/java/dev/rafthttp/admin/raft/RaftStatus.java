@@ -103,7 +103,7 @@ public record RaftStatus(
     /**
      * A period during which a member was unreachable.
      *
-     * @param from the members that could not reach it
+     * @param from the members that could not reach this member
      * @param interruptions the number of closely spaced failures merged into this outage
      */
     public record Outage(

@@ -90,7 +90,7 @@ public final class SafetyWatch {
                         "rafthttp_safety_violations_total",
                         "Violations of Raft's safety properties",
                         counter -> {
-                            // Zero violations would look healthy although nothing was checked.
+                            // Omit the counter if nothing could be checked, because zero violations would look healthy.
                             if (!checked.report().isInconclusive()) {
                                 counts.forEach(
                                         (property, violations) -> counter.add(violations.sum(), property.label()));

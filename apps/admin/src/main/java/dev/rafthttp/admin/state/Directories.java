@@ -85,7 +85,7 @@ public final class Directories implements AutoCloseable {
 
     @Override
     public void close() {
-        // Delete before unlocking, so that no other process can have started using them.
+        // Delete the directories before unlocking them, so that no other process can have started using them.
         created.forEach(this::removeIfUnused);
         created.clear();
         for (DirectoryLock lock : locks) {

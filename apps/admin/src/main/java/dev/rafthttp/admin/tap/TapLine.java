@@ -50,7 +50,7 @@ enum TapLine {
 
     /** A line that is encoded on demand. */
     interface Pieces {
-        /** Returns the next piece in a heap buffer, or null after the last. */
+        /** Returns the next piece of the line in a heap buffer, or null at the end of the line. */
         @Nullable ByteBuffer next();
     }
 

@@ -17,13 +17,15 @@ import org.jspecify.annotations.Nullable;
  * that do not fit are counted and dropped. Any thread may add messages; the thread that writes the response drains them.
  */
 final class TapQueue implements PagedResponse.Pages, MemoryBudget.Reclaimable {
-    /** About 10 ms of traffic at full speed, which is enough to show the order of events. */
+    /** Holds about 10 ms of traffic at full speed, which is enough to show the order of events. */
     private static final int MAX_MESSAGES = 4096;
 
-    /** Keeps a reader close to the live traffic. An empty queue accepts a larger message. */
+    /**
+     * Queue size limit, which keeps a reader close to the live traffic. An empty queue accepts a message of any size.
+     */
     private static final long MAX_BYTES = 4L << 20;
 
-    /** A page is not charged, so a longer line is split across pages. */
+    /** Page size limit. Pages are not charged to the memory budget, so longer lines are split across pages. */
     static final int PAGE_BYTES = 128 << 10;
 
     private final TapFilter filter;
@@ -45,7 +47,7 @@ final class TapQueue implements PagedResponse.Pages, MemoryBudget.Reclaimable {
     /** A queued message and the number of messages dropped immediately before it. */
     private record QueuedMessage(Instant time, RoutedMessage message, long bytes, long missedBefore) {}
 
-    /** Registers with the budget until {@link #close}. */
+    /** Creates a queue that stays registered with the memory budget until it is closed. */
     TapQueue(TapFilter filter, TapLine format, MemoryBudget budget) {
         this.filter = filter;
         this.format = format;
@@ -58,7 +60,7 @@ final class TapQueue implements PagedResponse.Pages, MemoryBudget.Reclaimable {
         reader = response;
     }
 
-    /** Enqueues a message if it matches the filter. Uses only free memory, so that no Raft message is dropped for it. */
+    /** Enqueues a message if it matches the filter. Uses only free memory, so the tap never displaces Raft traffic. */
     void add(RoutedMessage message) {
         if (!filter.matches(message)) {
             return;
@@ -106,7 +108,10 @@ final class TapQueue implements PagedResponse.Pages, MemoryBudget.Reclaimable {
         return page.toByteArray();
     }
 
-    /** Returns the unfinished line, or starts the next one after reporting the drops before it. Null if there is none. */
+    /**
+     * Returns the line in progress or starts the next one, first reporting any drops. Returns null if nothing is
+     * queued.
+     */
     private synchronized TapLine.@Nullable Pieces currentLine(ByteArrayOutputStream page) {
         if (line != null) {
             return line;
@@ -154,14 +159,14 @@ final class TapQueue implements PagedResponse.Pages, MemoryBudget.Reclaimable {
         budget.release(dropped);
     }
 
-    /** Ends the response within its current line. */
+    /** Ends the response immediately, even in the middle of a line. */
     @Override
     public void abortWrites() {
         close();
         end();
     }
 
-    /** Ends the response after the queued messages. */
+    /** Ends the response once the queued messages have been written. */
     void end() {
         synchronized (this) {
             isEnded = true;
@@ -172,7 +177,7 @@ final class TapQueue implements PagedResponse.Pages, MemoryBudget.Reclaimable {
         }
     }
 
-    /** Discards everything, and releases its memory. */
+    /** Discards all queued messages and releases their memory. */
     synchronized void close() {
         isEnded = true;
         dropQueued(Long.MAX_VALUE);

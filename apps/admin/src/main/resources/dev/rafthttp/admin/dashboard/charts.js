@@ -18,10 +18,10 @@ const COLORS = {
 const DASH = [5, 3];
 
 /** Colors for series other than message types. */
-export const PALETTE = ["blue", "orange", "violet", "teal", "green", "red", "grey"];
+export const PALETTE = ["blue", "orange", "violet", "teal", "green", "red", "gray"];
 
 function styleOf({ name, color: own }) {
-  return { color: own ?? COLORS[name.replace(/Resp$/, "")] ?? "grey", dash: name.endsWith("Resp") ? DASH : [] };
+  return { color: own ?? COLORS[name.replace(/Resp$/, "")] ?? "gray", dash: name.endsWith("Resp") ? DASH : [] };
 }
 
 function color(name) {

@@ -107,9 +107,7 @@ function laneColumns(link) {
   ];
 }
 
-/**
- * Returns the selected link. Defaults to the first unhealthy link or else the busiest one, except on narrow screens.
- */
+/** Returns the selected link. Except on narrow screens, defaults to the first unhealthy link or the busiest one. */
 function selected() {
   const find = (key) => cluster.links.find((each) => each.key === key);
   if (narrow.matches) {

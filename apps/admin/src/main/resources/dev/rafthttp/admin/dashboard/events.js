@@ -19,7 +19,7 @@ const SUBJECTS = {
   "peer-recovered": delay,
   "lane-detached": (e) => ["lane", ...[e.from, e.to].sort()],
   "message-dropped": (e) => ["drop", e.from, e.to, e.type, e.reason],
-  "request-refused": (e) => ["refusal", e.frontend, e.from, e.request, e.status],
+  "request-refused": (e) => ["rejection", e.frontend, e.from, e.request, e.status],
   "duplicate-member": (e) => ["duplicate", e.from],
 };
 
@@ -58,7 +58,7 @@ function outageLine({ member, from, started, ended, interruptions, reason }, nam
   };
 }
 
-/** Detects the duplicate of a cut link, which both ends report as an outage. */
+/** Returns whether an outage duplicates another. Both ends of a cut link report it as an outage. */
 function isMirror(outage, all) {
   const isSingle = (each, from) => each.from.length === 1 && each.from[0] === from;
   const isSimultaneous = (other) => Math.abs(Date.parse(other.started) - Date.parse(outage.started)) < MARGIN_MILLIS && !other.ended === !outage.ended;

@@ -4,7 +4,9 @@ import { element, mark, narrow, shape, write } from "./dom.js";
 import { showTable, stated, text } from "./table.js";
 import { ago, count, duration, rate } from "./words.js";
 
-/** Four members would need twelve list rows. On narrow screens, even six rows are too many. */
+/**
+ * Returns whether to use the matrix. A list needs twelve rows for four members, and narrow screens fit fewer than six.
+ */
 function isMatrix({ self, members }) {
   return !self && members.length > (narrow.matches ? 2 : 3);
 }

@@ -21,8 +21,8 @@ export function bytesOf(all) {
 }
 
 /**
- * Returns a relay transport's lanes with forwarded POSTs attributed to the pipeline, so that the lanes add up to the
- * relay's totals for this direction.
+ * Returns a relay transport's lanes. Forwarded POSTs count toward the pipeline, so that the lanes add up to the relay's
+ * totals for the directed link.
  */
 function withPosts(lanes, traffic) {
   const types = Object.values(traffic.types);

@@ -31,7 +31,7 @@ function places(members, self) {
   return { height: 330, all: around(members.length, members.length === 4 ? 156 : 122, 164, -Math.PI / 2 - turn) };
 }
 
-/** Returns each known direction with its message rate. A sidecar's link yields both directions. */
+/** Returns each directed link with its message rate. A sidecar reports both directions of each link. */
 function directions(cluster, history) {
   const newest = (kind, link) => history.rates(kind, link).at(-1) ?? null;
   return cluster.links.flatMap((link) => [

@@ -22,7 +22,7 @@ public class LastEventIdFuzzTest {
 
     @ParameterizedTest
     @ArgumentsSource(FuzzCorpus.class)
-    void shouldResumeOrRejectForAnyLastEventId(byte[] input) {
+    void shouldResumeOrRejectArbitraryLastEventId(byte[] input) {
         fuzzerTestOneInput(input);
     }
 

@@ -103,7 +103,7 @@ class FaultInjectorTest {
     }
 
     @Test
-    void shouldSendTwiceWhenDuplicated() {
+    void shouldSendMessageTwiceWhenDuplicateRuleFires() {
         set("{\"action\":\"duplicate\"}");
         pass(1, 2);
 

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests a TLS and token-protected API with the sidecar client. */
+/** Uses the sidecar client to test an API that requires TLS and a token. */
 class ApiTlsTest {
     private static final Optional<String> SECRET = Optional.of("secret");
 

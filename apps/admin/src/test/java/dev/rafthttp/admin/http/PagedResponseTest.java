@@ -57,7 +57,7 @@ class PagedResponseTest {
         }
     }
 
-    /** Otherwise, a reader with continuous traffic would monopolize the page executor. */
+    /** Without this limit, a reader with continuous traffic would monopolize the page executor. */
     @Test
     void shouldFetchOnePagePerSignal() throws Exception {
         ApiServer server = new ApiServer(url, new Paging(), Duration.ofMillis(100));

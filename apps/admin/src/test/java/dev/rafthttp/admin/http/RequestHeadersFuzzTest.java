@@ -25,7 +25,7 @@ public class RequestHeadersFuzzTest {
 
     @ParameterizedTest
     @ArgumentsSource(FuzzCorpus.class)
-    void shouldSelectSupportedTypeOrRejectForAnyHeaders(byte[] input) {
+    void shouldSelectSupportedMediaTypeOrRejectRequest(byte[] input) {
         fuzzerTestOneInput(input);
     }
 

@@ -134,7 +134,7 @@ class WebGuardTest {
     }
 
     @Test
-    void shouldAcceptAnyHostButRejectForeignOriginWhenTokenIsSet() throws Exception {
+    void shouldCheckOriginButNotHostWhenTokenIsSet() throws Exception {
         Path file = Files.writeString(directory.resolve("token"), "secret");
         server = new ApiServer(url, Optional.of(TokenFile.read(file)), Optional.empty(), api);
         server.start();

@@ -120,7 +120,7 @@ class DocumentsTest {
     }
 
     @Test
-    void shouldIndentTextAndAppendNewline() {
+    void shouldIndentJsonAndAppendNewline() {
         assertThat(Documents.text(Map.of("error", "a < b"))).isEqualTo("{\n  \"error\": \"a < b\"\n}\n");
     }
 }

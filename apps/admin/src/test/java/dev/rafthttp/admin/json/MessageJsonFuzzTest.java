@@ -40,7 +40,8 @@ public class MessageJsonFuzzTest {
         assertThat(json).doesNotContain("\n");
         Message again = MessageJson.parse(ByteBuffer.wrap(json.getBytes(StandardCharsets.UTF_8)));
         if (!again.equals(message)) {
-            throw new AssertionError(json + "\nis read as\n" + MessageJson.print(again));
+            throw new AssertionError(
+                    "round trip changed the message from\n" + json + "\nto\n" + MessageJson.print(again));
         }
     }
 }

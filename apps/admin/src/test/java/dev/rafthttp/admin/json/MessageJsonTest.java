@@ -47,8 +47,7 @@ class MessageJsonTest {
     }
 
     /**
-     * Returns a raft-rs message with priority, commit_term and the deprecated priority, and an entry with sync_log and
-     * context.
+     * Returns a message with raft-rs's additional message fields (14 to 16) and entry fields (sync_log and context).
      */
     private static Message raftRs() throws IOException {
         ByteString entry = wire(out -> {
@@ -69,7 +68,7 @@ class MessageJsonTest {
     }
 
     @Test
-    void shouldSuggestDecimalIdWhenMemberIsHexadecimal() {
+    void shouldSuggestDecimalFormWhenMemberIdIsHexadecimal() {
         ByteBuffer json = StandardCharsets.UTF_8.encode("{\"group\":\"7\",\"member\":\"b\"}");
 
         assertThatThrownBy(() -> MessageJson.parseSent(json, new MemberId(1)))
@@ -91,7 +90,7 @@ class MessageJsonTest {
     }
 
     @Test
-    void shouldWriteUnknownTypeAsNumber() throws IOException {
+    void shouldWriteUnknownMessageTypeAsNumber() throws IOException {
         Message message = Message.parseFrom(wire(out -> {
             out.writeEnum(Message.TYPE_FIELD_NUMBER, 99);
             out.writeBytes(Message.ENTRIES_FIELD_NUMBER, wire(entry -> entry.writeEnum(Entry.TYPE_FIELD_NUMBER, 7)));
@@ -121,7 +120,7 @@ class MessageJsonTest {
     }
 
     @Test
-    void shouldPreserveRepeatedUnknownType() throws IOException {
+    void shouldPreserveRepeatedTypeFieldWithUnknownValues() throws IOException {
         Message message = Message.parseFrom(wire(out -> {
             out.writeEnum(Message.TYPE_FIELD_NUMBER, 98);
             out.writeEnum(Message.TYPE_FIELD_NUMBER, 99);

@@ -120,7 +120,7 @@ class DiagnosisTest extends ObserverFixture {
     /** Mirrors the sidecar tutorial, in which the user sends one heartbeat and checks the status later. */
     @ParameterizedTest
     @ValueSource(longs = {3, 11, 3_600})
-    void shouldKeepLeaderAndReportNoQuorumWhenHeartbeatsAreUnanswered(long seconds) {
+    void shouldReportNoQuorumWhenFollowersIgnoreHeartbeats(long seconds) {
         send(A, B, message(MsgHeartbeat, 7));
         send(A, C, message(MsgHeartbeat, 7));
         pass(seconds * 1_000);

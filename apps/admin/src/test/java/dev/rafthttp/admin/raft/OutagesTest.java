@@ -42,7 +42,7 @@ class OutagesTest extends ObserverFixture {
     }
 
     @Test
-    void shouldMarkUnreachableWhenDialsFailAndInboundStreamsClose() {
+    void shouldMarkMemberUnreachableWhenLastInboundStreamCloses() {
         links.get(List.of(B, C)).streamOpened(StreamType.MESSAGE, Direction.INBOUND);
         failDial(A, C);
         failDial(B, C);
@@ -53,7 +53,7 @@ class OutagesTest extends ObserverFixture {
     }
 
     @Test
-    void shouldDiscardOutageAfterFirstConnection() {
+    void shouldDiscardInitialOutageWhenNewMemberConnects() {
         MemberId added = new MemberId(0xd);
         PeerListener link = observer.linksOf(A).forPeer(added);
         link.started(() -> status(added));
@@ -65,7 +65,7 @@ class OutagesTest extends ObserverFixture {
     }
 
     @Test
-    void shouldNotReportSurvivorWhenAllOtherMembersStop() {
+    void shouldNotReportOutageOfLastRunningMember() {
         setLinks(B, false);
         setLinks(C, false);
         pass(100);

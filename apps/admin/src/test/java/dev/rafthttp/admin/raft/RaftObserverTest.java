@@ -238,7 +238,7 @@ class RaftObserverTest extends ObserverFixture {
     }
 
     @Test
-    void shouldResetWhenOlderTermOutlivesNewerTerm() {
+    void shouldAcceptOlderTermWhenNewerLeaderIsSilent() {
         commit(0, C, Long.MAX_VALUE, Long.MAX_VALUE);
         pass(11_000);
         commit(0, A, 2, 5, B);

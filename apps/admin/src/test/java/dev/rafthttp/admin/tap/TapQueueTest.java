@@ -48,7 +48,7 @@ class TapQueueTest {
     }
 
     @Test
-    void shouldMissMessagesThatExceedBudget() {
+    void shouldDropAndCountMessagesWhenMemoryBudgetIsFull() {
         budget.charge(2 * MIB);
 
         add(3);
@@ -58,7 +58,7 @@ class TapQueueTest {
     }
 
     @Test
-    void shouldReleaseQueuedMessagesForOtherConsumers() {
+    void shouldDropQueuedMessagesUnderMemoryPressure() {
         add(3);
 
         budget.charge(2 * MIB);

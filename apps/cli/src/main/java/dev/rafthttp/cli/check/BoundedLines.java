@@ -7,8 +7,8 @@ import java.io.InputStream;
 /** A JSON Lines stream that fails if parsing a single line would exceed a memory limit. Not thread-safe. */
 final class BoundedLines extends FilterInputStream {
     /**
-     * Estimated heap bytes per input byte, which is copied into the line buffer, Gson's tree, the protobuf parser and
-     * the message.
+     * Estimated heap bytes per input byte. The input is copied into the line buffer, Gson's tree, the protobuf parser
+     * and the message.
      */
     private static final int BYTE_COST = 10;
 

@@ -47,7 +47,7 @@ final class TraceReader {
                             routed(json, message), epochMillis(json.get("time").getAsString(), number));
                 } else {
                     throw new IOException(
-                            "line " + number + ": expected the fields time and message, or the field missed");
+                            "line " + number + ": expected the fields \"time\" and \"message\", or \"missed\"");
                 }
             } catch (JsonParseException
                     | IllegalArgumentException
@@ -79,7 +79,7 @@ final class TraceReader {
             return RoutedMessage.of(message);
         }
         if (!line.has("from") || !line.has("to")) {
-            throw new IllegalArgumentException("group record is missing the from or to field");
+            throw new IllegalArgumentException("group record requires the fields \"from\" and \"to\"");
         }
         return new RoutedMessage(
                 group,

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 
 /** Configures Logback. Logs go to standard error, because standard output is reserved for command output. */
 public final class Logs {
-    /** Regex character class contents that match control characters, line separators and bidirectional controls. */
+    /** The body of a regex character class for control characters, line separators and bidirectional controls. */
     private static final String CONTROLS = "\\p{Cc}\\u2028\\u2029\\u200e\\u200f\\u202a-\\u202e\\u2066-\\u2069";
 
     /** Strips control characters to prevent log injection. Only stack traces may span multiple lines. */

@@ -39,7 +39,7 @@ public final class OptionException extends RuntimeException {
         return new OptionException("missing " + option + ": " + remedy);
     }
 
-    /** Throws if {@code option} is set and {@code other} is not. */
+    /** Throws if an option is set without another option that it requires. */
     public static void requires(String option, boolean isGiven, String other, boolean hasOther) {
         if (isGiven && !hasOther) {
             throw new OptionException(option + " requires " + other);

@@ -177,7 +177,7 @@ public final class PeerTlsOptions {
     }
 
     private static <T> T from(String option, List<String> values, Function<List<String>, T> factory) {
-        // A value of only commas yields an empty list, which must not be treated as "allow all".
+        // A value that contains only commas yields an empty list, which must not be treated as "allow all".
         if (values.isEmpty()) {
             throw OptionException.missing("value for " + option, "specify one or more comma-separated values");
         }

@@ -16,7 +16,7 @@ final class RaftChecks {
 
     private static final int APPENDS = 300;
 
-    /** Number of heartbeats to wait for, so that messages in flight on the old connection have arrived. */
+    /** Number of heartbeats to wait for, so that messages in flight on the old connection have time to arrive. */
     private static final int HEARTBEATS = 3;
 
     /** Injects a message loss that the node must report to Raft. */

@@ -58,7 +58,7 @@ enum Rule {
     private final String text;
     private final String awaited;
 
-    @SuppressWarnings("ImmutableEnumChecker") // Always a stateless method reference.
+    @SuppressWarnings("ImmutableEnumChecker") // The check is always a stateless method reference.
     private final Check check;
 
     @FunctionalInterface

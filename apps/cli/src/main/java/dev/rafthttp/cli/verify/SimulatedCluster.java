@@ -168,7 +168,7 @@ final class SimulatedCluster extends Awaited implements PeerTransport.MessageHan
         heartbeat();
     }
 
-    /** Advances every peer to the most recent peer log, which the node is known to have. */
+    /** Advances every peer's log to the most recent one among them. The node is known to have those entries. */
     private void shareLog() {
         for (SimulatedPeer source : peers.values()) {
             peers.values().forEach(each -> each.catchUp(source.lastIndex(), source.lastTerm()));
@@ -314,7 +314,7 @@ final class SimulatedCluster extends Awaited implements PeerTransport.MessageHan
     private void onCampaign(PeerTransport receiver, Message message, long nodeTerm) {
         hasCampaigned = true;
         if (role == Role.LEADING && message.getType() == MessageType.MsgPreVote) {
-            // The node missed some heartbeats. The next one will restore its leader.
+            // The node missed some heartbeats. It will follow the leader again after the next heartbeat.
             return;
         }
         peer(receiver).catchUp(message.getIndex(), message.getLogTerm());

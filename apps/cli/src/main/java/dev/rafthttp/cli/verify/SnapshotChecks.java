@@ -31,7 +31,7 @@ final class SnapshotChecks {
         SimulatedCluster cluster = fixture.cluster();
         NodeRequests requests = fixture.requests();
         Duration timeout = fixture.timeout();
-        // Lead two terms, so that the entry from the first term is committed.
+        // Act as leader for two terms, so that the entry from the first term is committed.
         for (int term = 0; term < 2; term++) {
             if (!cluster.lead(timeout)) {
                 return Verdict.skipped(RaftChecks.NO_RESPONSE);
@@ -101,7 +101,7 @@ final class SnapshotChecks {
         }
         cluster.become(Follower.EMPTY);
         fixture.restart();
-        // Release the first snapshot, or a retry with the same data would block behind it and go unnoticed.
+        // Release the first snapshot. Otherwise a retry with the same data would block behind it and not be observed.
         cluster.releaseSnapshots();
         return cluster.await(fixture.timeout(), () -> !cluster.toFirst().isEmpty())
                 ? Verdict.passed("The node resumed replication after both a delivered and a lost snapshot.")

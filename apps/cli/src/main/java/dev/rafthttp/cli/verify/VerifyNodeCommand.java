@@ -47,7 +47,7 @@ public final class VerifyNodeCommand implements Callable<Integer> {
     static final String ENTRIES = "--entries";
     private static final int MAX_ENTRIES = 1_000_000;
 
-    /** Generous, because the user may start the node by hand. */
+    /** The timeout is long because the user may start the node by hand. */
     private static final Duration NODE_START_TIMEOUT = Duration.ofMinutes(5);
 
     private static final int MIN_PEERS = 2;
@@ -113,7 +113,7 @@ public final class VerifyNodeCommand implements Callable<Integer> {
         if (options.cluster().peers().size() < MIN_PEERS) {
             throw OptionException.missing("members", "list at least three in --initial-cluster or --peer");
         }
-        // The checks cause sidecar failures on purpose, so its warnings would be misleading.
+        // The checks cause sidecar failures on purpose, so the sidecar's warnings would be misleading.
         log.applyIfVerbose();
         Thread stopper = interruptOnStop(Thread.currentThread());
         try (NodeFixture fixture = new NodeFixture(options, timeout, entries)) {

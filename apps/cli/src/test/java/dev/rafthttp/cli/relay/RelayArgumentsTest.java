@@ -65,7 +65,7 @@ class RelayArgumentsTest {
     }
 
     @Test
-    void shouldRouteAllMembersToTargetsWhenLocalIsUnset() {
+    void shouldRouteAllMembersToTargetsWithoutLocalMember() {
         RelayOptions options = parse("$LAB --shutdown-grace=1.5s"
                 + " --targets=a=http://127.0.0.1:21380,b=http://127.0.0.1:21381,c=http://nowhere.invalid:11381");
 
@@ -82,7 +82,7 @@ class RelayArgumentsTest {
     }
 
     @Test
-    void shouldRouteOtherMembersToUplinksWhenLocalIsSet() {
+    void shouldRouteNonLocalMembersToUplinks() {
         RelayOptions options = parse("$LAB $BESIDE --peer-compression=zstd --snapshot-rate=1MiB"
                 + " --snapshot-dir=uploads --max-snapshot-dir-bytes=0");
 
@@ -186,7 +186,7 @@ class RelayArgumentsTest {
         --initial-cluster=a=https://127.0.0.1:1 --targets=a=http://a:2 $CERT | --targets "http://a:2": scheme must be https
         --local=b --listen-uplink=http://0.0.0.0:2480 --targets=b=http://127.0.0.9:2480 | on http://0.0.0.0:2480 (--listen-uplink)
         """)
-    void shouldReportOptionAndCauseWhenInvalid(String options, String expected) {
+    void shouldReportNameAndCauseOfInvalidOption(String options, String expected) {
         assertThat(new Parser().error(expand(options))).contains(expected).hasLineCount(1);
     }
 

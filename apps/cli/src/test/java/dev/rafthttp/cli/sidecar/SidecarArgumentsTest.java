@@ -197,7 +197,7 @@ class SidecarArgumentsTest {
         $LAB_TLS $MUTUAL --peer-crl-file=$DIR/absent | --peer-crl-file: CRL file $DIR/absent does not exist
         $LAB_TLS $CERT --peer-trusted-ca-file=$DIR/absent | --peer-trusted-ca-file: trusted CA file $DIR/absent does not exist
         """)
-    void shouldReportOptionAndCauseWhenInvalid(String options, String expected) {
+    void shouldReportNameAndCauseOfInvalidOption(String options, String expected) {
         assertThat(error(options)).contains(expand(expected)).hasLineCount(1);
     }
 

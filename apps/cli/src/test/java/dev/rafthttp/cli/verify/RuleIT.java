@@ -36,7 +36,7 @@ class RuleIT {
     private static final Duration NODE_START_TIMEOUT = Duration.ofMinutes(3);
     private static final int ENTRIES = 1_200;
 
-    /** The checks are mostly idle, so several can run on two cores. */
+    /** The checks mostly wait, so several nodes can run on two cores. */
     private static final int CONCURRENT_NODES = 7;
 
     /** Contains the node logs, which are kept if the test fails. */

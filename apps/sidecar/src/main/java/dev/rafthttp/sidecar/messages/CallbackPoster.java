@@ -37,13 +37,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Posts received messages to the node, in order and at most once. One post is in flight at a time, and carries the
- * messages that arrived during the previous one.
+ * Posts received messages to the node, in order and at most once. One request is in flight at a time, and carries the
+ * messages that arrived during the previous request.
  *
- * <p>Empty posts probe the node. It is attached from a successful probe until a probe fails or a post gets no response.
- * A post that the node rejects loses only its own messages, and is followed by a probe.
+ * <p>Empty requests probe the node. A successful probe attaches the node; a failed probe or a missing response detaches
+ * it. If the node rejects a request, only that request's messages are lost, and a probe follows.
  *
- * <p>Thread-safe. The thread that sets {@link #posting} owns the next post.
+ * <p>Thread-safe. The thread that sets {@link #posting} owns the next request.
  */
 public final class CallbackPoster implements NodeLink {
     private static final Logger LOG = LoggerFactory.getLogger(CallbackPoster.class);
@@ -162,7 +162,7 @@ public final class CallbackPoster implements NodeLink {
 
     private void signal() {
         if (!closed && !posting.get() && posting.compareAndSet(false, true)) {
-            // Hand off, because this thread reads from the network and a post may block on the token file.
+            // Hand off to the executor: this is a network thread, and reading the token file may block.
             http.getExecutor().execute(this::postNext);
         }
     }
@@ -189,7 +189,7 @@ public final class CallbackPoster implements NodeLink {
             postSnapshot(source, snapshot);
             return true;
         }
-        // A large message is posted alone, so that the node's body limit affects no other.
+        // A large message is posted alone, so that other messages are not lost if it exceeds the node's body limit.
         MessageQueue.Batch batch = source.poll();
         if (batch != null) {
             postMessages(source, batch);
@@ -244,7 +244,7 @@ public final class CallbackPoster implements NodeLink {
             probe();
             return;
         }
-        // Only the idle timeout applies, because the size is unbounded.
+        // Only the idle timeout applies, because the snapshot size is unbounded.
         post(new SnapshotContent(encoder), 0, result -> {
             if (isAccepted(result)) {
                 snapshot.succeed();
@@ -364,7 +364,7 @@ public final class CallbackPoster implements NodeLink {
 
         @Override
         public void fail(Throwable cause) {
-            // The request's completion fails the snapshot.
+            // Nothing to do here: the request's completion listener fails the snapshot.
         }
     }
 }

@@ -12,7 +12,10 @@ import java.util.Set;
 
 /** Reports dropped messages to the node's Raft, coalesced into few events of limited size. Thread-safe. */
 public final class DropReports {
-    /** One tick in most Raft libraries. A leader keeps sending entries after a gap until the drop is reported. */
+    /**
+     * Coalescing interval, about one Raft tick. It is short because a leader keeps sending entries after a gap until
+     * the drop is reported.
+     */
     private static final long INTERVAL_MILLIS = 100;
 
     /** Keeps an event below 6 KB, and all retained events below 6 MB. */
@@ -45,7 +48,7 @@ public final class DropReports {
         }
     }
 
-    /** Reports a dropped message to its group or, without a group, as an unreachable peer. */
+    /** Reports a dropped message to its group. For an ungrouped message, reports the peer as unreachable. */
     public void add(MemberId peer, long group, DropReason reason) {
         Map<MemberId, Set<Long>> drop = new HashMap<>();
         drop.put(peer, new LinkedHashSet<>(List.of(group)));

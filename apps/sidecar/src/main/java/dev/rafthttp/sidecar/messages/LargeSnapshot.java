@@ -20,8 +20,8 @@ public interface LargeSnapshot extends AutoCloseable {
     }
 
     /**
-     * Appends the next part of the encoded message. May block, except on an event loop. {@link #parse} reports
-     * failures.
+     * Appends the next part of the encoded message. May block unless called on an event loop. Write failures are thrown
+     * later by {@link #parse}.
      */
     void append(ByteBuffer bytes);
 
@@ -30,7 +30,7 @@ public interface LargeSnapshot extends AutoCloseable {
      *
      * @throws InvalidProtocolBufferException if the bytes are not a message
      * @throws FrameTooLargeException if the message is too large even without its data
-     * @throws IOException if it could not be stored
+     * @throws IOException if the message could not be written to disk
      */
     Message parse() throws IOException;
 

@@ -10,9 +10,9 @@ import java.io.IOException;
 interface MessageBatch extends Pieces {
     void add(Envelope envelope);
 
-    /** Empties the batch, after all pieces have been written. */
+    /** Empties the batch. Call after all pieces have been written. */
     void clear();
 
-    /** Starts encoding a snapshot in the same format. This method and the result may block. */
+    /** Starts encoding a snapshot in the same format. Both this method and the returned encoder may block. */
     Pieces encode(ReceivedSnapshot snapshot) throws IOException;
 }

@@ -15,8 +15,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Tracks which node process, if any, receives this member's messages. Each attachment has its own {@link NodeInbox}.
- * When it ends, the inbox is discarded and the transport closes the peers' streams, which makes the peers discard their
- * queues too. So no message reaches a later process.
+ * When the node detaches, its inbox is discarded and the peers' streams are closed. The peers then discard their queues
+ * too, so no stale message reaches a later process.
  *
  * <p>Thread-safe. Attaching and detaching hold this object's lock; delivery does not.
  */
@@ -41,10 +41,7 @@ public final class NodeAttachment {
      */
     public record Status(int messages, int backpressured, long taken, long inDoubt, long rejected, long discarded) {}
 
-    /**
-     * Starts without a node, so the transport stops receiving.
-     *
-     */
+    /** Creates an attachment without a node, and stops the transport from receiving until a node attaches. */
     public NodeAttachment(RaftTransport transport, MemoryBudget budget) {
         this.transport = transport;
         this.budget = budget;
@@ -54,8 +51,8 @@ public final class NodeAttachment {
     /**
      * Attaches a node, replacing the current one.
      *
-     * @param inlinesData whether the node wants separate snapshot data inside its MsgSnap
-     * @return its empty inbox, which is already closed if the sidecar is shutting down
+     * @param inlinesData whether to embed separately sent snapshot data in the MsgSnap
+     * @return the node's empty inbox, which is already closed if the sidecar is shutting down
      */
     synchronized NodeInbox attach(boolean inlinesData) {
         detach("replaced by a new reader");
@@ -70,7 +67,7 @@ public final class NodeAttachment {
         return inbox;
     }
 
-    /** Detaches the node that owns an inbox, unless it has been replaced. */
+    /** Detaches the node that owns an inbox, unless another node has already replaced it. */
     synchronized void detach(NodeInbox inbox, String reason) {
         if (inbox.equals(current)) {
             detach(reason);
@@ -105,16 +102,16 @@ public final class NodeAttachment {
     }
 
     /**
-     * Queues a message for the attached node, as {@link NodeInbox#put(Envelope)} does.
+     * Queues a message for the attached node; see {@link NodeInbox#put(Envelope)}.
      *
-     * @return a failed stage if no node is attached
+     * @return the backpressure stage, which has failed if no node is attached
      */
     public CompletionStage<Void> put(Envelope envelope) {
         NodeInbox inbox = current;
         return inbox == null ? counters.discard() : inbox.put(envelope);
     }
 
-    /** Queues a snapshot for the attached node, or fails it. */
+    /** Queues a snapshot for the attached node, or fails the snapshot if no node is attached. */
     public CompletionStage<Void> put(ReceivedSnapshot snapshot) {
         NodeInbox inbox = current;
         if (inbox == null) {

@@ -5,7 +5,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.LongAdder;
 
-/** The totals of {@link NodeAttachment.Status}, which outlive each attachment. Thread-safe. */
+/** The cumulative counters for {@link NodeAttachment.Status}, shared by all attachments. Thread-safe. */
 final class NodeCounters {
     final LongAdder taken = new LongAdder();
     final LongAdder inDoubt = new LongAdder();

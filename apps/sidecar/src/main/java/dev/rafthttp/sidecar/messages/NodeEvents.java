@@ -47,7 +47,7 @@ public final class NodeEvents {
 
     private record Delay(MemberId peer, double score, long delayNanos, long baselineNanos, int lostStreams) {}
 
-    /** @param replica in a group, the {@code to} of the MsgSnap */
+    /** @param replica the recipient's replica ID, present only for a group snapshot */
     private record SnapshotEnd(
             MemberId peer, String status, Optional<String> group, Optional<String> replica, Optional<String> error) {}
 

@@ -24,14 +24,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>A group's message is dropped if it does not fit, because its stream is shared and must not pause.
- *   <li>A proposal applies backpressure, but is dropped if memory is short, because its stream is not paused either.
+ *   <li>A proposal applies backpressure, but its stream does not pause, so it is dropped under memory pressure.
  *   <li>Any other message pauses its stream or post, and is never dropped.
  *   <li>A snapshot waits in a separate queue, which needs no bound because each keeps its request open. It goes to the
  *       snapshot consumer if there is one, and otherwise to the main consumer.
  * </ul>
  */
 public final class NodeInbox {
-    /** The same limit per peer, group and class as in the transport's queues. */
+    /** Message limit per peer, group and message class, matching the transport's queues. */
     static final int MAX_MESSAGES = 4096;
 
     private final RateLimitedLogger dropLog = new RateLimitedLogger(NodeInbox.class);
@@ -46,11 +46,11 @@ public final class NodeInbox {
     private volatile Listener consumer = Listener.NONE;
     private volatile Listener snapshotConsumer = Listener.NONE;
 
-    /** A consumer. Its methods are called on any thread, and must not block. */
+    /** A consumer of the inbox. Its methods may be called on any thread, and must not block. */
     interface Listener {
         Listener NONE = () -> {};
 
-        /** Called when there is something to dequeue. */
+        /** Called when a message or snapshot is available. */
         void signal();
 
         /** Called when the inbox is closed, or this consumer is replaced. */
@@ -58,7 +58,7 @@ public final class NodeInbox {
     }
 
     /**
-     * @param inlinesData whether the node wants separate snapshot data inside its MsgSnap
+     * @param inlinesData whether to embed separately sent snapshot data in the MsgSnap
      * @param onLoss notifies the sender of a message that is lost while the node remains attached
      */
     NodeInbox(
@@ -87,9 +87,9 @@ public final class NodeInbox {
     }
 
     /**
-     * Queues a message. Does not block.
+     * Queues a message without blocking.
      *
-     * @return a stage that completes when its stream or post may continue, and fails if the inbox is closed first
+     * @return a stage that completes when the sender may continue, or fails if the inbox is closed first
      */
     CompletionStage<Void> put(Envelope envelope) {
         if (closed) {
@@ -127,7 +127,7 @@ public final class NodeInbox {
         return separate.equals(Listener.NONE) ? consumer : separate;
     }
 
-    /** Returns whether the node wants separate snapshot data inside its MsgSnap. */
+    /** Returns whether the node asked for separately sent snapshot data to be embedded in the MsgSnap. */
     public boolean inlinesData() {
         return inlinesData;
     }
@@ -138,7 +138,7 @@ public final class NodeInbox {
         start(listener);
     }
 
-    /** Sends snapshots to their own consumer, and closes the previous one. */
+    /** Sets a dedicated consumer for snapshots, and closes the previous one. */
     void setSnapshotConsumer(Listener listener) {
         Listener previous;
         synchronized (this) {
@@ -149,7 +149,7 @@ public final class NodeInbox {
         start(listener);
     }
 
-    /** Sends snapshots to the main consumer again, unless this snapshot consumer has been replaced. */
+    /** Routes snapshots back to the main consumer, unless the given listener has already been replaced. */
     void removeSnapshotConsumer(Listener listener) {
         synchronized (this) {
             if (snapshotConsumer.equals(listener)) {
@@ -176,7 +176,9 @@ public final class NodeInbox {
         return !snapshots.isEmpty() && listener.equals(snapshotTarget());
     }
 
-    /** Dequeues the next snapshot for a consumer, which must complete it. Returns null if there is none. */
+    /**
+     * Dequeues the next snapshot, or returns null if there is none. The consumer must complete the snapshot's delivery.
+     */
     synchronized @Nullable ReceivedSnapshot takeSnapshot(Listener listener) {
         if (!hasSnapshotFor(listener)) {
             return null;
@@ -203,12 +205,12 @@ public final class NodeInbox {
         return closed;
     }
 
-    /** Returns the number of queued messages that have been acknowledged, plus the snapshots. */
+    /** Returns the number of queued messages and snapshots, excluding messages under backpressure. */
     int size() {
         return Math.max(0, messages.messages() - backpressured()) + snapshots.size();
     }
 
-    /** Returns the number of queued messages whose stream or post is paused. */
+    /** Returns the number of queued messages whose stream or request is paused. */
     int backpressured() {
         return messages.pausedSources();
     }
@@ -229,7 +231,7 @@ public final class NodeInbox {
         counters.rejected.increment();
     }
 
-    /** Discards everything that is queued, fails the stages of paused sources, and closes the consumers. */
+    /** Discards all queued messages and snapshots, fails their pending stages, and closes the consumers. */
     void close() {
         List<ReceivedSnapshot> undelivered;
         synchronized (this) {

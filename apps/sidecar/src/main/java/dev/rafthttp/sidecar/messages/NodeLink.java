@@ -8,7 +8,7 @@ import org.eclipse.jetty.util.Callback;
 public interface NodeLink extends AutoCloseable {
     void start();
 
-    /** Describes the condition for a node to be attached, for the readiness error. */
+    /** Describes what the node must do to attach, for use in the readiness error. */
     String attachCondition();
 
     /** Returns whether all messages dequeued from the inbox have been delivered. */

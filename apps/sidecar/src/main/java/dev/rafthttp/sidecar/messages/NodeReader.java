@@ -61,7 +61,7 @@ final class NodeReader extends IteratingCallback implements NodeInbox.Listener {
     private boolean handedOver;
     private long turnBytes;
 
-    /** A batch of messages or a snapshot, from the time it is dequeued until it has been written or has failed. */
+    /** A message batch or snapshot that has been dequeued and is being written. */
     private interface Transfer extends Pieces {
         void succeed();
 
@@ -155,7 +155,7 @@ final class NodeReader extends IteratingCallback implements NodeInbox.Listener {
         return closed ? Action.SUCCEEDED : Action.IDLE;
     }
 
-    /** Returns the transfer in progress, or starts the next. Snapshots go first. */
+    /** Returns the transfer in progress, or starts the next one. Snapshots have priority over messages. */
     private @Nullable Transfer current() {
         if (transfer == null && !closed) {
             ReceivedSnapshot snapshot = inbox.hasSnapshotFor(this) ? inbox.takeSnapshot(this) : null;

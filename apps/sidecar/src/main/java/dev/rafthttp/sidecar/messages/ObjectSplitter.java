@@ -28,10 +28,10 @@ final class ObjectSplitter {
     private final NodeFrameDecoder.Memory charge;
     private final Handler handler;
     private ByteArrayOutputStream object = new ByteArrayOutputStream();
-    /** The top level of the current object. It identifies an object that is too large to keep. */
+    /** The top-level text of the current object, used to identify the object if it is too large to buffer. */
     private final StringBuilder outline = new StringBuilder();
 
-    /** Why the rest of the current object is skipped; null if it is being collected. */
+    /** The reason for skipping the rest of the current object, or null if the object is being buffered. */
     private @Nullable RaftTransportException rejection;
 
     private long values;
@@ -46,8 +46,8 @@ final class ObjectSplitter {
         /**
          * Receives an object.
          *
-         * @param start its offset in the body
-         * @param outline its text without the contents of nested values, possibly truncated
+         * @param start the object's offset in the body
+         * @param outline the object's text without the contents of nested values, possibly truncated
          */
         void object(ByteBuffer utf8, long start, CharSequence outline);
 
@@ -172,8 +172,8 @@ final class ObjectSplitter {
         }
         long parsed = bytes + Math.max(bytes, values * VALUE_BYTES);
         if (parsed > Math.max(2L * maxBytes, Quota.FREE_BYTES)) {
-            throw tooLarge("has at least " + values + " values, which exceeds the memory limit of " + 2L * maxBytes
-                    + " bytes");
+            throw tooLarge("has at least " + values + " values; parsing them would exceed the memory limit of "
+                    + 2L * maxBytes + " bytes");
         }
         charge.use(Math.max(parsed, TEXT_COPIES * bytes));
     }

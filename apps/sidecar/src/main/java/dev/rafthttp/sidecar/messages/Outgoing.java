@@ -151,18 +151,18 @@ public final class Outgoing {
                 () -> unsent.failIfSnapshot(routed, "dropped by a fault rule"));
     }
 
-    /** Returns whether a fault rule drops a large snapshot, which has then been reported. */
+    /** Applies the fault rules to a large snapshot. Returns true if the snapshot was dropped and reported as failed. */
     public boolean isLostToFault(RoutedMessage snapshot) {
         return faults != null && faults.dropsSnapshot(snapshot, pathToPeer(snapshot));
     }
 
-    /** Notifies a group at a peer that the node dropped its messages. */
+    /** Notifies the sending member that the node dropped received messages of a group. */
     void overflow(long group, MemberId sender) {
         transport.reportBacklogFull(new Envelope(
                 sender, group, Message.newBuilder().setType(MessageType.MsgApp).build()));
     }
 
-    /** Returns how often this process has been suspended. */
+    /** Returns the number of times that this process has been suspended. */
     int suspensions() {
         return suspension.epoch();
     }
@@ -188,19 +188,19 @@ public final class Outgoing {
         return unsent;
     }
 
-    /** Passes a snapshot that is sent as an upload to the tap and the Raft observer. */
+    /** Publishes an uploaded snapshot to the tap and the Raft observer. */
     public void sending(RoutedMessage routed) {
         raft.observe(routed.group(), member.value(), routed.to(), routed.message());
         tap.observe(routed);
     }
 
-    /** Counts a post as open until it completes. */
+    /** Counts a POST request as open until it completes. */
     public void track(Request post) {
         openPosts.incrementAndGet();
         Request.addCompletionListener(post, failure -> openPosts.decrementAndGet());
     }
 
-    /** Returns whether an open post may still deliver messages. */
+    /** Returns whether any POST request is still open and may deliver more messages. */
     public boolean hasOpenPosts() {
         return openPosts.get() > 0;
     }
@@ -209,7 +209,7 @@ public final class Outgoing {
         return closing;
     }
 
-    /** Stops accepting messages. Open posts complete at their next read. */
+    /** Stops accepting messages. Open POST requests complete at their next read. */
     public void close() {
         closing = true;
     }

@@ -4,9 +4,9 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** Bytes that are produced on demand. */
+/** A byte sequence that is produced incrementally. */
 @FunctionalInterface
 interface Pieces {
-    /** Returns the next piece, which is valid until the next call, or null after the last. */
+    /** Returns the next buffer, or null at the end of the sequence. The buffer is valid until the next call. */
     @Nullable ByteBuffer next() throws IOException;
 }

@@ -3,7 +3,7 @@ package dev.rafthttp.sidecar.messages;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.sidecarclient.internal.NodeFrameDecoder;
 
-/** Charges a quota for the message that a post is currently decoding. */
+/** Charges a memory quota for the message that is being decoded from a POST body. */
 final class PostMemory implements NodeFrameDecoder.Memory {
     private final Quota.Charge charge;
 

@@ -131,7 +131,9 @@ final class PostedFrames implements RequestBody.Sink, NodeFrameDecoder.Sink {
                         frame.message());
     }
 
-    /** Only a large snapshot blocks, and {@link #dueBytes} moves that off the event loop. */
+    /**
+     * Returns false. Only spooling a large snapshot blocks, and {@link #dueBytes} moves that work off the event loop.
+     */
     @Override
     public boolean mayBlock() {
         return false;

@@ -70,7 +70,7 @@ final class PostedJson implements RequestBody.Sink, ObjectSplitter.Handler {
                     "cannot parse the object at offset " + start + ": " + e.getMessage());
             return;
         }
-        // The send queue charges the message from here on.
+        // Release the memory, because the send queue accounts for the message from now on.
         memory.use(0);
         Message message = routed.message();
         if (message.getType() == MessageType.MsgSnap && message.getSerializedSize() > NodeFrames.LARGE_BYTES) {
@@ -104,8 +104,8 @@ final class PostedJson implements RequestBody.Sink, ObjectSplitter.Handler {
     }
 
     /**
-     * Rejects an object without a type. It would parse as a MsgHup, but most likely has a misspelled field or is meant
-     * for another API.
+     * Rejects an object without a {@code type} field. Such an object would parse as a MsgHup, but is most likely a
+     * client error.
      */
     private static void checkType(Message message) {
         if (!message.hasType() && !message.getUnknownFields().hasField(Message.TYPE_FIELD_NUMBER)) {

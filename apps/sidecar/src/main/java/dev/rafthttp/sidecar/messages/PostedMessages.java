@@ -42,7 +42,7 @@ final class PostedMessages {
     private final Callback callback;
     private final int suspensions;
 
-    /** For each drop reason, the error of the first such message. */
+    /** The first error message for each drop reason. */
     private final Map<String, String> reasons = new LinkedHashMap<>();
 
     private final List<Envelope> unflushed = new ArrayList<>();
@@ -50,7 +50,7 @@ final class PostedMessages {
     private long dropped;
     private @Nullable Failure firstUnreadable;
 
-    /** @param reasons absent if nothing was dropped */
+    /** @param reasons the first error message for each drop reason; absent if nothing was dropped */
     private record Summary(
             Optional<String> error, long accepted, long dropped, Optional<Map<String, String>> reasons) {}
 
@@ -169,7 +169,7 @@ final class PostedMessages {
         outgoing.overflow(group, sender);
     }
 
-    /** Starts writing the queued messages. Call it after each read. */
+    /** Starts writing the queued messages. Call after each read from the body. */
     void flush() {
         outgoing.flush(unflushed);
     }
@@ -179,17 +179,17 @@ final class PostedMessages {
         return outgoing.member();
     }
 
-    /** Returns a decoder for a body with frames. The caller closes it. */
+    /** Returns a decoder for a framed body, which the caller must close. */
     NodeFrameDecoder newDecoder() {
         return outgoing.newDecoder();
     }
 
-    /** Returns a memory account for a body with JSON. The caller closes it. */
+    /** Returns a memory account for a JSON body, which the caller must close. */
     NodeFrameDecoder.Memory newCharge() {
         return outgoing.newCharge();
     }
 
-    /** Returns whether the rest of the body must not be sent. The caller then calls {@link #respondEarly}. */
+    /** Returns whether a shutdown or suspension has interrupted the request. If so, call {@link #respondEarly}. */
     boolean isInterrupted() {
         return outgoing.isClosing() || outgoing.suspensions() != suspensions;
     }
@@ -214,7 +214,7 @@ final class PostedMessages {
         }
     }
 
-    /** Responds with an error, and with the counts, because the messages before the error have been sent. */
+    /** Responds with an error. Includes the message counts, because earlier messages have already been sent. */
     void reject(int status, String error) {
         Rejections.reject(request, response, callback, status, summary(Optional.of(error)));
     }

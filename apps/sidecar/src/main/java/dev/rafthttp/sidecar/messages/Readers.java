@@ -14,7 +14,7 @@ import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
-/** Attaches the newest reader of {@code GET /v1/messages} as the node until its response ends. Thread-safe. */
+/** Treats the newest reader of {@code GET /v1/messages} as the attached node until its response ends. Thread-safe. */
 public final class Readers implements NodeLink {
     private static final String INLINE_DATA = "snapshot-data=inline";
 

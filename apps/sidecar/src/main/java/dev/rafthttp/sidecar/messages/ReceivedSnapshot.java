@@ -9,8 +9,8 @@ import org.eclipse.jetty.util.IO;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A MsgSnap awaiting delivery to the node. The sender's post or upload remains open until the message has been written,
- * so it fails if the node detaches first. Thread-safe.
+ * A MsgSnap awaiting delivery to the node. The sender's request stays open until the message has been written, and
+ * fails if the node detaches first. Thread-safe.
  */
 public final class ReceivedSnapshot {
     private final Envelope envelope;
@@ -29,7 +29,7 @@ public final class ReceivedSnapshot {
         return new ReceivedSnapshot(envelope, OptionalLong.empty(), null);
     }
 
-    /** Returns a snapshot whose separate data the node fetches from the snapshot directory. */
+    /** Returns a snapshot whose data is stored in the snapshot directory for the node to fetch. */
     public static ReceivedSnapshot withSeparateData(Envelope envelope, long bytes) {
         return new ReceivedSnapshot(envelope, OptionalLong.of(bytes), null);
     }

@@ -8,11 +8,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects that this process has not run for seconds, as after SIGSTOP or a frozen VM. Its sockets may then hold old
- * messages. Raft ignores most of those, but would commit an old proposal after newer writes. So the sidecar
- * discards such connections.
+ * Detects that this process was suspended for several seconds, for example by SIGSTOP or a VM freeze. Its sockets may
+ * then hold stale messages. Raft ignores most of them, but would commit a stale proposal after newer writes. The
+ * sidecar therefore closes the node's connections.
  *
- * <p>Thread-safe. Readers call {@link #epoch} before they use their input, because they may resume before the timer.
+ * <p>Thread-safe. Readers call {@link #epoch} before using their input, because they may resume before the timer does.
  */
 public final class SuspensionDetector {
     private static final Logger LOG = LoggerFactory.getLogger(SuspensionDetector.class);

@@ -35,7 +35,7 @@ public final class UnsentMessages {
 
     private record Drop(String type, long from, long to, long group, String error) {}
 
-    /** The event payload. All fields after {@code total} describe the last message. */
+    /** The event payload. All fields after {@code total} describe the last dropped message. */
     private record Dropped(
             String reason,
             long messages,
@@ -89,7 +89,7 @@ public final class UnsentMessages {
         }
     }
 
-    /** Reports a MsgSnap that the transport will not see as failed. Ignores other messages. */
+    /** Reports a failure for a MsgSnap that was dropped before reaching the transport. Ignores other message types. */
     public void failIfSnapshot(RoutedMessage routed, String error) {
         if (routed.message().getType() == MessageType.MsgSnap) {
             Envelope snapshot = routed.toEnvelope();
@@ -98,12 +98,12 @@ public final class UnsentMessages {
         }
     }
 
-    /** Publishes the cause of a drop in the transport, which has already counted, logged and reported it. */
+    /** Publishes the cause of a drop that the transport has already counted, logged and reported. */
     public void explain(DropReason reason, MessageType type, MemberId from, MemberId to, long group, String error) {
         explanations.add(reason, new Drop(type.name(), from.value(), to.value(), group, error), later);
     }
 
-    /** Returns the number of messages by reason. */
+    /** Returns the number of dropped messages by reason. */
     public Map<DropReason, Long> counts() {
         Map<DropReason, Long> totals = new EnumMap<>(DropReason.class);
         counts.forEach((reason, count) -> totals.put(reason, count.sum()));

@@ -155,7 +155,8 @@ public final class Peers {
             checkDialect(peer);
             byId.put(peer.id(), peer);
             if (allRemoved.contains(peer.id())) {
-                throw RejectedRequestException.conflict("member " + peer.id() + " is listed in both peers and removed");
+                throw RejectedRequestException.conflict(
+                        "member " + peer.id() + " is listed in both \"peers\" and \"removed\"");
             }
         }
 
@@ -163,7 +164,7 @@ public final class Peers {
         // Mark removals first. Otherwise a removed member would briefly be rejected as unknown instead of removed.
         removed.addAll(allRemoved);
         peers.values().removeIf(peer -> !byId.containsKey(peer.id()));
-        // A removed member may be a remote.
+        // Remove from the transport as well, because a removed member may be connected as a remote.
         allRemoved.forEach(transport::removePeer);
         removed.retainAll(allRemoved);
         others.forEach(peer -> peers.put(peer.id().value(), peer));
@@ -171,7 +172,7 @@ public final class Peers {
     }
 
     private void commit(ChangesFile.Changes<NodePeer> next) {
-        // Clients repeat a change in every session, and after a timeout on a slow disk.
+        // Skip redundant writes. Clients repeat their update in every session and after a timeout.
         if (!next.equals(changes)) {
             file.write(next);
             changes = next;
@@ -191,7 +192,7 @@ public final class Peers {
         }
     }
 
-    /** The transport would reject such a peer too, but only after the change has been persisted. */
+    /** Rejects an etcd peer if checksums are required. The transport would do so only after the change is persisted. */
     private NodePeer checkDialect(NodePeer peer) {
         if (checksums == Checksums.ON && peer.dialect() == Dialect.ETCD) {
             throw RejectedRequestException.conflict("cannot add peer " + peer.id()

@@ -36,10 +36,11 @@ public final class PeersApi extends MemberResource {
             return;
         }
         if (HttpMethod.PUT.is(request.getMethod())) {
-            JsonBody.read(request, response, callback, "a JSON object with peers and removed", body -> {
-                setAll(body);
-                Json.respond(response, callback, HttpStatus.OK_200, all());
-            });
+            JsonBody.read(
+                    request, response, callback, "a JSON object with the fields \"peers\" and \"removed\"", body -> {
+                        setAll(body);
+                        Json.respond(response, callback, HttpStatus.OK_200, all());
+                    });
         } else {
             Json.respond(response, callback, HttpStatus.OK_200, all());
         }
@@ -56,7 +57,7 @@ public final class PeersApi extends MemberResource {
 
     @Override
     protected String form(MemberId id) {
-        return "a JSON object with urls and dialect";
+        return "a JSON object with the fields \"urls\" and \"dialect\"";
     }
 
     @Override

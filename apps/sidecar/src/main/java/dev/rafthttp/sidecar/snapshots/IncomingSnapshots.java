@@ -19,7 +19,7 @@ public final class IncomingSnapshots implements InlineSnapshotReceiver {
 
     /** The recipient of the snapshots. */
     public interface Node {
-        /** Returns whether the node wants separate data inside the MsgSnap. */
+        /** Returns whether the node asked for snapshot data to be embedded in the MsgSnap. */
         boolean inlinesData();
 
         /** Returns a stage that completes when the message has been delivered to the node. */
@@ -36,7 +36,9 @@ public final class IncomingSnapshots implements InlineSnapshotReceiver {
         return node.get().deliver(ReceivedSnapshot.withInlineData(snapshot, FileChannel.open(data)));
     }
 
-    /** Bypasses {@code raft}, which has no way to mark the message as having separate data. */
+    /**
+     * Delivers the snapshot directly to the node. The {@code raft} callback cannot indicate that the data is in a file.
+     */
     @Override
     public CompletionStage<Void> receive(Envelope snapshot, Path data, Function<Envelope, CompletionStage<Void>> raft)
             throws IOException {

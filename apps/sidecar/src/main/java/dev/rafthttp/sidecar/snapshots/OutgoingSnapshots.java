@@ -42,7 +42,7 @@ public final class OutgoingSnapshots implements LargeSnapshot.Factory {
     private final int maxPostBytes;
     private final Executor executor;
 
-    /** Loads one snapshot at a time into memory for peers that do not support uploads. */
+    /** Loads snapshots into memory, one at a time, for peers that do not support uploads. */
     private final Executor loader;
 
     /** Guarded by this. */
@@ -220,7 +220,7 @@ public final class OutgoingSnapshots implements LargeSnapshot.Factory {
         }
     }
 
-    /** Returns null if too many snapshots are pending. */
+    /** Registers a pending snapshot and returns its progress tracker, or null if too many snapshots are pending. */
     private synchronized SnapshotEvents.@Nullable Sending admit(
             Envelope snapshot, long size, BiConsumer<String, String> abort) {
         if (pending.size() >= maxPending

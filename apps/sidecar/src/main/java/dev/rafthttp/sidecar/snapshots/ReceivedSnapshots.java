@@ -26,23 +26,25 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Stores snapshot data received from peers. Snapshots with the same group, term and index share a reference-counted
- * file. Otherwise, deleting the first snapshot would also delete a second one that the node has not yet seen.
+ * file, so that deleting one does not remove the data of another.
  *
- * <p>Files that the node does not delete expire. A file is evicted earlier if space is needed, unless it is recent or
- * the latest in its group, because the node may still need to read it.
+ * <p>Files expire if the node does not delete them, and may be evicted earlier to free space. Recent files and the
+ * latest file of each group are never evicted, because the node may still need them.
  *
  * <p>Thread-safe. The lock is not held while a snapshot is stored or delivered.
  */
 public final class ReceivedSnapshots implements SnapshotReceiver {
     private static final Logger LOG = LoggerFactory.getLogger(ReceivedSnapshots.class);
 
-    /** Minimum age for eviction. A running node has started reading by then, and an open download survives deletion. */
+    /**
+     * Minimum file age for eviction. A running node has opened the file by then, and open downloads survive deletion.
+     */
     private static final Duration MIN_AGE = Duration.ofMinutes(5);
 
     private final FileSnapshotStore store;
     private final RateLimitedLogger deletionLog = new RateLimitedLogger(ReceivedSnapshots.class);
 
-    /** A file without an entry has one reference, from an unknown member. */
+    /** Reference counts by file. A file without an entry has one reference, from an unknown member. */
     private final Map<FileSnapshotStore.Key, References> references = new HashMap<>();
 
     /** Files whose messages have not yet been delivered to the node, with one element per message. */
@@ -134,8 +136,8 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
             List<Stored> evictable = evictable();
             if (evictable.isEmpty()) {
                 throw new IOException("snapshot storage limit exceeded: the node has not deleted " + stored
-                        + " bytes from member " + sender + ", and the last " + free
-                        + " bytes are kept for other members");
+                        + " bytes from member " + sender + "; the remaining " + free
+                        + " bytes are reserved for other members");
             }
             discard(evictable.get(0), "evicted to free space");
         }

@@ -115,7 +115,7 @@ final class SnapshotDownload {
             response.write(true, BufferUtil.EMPTY_BUFFER, callback);
             return;
         }
-        // Seek here. With a channel and an offset, Jetty would read and discard all bytes before the offset.
+        // Seek explicitly. Given a channel and an offset, Jetty would read and discard all bytes before the offset.
         InputStream data = Channels.newInputStream(file.position(first));
         ByteBufferPool pool = request.getComponents().getByteBufferPool();
         Content.copy(
@@ -124,9 +124,7 @@ final class SnapshotDownload {
                 callback);
     }
 
-    /**
-     * Returns the requested range, or empty if there is none, there are several, or {@code If-Range} does not match.
-     */
+    /** Returns the single requested range, or empty to serve the whole file. Honors {@code If-Range}. */
     private Optional<String> rangeOf(Request request) {
         String ifRange = request.getHeaders().get(HttpHeader.IF_RANGE);
         return Optional.ofNullable(request.getHeaders().get(HttpHeader.RANGE))

@@ -155,7 +155,7 @@ public final class SnapshotEvents implements TransportListener {
             }
         }
 
-        /** Sets the data size once the post has been read completely. */
+        /** Sets the data size once the request body has been read completely. */
         synchronized void setTotal(long dataBytes) {
             total = OptionalLong.of(dataBytes);
         }

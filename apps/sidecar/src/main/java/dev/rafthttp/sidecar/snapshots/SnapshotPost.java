@@ -105,7 +105,7 @@ final class SnapshotPost implements RequestBody.Sink, NodeFrameDecoder.Sink {
         return file;
     }
 
-    /** Returns the rest of the body. Responding closes it. */
+    /** Returns the rest of the request body, which is closed when the response is sent. */
     BodySource data() {
         return Objects.requireNonNull(data);
     }
@@ -127,7 +127,8 @@ final class SnapshotPost implements RequestBody.Sink, NodeFrameDecoder.Sink {
     }
 
     /**
-     * Returns whether to continue reading. Reading stops after the frame or, if a file is specified, after the body.
+     * Consumes body bytes and returns whether to keep reading. If the data is in the body, reading stops after the
+     * frame.
      */
     private boolean consume(ByteBuffer arrived) {
         if (message == null) {
@@ -227,7 +228,7 @@ final class SnapshotPost implements RequestBody.Sink, NodeFrameDecoder.Sink {
         }
     }
 
-    /** Returns true for the first caller, which must then complete the exchange. */
+    /** Stops reading the body. Returns true only for the first caller, which must then complete the exchange. */
     private boolean stopReading() {
         if (responded.getAndSet(true)) {
             return false;

@@ -22,7 +22,7 @@ public final class SourceDirectory {
     /** Excludes path separators, so that a name cannot escape the directory through a symbolic link. */
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9_.-]{0,254}");
 
-    /** Must not be opened, because closing it would release any lock that the sidecar holds on the directory. */
+    /** The directory lock file. It must not be opened, because closing it would release the sidecar's lock. */
     private static final String LOCK = "rafthttp.lock";
 
     private final Optional<Path> directory;

@@ -16,8 +16,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Copies posted snapshot data to a file at the node's speed, while the transport reads the file at the peer's speed.
- * Data that does not fit is read directly from the post. Copying starts on the transport's first demand, so nothing is
- * written for a peer that is down or rejects the snapshot.
+ * Data that does not fit on disk is read directly from the request body. Copying starts on the transport's first
+ * demand, so nothing is written for a peer that is down or rejects the snapshot.
  *
  * <p>One thread at a time copies, and one reads. The state is guarded by this object's lock, which is not held while
  * data is transferred.
@@ -27,14 +27,14 @@ final class Spool implements SnapshotSource {
 
     private static final int BUFFER_BYTES = 64 << 10;
 
-    /** Reservation increment if the size is unknown. */
+    /** Disk space reserved at a time when the snapshot size is unknown. */
     private static final long RESERVATION_BYTES = 4 << 20;
 
     private enum State {
         NEW,
         COPYING,
         COMPLETE,
-        /** Out of space. Copying has stopped, and the reader reads the post directly. */
+        /** Out of space. Copying has stopped, and the remaining data is read directly from the request body. */
         FULL,
         FAILED
     }

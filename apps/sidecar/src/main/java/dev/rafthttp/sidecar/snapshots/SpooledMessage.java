@@ -26,13 +26,15 @@ import org.jspecify.annotations.Nullable;
 final class SpooledMessage implements AutoCloseable {
     private static final int MAX_VARINT_BYTES = 10;
 
-    /** The JDK caches a direct buffer as large as a thread's largest read or write. */
+    /** Maximum size of one read or write. The JDK caches a direct buffer as large as each thread's largest I/O call. */
     private static final int IO_BYTES = 64 << 10;
 
     private final SpoolSpace space;
     private final long bytes;
 
-    /** Bytes received on an event loop, which must not block on disk I/O. Contains at most one read. */
+    /**
+     * Bytes buffered because they arrived on an event loop, which must not block on disk I/O. Holds at most one read.
+     */
     private ByteString unwritten = ByteString.EMPTY;
 
     private @Nullable IOException failure;

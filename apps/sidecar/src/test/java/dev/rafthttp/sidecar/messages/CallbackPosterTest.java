@@ -96,7 +96,7 @@ class CallbackPosterTest {
     }
 
     @Test
-    void shouldLogCauseWithoutQueryWhenNodeIsDown() {
+    void shouldOmitUrlQueryFromLogWhenNodeIsDown() {
         URI node = FreeUrls.next().resolve("/take");
         try (LogLines log = LogLines.of(CallbackPoster.class);
                 CallbackPoster poster = new CallbackPoster(

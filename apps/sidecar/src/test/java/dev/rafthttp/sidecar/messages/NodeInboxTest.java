@@ -158,7 +158,7 @@ class NodeInboxTest {
         List<Message> taken = new ArrayList<>();
         for (int step = 0; step < 3000; step++) {
             Stream stream = streams.get(random.nextInt(streams.size()));
-            // Simulates a post, which may arrive while the stream is paused.
+            // Simulates a pipeline request, which may arrive while the stream is paused.
             stream.send(random.nextInt(100));
             stream.send(random.nextInt(20), 1 << random.nextInt(16));
             if (random.nextBoolean()) {
@@ -233,7 +233,7 @@ class NodeInboxTest {
     }
 
     @Test
-    void shouldAdmitAndServeOtherGroupsWhenOneFloods() {
+    void shouldServeOtherGroupsWhenOneGroupFloodsInbox() {
         while (putInGroup(1, MessageType.MsgApp, 50_000)) {
             assertThat(budget.usedBytes()).isLessThan(budget.maxBytes());
         }

@@ -157,7 +157,7 @@ public class PostedMessagesFuzzTest {
                 Checksums.AUTO,
                 ConcurrentHashMap.newKeySet(),
                 List.of(new NodePeer(PEER, List.of(URI.create("http://127.0.0.1:1")), Dialect.PUSH)),
-                Path.of("no-such-folder"));
+                Path.of("no-such-directory"));
         RaftTransport transport =
                 Stubs.of(RaftTransport.class, (method, args) -> !method.equals("enqueue") || OFFERED.add(args[0]));
         NodeEvents events = new NodeEvents(new EventLog(), NODE, new MemberNames(Map.of()));

@@ -102,7 +102,7 @@ class ReadersTest {
     private void assertLastReaderReceivesMessages() throws InterruptedException {
         assertThat(attachment.isAttached()).isTrue();
         attachment.put(new Envelope(new MemberId(1), 0, message(1)));
-        assertThat(attachment.status().messages()).as("left waiting").isZero();
+        assertThat(attachment.status().messages()).as("undelivered messages").isZero();
     }
 
     private static Message message(long index) {
@@ -169,7 +169,7 @@ class ReadersTest {
         assertThat(attachment.status().taken()).isEqualTo(100);
     }
 
-    /** The third reader connects from the completion callback of the first, which the second has just replaced. */
+    /** The second reader replaces the first. The third reader connects from the first reader's completion callback. */
     @Test
     void shouldSignalReaderConnectingDuringReplacement() throws Exception {
         ByteArrayEndPoint last = new ByteArrayEndPoint();
@@ -240,7 +240,7 @@ class ReadersTest {
             attachment.put(new Envelope(new MemberId(1), 0, message(race)));
 
             assertThat(attachment.status().messages())
-                    .as("left waiting after race %d", race)
+                    .as("undelivered messages after race %d", race)
                     .isZero();
             older = newer;
         }

@@ -110,13 +110,14 @@ class ReceivedSnapshotsTest {
     }
 
     @Test
-    void shouldReserveSpaceForOtherMembersWhenOneKeepsSending() throws Exception {
+    void shouldPreventOneMemberFromFillingSnapshotQuota() throws Exception {
         ReceivedSnapshots snapshotStore = new ReceivedSnapshots(new FileSnapshotStore(directory, 350));
         receive(snapshotStore, snapshot(0xa, 1), 100);
         receive(snapshotStore, snapshot(0xa, 2), 100);
 
         assertThatThrownBy(() -> receive(snapshotStore, snapshot(0xa, 3), 100))
-                .hasMessageEndingWith("200 bytes from member a, and the last 150 bytes are kept for other members");
+                .hasMessageEndingWith(
+                        "200 bytes from member a; the remaining 150 bytes are reserved for other members");
 
         receive(snapshotStore, snapshot(0xb, 3), 100);
         assertThat(snapshotStore.path(key(3))).hasSize(100);
@@ -147,7 +148,7 @@ class ReceivedSnapshotsTest {
     }
 
     @Test
-    void shouldEvictOldestFilesExceptRecentAndLatest() throws Exception {
+    void shouldEvictOldestFilesButKeepRecentAndLatestSnapshots() throws Exception {
         ReceivedSnapshots snapshotStore = new ReceivedSnapshots(new FileSnapshotStore(directory, 400));
         createFile(snapshotStore, 1, Duration.ofHours(1));
         createFile(snapshotStore, 2, Duration.ofHours(2));
@@ -156,7 +157,7 @@ class ReceivedSnapshotsTest {
 
         snapshotStore.reclaimSpace(201);
         assertThat(indexes(snapshotStore))
-                .as("when evicting would not be enough")
+                .as("files kept when eviction cannot free enough space")
                 .hasSize(4);
         snapshotStore.reclaimSpace(100);
         assertThat(indexes(snapshotStore)).containsExactly(1L, 3L, 4L);

@@ -225,7 +225,7 @@ class SnapshotsApiIT {
     }
 
     @Test
-    void shouldRejectFileAndReleaseSlotWithoutSourceDirectory() throws Exception {
+    void shouldRejectSnapshotFileWhenSourceDirectoryIsUnset() throws Exception {
         for (int i = 0; i <= MAX_PENDING; i++) {
             assertThat(post("?file=a.db")).isEqualTo(403);
         }
