@@ -91,7 +91,8 @@ public interface RaftCallback {
      * RaftTransport#send} or {@link RaftTransport#sendSnapshot}. etcd's Raft sends the follower no entries until it
      * receives this report.
      *
-     * @param snapshot the envelope that was sent. The message's {@code to} field identifies the follower
+     * @param snapshot the envelope that was sent. The message's {@code to} field identifies the follower. A large
+     *     message of a group is reduced to its type, sender, recipient, term, and the snapshot's term and index
      */
     default void reportSnapshot(Envelope snapshot, SnapshotStatus status) {}
 

@@ -89,6 +89,24 @@ class BuilderTest {
     }
 
     @Test
+    void shouldCountOnlyPeersOfOpenTransport() {
+        List<URI> urls = List.of(URI.create("http://a:1"));
+        JettyRaftTransport transport = JettyRaftTransport.builder(MEMBER, CLUSTER)
+                .maxMemoryBytes(4 << 20)
+                .build(new RecordingCallback());
+        MemoryBudget budget =
+                TransportInternals.of(transport).runtime().environment().memory();
+        LongStream.range(2, 6).forEach(id -> transport.addPeer(new MemberId(id), urls));
+        transport.removePeer(new MemberId(2));
+        assertThat(budget.peers()).isEqualTo(3);
+
+        transport.close();
+        LongStream.range(6, 9).forEach(id -> transport.addPeer(new MemberId(id), urls));
+
+        assertThat(budget.peers()).isOne();
+    }
+
+    @Test
     void shouldRejectMorePeersThanHeapSupports() {
         JettyRaftTransport.Builder builder = JettyRaftTransport.builder(MEMBER, CLUSTER);
         LongStream.range(2, Runtime.getRuntime().maxMemory() >> 19)

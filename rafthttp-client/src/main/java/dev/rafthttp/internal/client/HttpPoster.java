@@ -64,6 +64,7 @@ final class HttpPoster implements Poster {
                 .idleTimeout(peer.stats().detector().closeNanos(readTimeoutNanos), TimeUnit.NANOSECONDS)
                 // Jetty fires this event once it has a connection, just before the first write.
                 .onRequestBegin(request -> outcome.begun())
+                .onRequestContent((request, content) -> outcome.progressed())
                 .onResponseHeaders(response ->
                         ResponseErrors.closeUnlessSuccess(headers.cluster(), response, HttpStatus.NO_CONTENT_204))
                 .body(new ByteBufferRequestContent(Protocol.PROTOBUF, body))

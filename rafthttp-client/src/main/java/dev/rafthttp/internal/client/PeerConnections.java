@@ -47,9 +47,7 @@ final class PeerConnections {
         // etcd also applies its ConnReadTimeout to posts.
         poster = new HttpPoster(
                 http, headers, this::peer, environment.config().timers().readTimeout());
-        if (!remote) {
-            environment.memory().checkPeerLimit(1);
-        }
+
         peer = new Peer(environment, id, urls, dialect, remote, poster);
         dialers = new Dialers(environment, new HttpConnector(environment, http, headers, peer), peer);
         prober = new Prober(environment, http, peer, dialers::isMisdirected);

@@ -125,6 +125,8 @@ public final class PeerTable implements PeerRegistry {
         Map<MemberId, List<URI>> wanted = new TreeMap<>(members);
         wanted.remove(config.memberId());
         wanted.forEach((id, urls) -> validate(id, urls, dialects.apply(id)));
+        long current = all().stream().filter(peer -> !peer.isRemote()).count();
+        environment.memory().checkPeerLimit((int) (wanted.size() - current));
         for (Peer peer : all()) {
             if (peer.isRemote()) {
                 continue;
@@ -138,6 +140,13 @@ public final class PeerTable implements PeerRegistry {
             }
         }
         wanted.forEach((id, urls) -> add(id, urls, dialects.apply(id), false));
+    }
+
+    /** Remotes do not count toward the peer limit, so that they cannot keep a member from being added. */
+    private void uncount(PeerConnections connections) {
+        if (!connections.peer().isRemote()) {
+            environment.memory().peerRemoved();
+        }
     }
 
     private void validate(MemberId id, List<URI> urls, Dialect dialect) {
@@ -176,6 +185,10 @@ public final class PeerTable implements PeerRegistry {
         Peer peer = added.peer();
         if (state == State.CLOSED || isKept(peer.id(), peer.isRemote())) {
             return new Insertion(false, false, null);
+        }
+        if (!peer.isRemote()) {
+            environment.memory().checkPeerLimit(1);
+            environment.memory().peerAdded();
         }
         introduced.remove(peer.id());
         if (!receiving) {
@@ -227,6 +240,9 @@ public final class PeerTable implements PeerRegistry {
             removed.add(id);
             introduced.remove(id);
             existing = peers.remove(id);
+            if (existing != null && state != State.CLOSED) {
+                uncount(existing);
+            }
         }
         if (existing != null) {
             existing.close();
@@ -380,6 +396,9 @@ public final class PeerTable implements PeerRegistry {
     void close() {
         List<PeerConnections> all;
         synchronized (this) {
+            if (state != State.CLOSED) {
+                peers.values().forEach(this::uncount);
+            }
             state = State.CLOSED;
             all = List.copyOf(peers.values());
         }

@@ -37,7 +37,7 @@ final class BlockBuffer {
     private synchronized ByteBuffer borrow() {
         ByteBuffer buffer = POOL.acquire();
         if (!closed) {
-            budget.charge(LARGE_BYTES);
+            budget.chargeBlockBuffer(LARGE_BYTES);
             borrowed = buffer;
         }
         return buffer;
@@ -61,7 +61,7 @@ final class BlockBuffer {
         ByteBuffer buffer = borrowed;
         if (buffer != null) {
             borrowed = null;
-            budget.release(LARGE_BYTES);
+            budget.chargeBlockBuffer(-LARGE_BYTES);
         }
         return buffer;
     }

@@ -94,6 +94,24 @@ public final class FrameBuffer {
 
     private final ByteOutput dataOutput = new DataOutput();
 
+    /**
+     * Returns how much of a message is in memory twice while it is written. Small entries are copied, but one referenced
+     * entry can retain the whole array from which the message was parsed.
+     */
+    public static long copiedBesideOriginal(Message message) {
+        if (message.getSerializedSize() <= ARRAY_BYTES) {
+            return 0;
+        }
+        long copied = 0;
+        for (Entry entry : message.getEntriesList()) {
+            if (entry.getData().size() < REFERENCE_BYTES
+                    && entry.getUnknownFields().getSerializedSize() < REFERENCE_BYTES) {
+                copied += CodedOutputStream.computeMessageSize(Message.ENTRIES_FIELD_NUMBER, entry);
+            }
+        }
+        return message.getSerializedSize() - copied >= REFERENCE_BYTES ? copied : 0;
+    }
+
     /** Returns the number of bytes added since the last {@link #clear}. */
     public long size() {
         return sealedBytes + position - segmentStart;

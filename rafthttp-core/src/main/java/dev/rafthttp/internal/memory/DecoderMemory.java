@@ -101,8 +101,9 @@ public final class DecoderMemory {
                 }
                 missing = needed - charged;
             }
-            // The two privileged streams may need the whole budget, so the pools are not counted against them.
-            long limit = budget.maxBytes() + 2 * (poolBytes + MessageSize.HEAP_ALLOWANCE);
+            // Both privileged streams together can need the whole budget, so they must not depend on the pools and
+            // block buffers that waiting streams hold.
+            long limit = budget.maxBytes() + 2 * (poolBytes + MessageSize.HEAP_ALLOWANCE) + budget.blockBufferBytes();
             return budget.reclaim(limit - missing, 0) && chargeGranted();
         }
 
@@ -160,13 +161,13 @@ public final class DecoderMemory {
             woken.forEach(stream -> stream.onGranted.run());
         }
 
-        /** Returns whether this stream holds memory while another stream is waiting for memory. */
-        public boolean isContended() {
+        /** Returns the memory that this stream holds if another stream is waiting, and otherwise 0. */
+        public long contendedBytes() {
             if (!inUse) {
-                return false;
+                return 0;
             }
             synchronized (DecoderMemory.this) {
-                return granted > 0 && !waiting.isEmpty() && !waiting.contains(this);
+                return waiting.isEmpty() || waiting.contains(this) ? 0 : granted;
             }
         }
 

@@ -45,6 +45,7 @@ public final class MemoryBudget {
 
     private final long maxBytes;
     private final AtomicLong usedBytes = new AtomicLong();
+    private final AtomicLong blockBufferBytes = new AtomicLong();
     private final AtomicInteger peers = new AtomicInteger();
     private final List<Reclaimable> consumers = new CopyOnWriteArrayList<>();
     private final Pressure pressure = new Pressure();
@@ -210,6 +211,16 @@ public final class MemoryBudget {
     /** Subtracts from the used memory. May be called with a lock held. */
     public void release(long bytes) {
         usedBytes.addAndGet(-bytes);
+    }
+
+    /** Charges the buffer for a checksummed or compressed block. A negative size releases it. */
+    public void chargeBlockBuffer(long bytes) {
+        blockBufferBytes.addAndGet(bytes);
+        charge(bytes);
+    }
+
+    long blockBufferBytes() {
+        return blockBufferBytes.get();
     }
 
     /**

@@ -180,6 +180,7 @@ public final class BatchReceiver {
         }
         closeCause = cause;
         paused = false;
+        receiver.discardInput();
         setUnread(NO_BYTES);
         Responder responder = removeWaiting();
         if (responder != null) {

@@ -19,6 +19,8 @@ import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.internal.util.Yielder;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.raftpb.Snapshot;
+import dev.rafthttp.raftpb.SnapshotMetadata;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -41,6 +43,8 @@ public final class OutboundStream {
      * WIRE: the reader closes a silent stream after its read timeout. etcd writes three link heartbeats per timeout.
      */
     private static final int HEARTBEATS_PER_READ_TIMEOUT = 3;
+
+    private static final int MAX_RETAINED_SNAPSHOT_BYTES = 16 << 10;
 
     /** In etcd's dialect, the number of timeouts for which a write may stall while the peer is still sending. */
     private static final int STALLED_TIMEOUTS = 12;
@@ -275,7 +279,7 @@ public final class OutboundStream {
             hasSentSinceHeartbeat = true;
         }
         if (message.getType() == MessageType.MsgSnap) {
-            snapshots.add(new UnackedSnapshot(envelope, counters.sent() + batchMessages));
+            snapshots.add(new UnackedSnapshot(withoutLargeData(envelope), counters.sent() + batchMessages));
         }
         long before = batch.size();
         try {
@@ -287,6 +291,26 @@ public final class OutboundStream {
         } finally {
             sent.add(message.getType(), batch.size() - before);
         }
+    }
+
+    /** A snapshot waits for its acknowledgement without being charged, so it must not retain much. */
+    private static Envelope withoutLargeData(Envelope snapshot) {
+        Message message = snapshot.message();
+        if (message.getSerializedSize() <= MAX_RETAINED_SNAPSHOT_BYTES) {
+            return snapshot;
+        }
+        SnapshotMetadata metadata = message.getSnapshot().getMetadata();
+        Message summary = Message.newBuilder()
+                .setType(message.getType())
+                .setFrom(message.getFrom())
+                .setTo(message.getTo())
+                .setTerm(message.getTerm())
+                .setSnapshot(Snapshot.newBuilder()
+                        .setMetadata(SnapshotMetadata.newBuilder()
+                                .setTerm(metadata.getTerm())
+                                .setIndex(metadata.getIndex())))
+                .build();
+        return new Envelope(snapshot.peer(), snapshot.group(), summary);
     }
 
     void writePiece() {

@@ -128,7 +128,6 @@ public final class Peer {
         this.duplicates = new DuplicateMemberDetector(
                 this::hasStreamDialedByPeer, () -> dialect == Dialect.PUSH && inboundMessage.isAlive());
         this.incarnation = new Incarnation(dialect);
-        environment.memory().peerAdded();
     }
 
     // Routing.
@@ -359,9 +358,7 @@ public final class Peer {
 
     /** Closes all streams and drops all queued messages. */
     public void close() {
-        if (state.getAndSet(State.CLOSED) != State.CLOSED) {
-            environment.memory().peerRemoved();
-        }
+        state.set(State.CLOSED);
         stats.close();
         PeerUnreachableException cause = new PeerUnreachableException("peer " + id + " has been removed or closed");
         msgApp.close(cause);

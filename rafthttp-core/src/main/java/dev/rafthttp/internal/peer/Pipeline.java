@@ -143,6 +143,11 @@ final class Pipeline {
         }
 
         @Override
+        public void progressed() {
+            queue.recordProgress();
+        }
+
+        @Override
         public void begun() {
             mailbox.execute(() -> {
                 if (!ended) {

@@ -25,6 +25,9 @@ public interface Poster {
         /** Provides a way to abort the post. Called before the post begins. */
         default void abortable(Consumer<Throwable> abort) {}
 
+        /** Called when part of the body has been written. */
+        default void progressed() {}
+
         /** Called when the peer's Raft node has accepted the message. */
         void delivered();
 

@@ -3,6 +3,8 @@ package dev.rafthttp.internal.peer;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.codec.FrameDecoder;
+import dev.rafthttp.internal.codec.FrameLimits;
+import dev.rafthttp.internal.codec.MessageDecoder;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.error.CorruptFrameException;
 import dev.rafthttp.internal.error.FrameTooLargeException;
@@ -46,8 +48,13 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
      */
     private static final int REPEATS_PER_STEP = 16_384;
 
-    /** Minimum bytes per second that a stream must receive while other streams are waiting for its memory. */
+    /** While other streams wait for its memory, a stream must receive at least this much per second. */
     private static final int MIN_CONTENDED_BYTES = 64 << 10;
+
+    /** It must also fill that memory within this time, which is shorter where heartbeats may be waiting. */
+    private static final int CONTENDED_SECONDS_MSGAPP = 32;
+
+    private static final int CONTENDED_SECONDS_MESSAGE = 4;
 
     private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -69,7 +76,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     private final PeerStats stats;
     private final InboundLane lane;
     private final Mailbox mailbox;
-    private final FrameDecoder decoder;
+
     private final Extensions extensions;
     private final InboundStream stream;
     private final Clock clock;
@@ -98,6 +105,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
 
     // Owned by the reading thread.
     private final BatchCounter received;
+    private FrameDecoder decoder;
     private boolean begun;
     private boolean isOnExecutor;
     private long repeats;
@@ -314,16 +322,17 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
             resume();
         }
         long input = inputBytes.get();
-        if (current != State.AWAITING_INPUT
-                || !memory.isContended()
-                || input - inputMark.count >= MIN_CONTENDED_BYTES) {
+        long contended = memory.contendedBytes();
+        int seconds = type() == StreamType.MSGAPP ? CONTENDED_SECONDS_MSGAPP : CONTENDED_SECONDS_MESSAGE;
+        long minRate = Math.max(MIN_CONTENDED_BYTES, contended / seconds);
+        if (current != State.AWAITING_INPUT || contended == 0 || input - inputMark.count >= minRate) {
             inputMark = new Mark(input, nowNanos);
         }
         long silence = silenceNanos(nowNanos);
         if (mayClose && silence >= stats.detector().closeNanos(timeoutNanos)) {
             close(new PeerUnreachableException("no data for " + TimeUnit.NANOSECONDS.toMillis(silence) + " ms"));
         } else if (mayClose && nowNanos - inputMark.nanos >= stats.detector().closeNanos(SECOND_NANOS)) {
-            close(new MemoryLimitException("a large message arrived at less than " + LogText.size(MIN_CONTENDED_BYTES)
+            close(new MemoryLimitException("a large message arrived at less than " + LogText.size(minRate)
                     + "/s while other streams were waiting for its memory"));
         }
     }
@@ -374,6 +383,13 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     /** Stops charging a message that Raft may never accept, because the peer is closed. */
     void releaseMemory() {
         memory.release();
+    }
+
+    /** Frees the partial frame of a closed stream that stays referenced. Called by the reading thread. */
+    void discardInput() {
+        if (!decoder.isAtFrameBoundary()) {
+            decoder = new MessageDecoder(FrameLimits.DEFAULT);
+        }
     }
 
     boolean isClosed() {

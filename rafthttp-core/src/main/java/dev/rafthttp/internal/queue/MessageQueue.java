@@ -61,6 +61,7 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
     private long ungroupedAdded;
     private long ungroupedRemoved;
     private volatile long progressNanos;
+    private boolean registered;
     private boolean closed;
 
     /**
@@ -74,7 +75,6 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
         this.clock = clock;
         this.onDrop = onDrop;
         this.queue = new FairQueue(clock);
-        budget.register(this);
     }
 
     /** Adds a message. Returns false if it was dropped, which has then been reported. */
@@ -145,6 +145,11 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
     }
 
     private void added(QueuedMessage message) {
+        if (!registered) {
+            // Deferred, so that a queue that is never used need not be closed.
+            registered = true;
+            budget.register(this);
+        }
         if (queue.messages() == 1 && inFlight.isEmpty()) {
             recordProgress();
         }

@@ -2,6 +2,7 @@ package dev.rafthttp.internal.queue;
 
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
+import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.memory.MessageSize;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -29,7 +30,7 @@ public final class QueuedMessage {
         long heapBytes = MessageSize.heapBytes(envelope.message());
         this.envelope = envelope;
         this.size = MessageSize.of(envelope.message(), heapBytes);
-        this.bytes = heapBytes + OVERHEAD_BYTES;
+        this.bytes = heapBytes + OVERHEAD_BYTES + FrameBuffer.copiedBesideOriginal(envelope.message());
     }
 
     /** Adds the size of an encoded copy to the charge, for a message that is copied before it is written. */

@@ -31,7 +31,7 @@ class DecoderMemoryTest {
         assertThat(first.tryReserve(8 * MIB)).isTrue();
         assertThat(second.tryReserve(8 * MIB)).isFalse();
         assertThat(open("third").tryReserve(8 * MIB)).isFalse();
-        assertThat(first.isContended()).isTrue();
+        assertThat(first.contendedBytes()).isGreaterThan(7 * MIB);
 
         first.release();
 
@@ -53,7 +53,14 @@ class DecoderMemoryTest {
     }
 
     @Test
-    void shouldKeepMemoryReservedForRetainedMessageAfterClose() {
+    void shouldGrantPrivilegedStreamWhenWaitingStreamsHoldBlockBuffers() {
+        budget.chargeBlockBuffer(budget.maxBytes());
+
+        assertThat(open("privileged").tryReserve(8 * MIB)).isTrue();
+    }
+
+    @Test
+    void shouldKeepRetainedMessageChargedAfterClose() {
         Reservation stream = open("stream");
         stream.tryReserve(8 * MIB);
         stream.beginDelivery();

@@ -163,7 +163,7 @@ class StreamWriterStressIT {
         }
         Message built = message.build();
         if (!writer.offer(new QueuedMessage(Envelope.of(built)))) {
-            stats.settle(built, Outcome.REJECTED);
+
             Thread.yield();
         }
         writer.flush();
@@ -209,8 +209,7 @@ class StreamWriterStressIT {
     private enum Outcome {
         UNKNOWN,
         WRITTEN,
-        DROPPED,
-        REJECTED
+        DROPPED
     }
 
     /** Records each message's outcome and any invariant violations. */
@@ -265,7 +264,7 @@ class StreamWriterStressIT {
 
         void assertEveryMessageAccountedFor(int messages) {
             assertThat(violations).isEmpty();
-            long known = count(Outcome.WRITTEN) + count(Outcome.DROPPED) + count(Outcome.REJECTED);
+            long known = count(Outcome.WRITTEN) + count(Outcome.DROPPED);
             assertThat(messages - known)
                     .as("messages lost in failed writes")
                     .isEqualTo(status(Lane.MESSAGE, false, 0, 0, 0).sent() - count(Outcome.WRITTEN));

@@ -10,6 +10,7 @@ import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.raftpb.Message;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -75,7 +76,17 @@ class MessageQueueTest {
     }
 
     @Test
-    void shouldPauseSourceWhenFlowIsFull() {
+    void shouldChargeCopiedEntriesTwiceWhenLargeEntryRetainsOriginal() {
+        Message.Builder mixed = app(1, 40_000).toBuilder()
+                .addAllEntries(Collections.nCopies(100, app(1, 10_000).getEntries(0)));
+
+        queue.offer(queued(mixed.build()));
+
+        assertThat(budget.usedBytes()).isGreaterThan(2_000_000);
+    }
+
+    @Test
+    void shouldPauseSourceUntilWrittenWhenFlowIsFull() {
         assertThat(queue.put(queued(app(1, 3 * MIB)))).isCompleted();
         CompletionStage<Void> paused = queue.put(queued(app(2, 3 * MIB)));
         assertThat(queue.put(queued(heartbeat(1)))).isCompleted();

@@ -201,6 +201,11 @@ public final class NodeInbox {
         return batch;
     }
 
+    /** Records that the node is reading, so that it does not count as stalled during a large batch. */
+    void recordProgress() {
+        messages.recordProgress();
+    }
+
     boolean isClosed() {
         return closed;
     }

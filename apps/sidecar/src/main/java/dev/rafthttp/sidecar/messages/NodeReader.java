@@ -145,6 +145,7 @@ final class NodeReader extends IteratingCallback implements NodeInbox.Listener {
             ByteBuffer piece = current.next();
             if (piece != null) {
                 turnBytes += piece.remaining();
+                inbox.recordProgress();
                 response.write(false, piece, this);
                 return Action.SCHEDULED;
             }
