@@ -179,7 +179,7 @@ class HttpPosterIT {
         manager.send(app(1, 48 << 20));
 
         await().atMost(Duration.ofSeconds(30))
-                .until(() -> lane(manager, Lane.PIPELINE).dropped().equals(Map.of(DropReason.REFUSED, 1L)));
+                .until(() -> lane(manager, Lane.PIPELINE).dropped().equals(Map.of(DropReason.TOO_LARGE, 1L)));
         mayEnd.release();
         assertThat(lane(manager, Lane.PIPELINE).inDoubt()).isZero();
     }
