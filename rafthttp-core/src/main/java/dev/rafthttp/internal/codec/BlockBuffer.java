@@ -15,13 +15,13 @@ final class BlockBuffer {
     private static final int LARGE_BYTES = BlockHeader.BYTES
             + Compression.maxCompressedBytes(BlockHeader.MAX_FRAME_BYTES)
             + BlockHeader.CHECKSUM_BYTES;
-    private static final ArrayPool<ByteBuffer> POOL = new ArrayPool<>(8, () -> ByteBuffer.allocate(LARGE_BYTES));
+    private static final ArrayPool<byte[]> POOL = new ArrayPool<>(8, () -> new byte[LARGE_BYTES]);
 
     private final MemoryBudget budget;
     private final ByteBuffer small = ByteBuffer.allocate(SMALL_BYTES);
 
     // Written under the lock.
-    private volatile @Nullable ByteBuffer borrowed;
+    private volatile byte @Nullable [] borrowed;
     private boolean closed;
 
     BlockBuffer(MemoryBudget budget) {
@@ -31,11 +31,13 @@ final class BlockBuffer {
     /** Releases the previous buffer and returns an empty one with {@code bytes} remaining. */
     ByteBuffer acquire(int bytes) {
         release();
-        return (bytes <= SMALL_BYTES ? small : borrow()).clear().limit(bytes);
+        return (bytes <= SMALL_BYTES ? small : ByteBuffer.wrap(borrow()))
+                .clear()
+                .limit(bytes);
     }
 
-    private synchronized ByteBuffer borrow() {
-        ByteBuffer buffer = POOL.acquire();
+    private synchronized byte[] borrow() {
+        byte[] buffer = POOL.acquire();
         if (!closed) {
             budget.chargeBlockBuffer(LARGE_BYTES);
             borrowed = buffer;
@@ -45,7 +47,7 @@ final class BlockBuffer {
 
     /** Recycles the current buffer, which must no longer be in use. */
     void release() {
-        ByteBuffer buffer = borrowed == null ? null : detach();
+        byte[] buffer = borrowed == null ? null : detach();
         if (buffer != null) {
             POOL.release(buffer);
         }
@@ -57,8 +59,8 @@ final class BlockBuffer {
         detach();
     }
 
-    private synchronized @Nullable ByteBuffer detach() {
-        ByteBuffer buffer = borrowed;
+    private synchronized byte @Nullable [] detach() {
+        byte[] buffer = borrowed;
         if (buffer != null) {
             borrowed = null;
             budget.chargeBlockBuffer(-LARGE_BYTES);

@@ -293,7 +293,7 @@ public final class FrameBuffer {
     private void nextPage() {
         Page page = POOL.acquire();
         pages.add(page);
-        page.viewsUsed = 0;
+        page.assignTo(this);
         array = page.bytes;
         position = 0;
         segmentStart = 0;
@@ -328,6 +328,16 @@ public final class FrameBuffer {
         final byte[] bytes = new byte[ARRAY_BYTES];
         private final List<ByteBuffer> views = new ArrayList<>(1);
         private int viewsUsed;
+        private @Nullable FrameBuffer owner;
+
+        /** Views are not passed on, because a failing connection may still move their positions after its write. */
+        void assignTo(FrameBuffer buffer) {
+            if (!buffer.equals(owner)) {
+                owner = buffer;
+                views.clear();
+            }
+            viewsUsed = 0;
+        }
 
         ByteBuffer view(int from, int to) {
             if (viewsUsed < views.size()) {

@@ -31,9 +31,6 @@ public final class MemoryBudget {
     /** The maximum size of this JVM's heap. */
     public static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
 
-    /** The other half of the heap is for connections, transient copies and the garbage collector. */
-    private static final MemoryBudget PROCESS = new MemoryBudget(HEAP_BYTES / 2);
-
     /** etcd's message size limit. */
     private static final int MAX_MESSAGE_BYTES = 512 << 20;
 
@@ -42,6 +39,8 @@ public final class MemoryBudget {
 
     /** Heap required without peers: about twice the 10 MiB that the servers, classes and metrics use. */
     private static final long BASE_HEAP_BYTES = 24 << 20;
+
+    private static final MemoryBudget PROCESS = new MemoryBudget(bytesFor(HEAP_BYTES));
 
     private final long maxBytes;
     private final AtomicLong usedBytes = new AtomicLong();
@@ -93,6 +92,14 @@ public final class MemoryBudget {
         this.compressionContexts = new CompressionContexts(maxBytes);
         this.msgAppStreams = new DecoderMemory(this);
         this.messageStreams = new DecoderMemory(this);
+    }
+
+    /**
+     * Returns half of the heap. The other half is for connections, transient copies and the garbage collector. Below
+     * 96 MiB that is not enough, because the fixed costs do not shrink with the heap.
+     */
+    private static long bytesFor(long heapBytes) {
+        return Math.max(heapBytes / 8, Math.min(heapBytes / 2, (heapBytes - BASE_HEAP_BYTES) / 3 * 2));
     }
 
     /** Returns the budget that all transports in this JVM share by default. */

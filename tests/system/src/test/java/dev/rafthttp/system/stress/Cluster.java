@@ -8,6 +8,7 @@ import dev.rafthttp.Direction;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.system.stress.LibraryMember.ClosedStream;
 import dev.rafthttp.system.stress.Scenario.Stall;
@@ -65,7 +66,7 @@ final class Cluster implements AutoCloseable {
         peerAddresses = LongStream.range(2, 2 + scenario.peers().size())
                 .mapToObj(this::newAddress)
                 .toList();
-        subject = new Subject(home, directory, scenario.heapMib(), arguments());
+        subject = new Subject(home, directory, scenario, arguments());
     }
 
     private Address newAddress(long id) {
@@ -149,6 +150,8 @@ final class Cluster implements AutoCloseable {
         JettyRaftTransport.Builder builder = JettyRaftTransport.builder(address.id(), ID)
                 .listen(address.own().getHost(), address.own().getPort())
                 .peerDialect(dialect)
+                // Otherwise the members would share one budget, and a frozen one could hold memory that others need.
+                .maxMemoryBytes(MemoryBudget.ofProcess().maxBytes())
                 .groups(scenario.groups() > 0)
                 .snapshotReceiver(new FileSnapshotStore(directory.resolve("member-" + address.id())))
                 .unreachableTimeout(UNREACHABLE_TIMEOUT);

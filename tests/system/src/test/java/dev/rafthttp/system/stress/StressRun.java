@@ -181,7 +181,9 @@ final class StressRun {
     }
 
     private void checkInvariants() {
-        assertThat(subject.process.isAlive()).withFailMessage("it must survive").isTrue();
+        assertThat(subject.process.isAlive())
+                .withFailMessage("the process has exited")
+                .isTrue();
         assertThat(cluster.unexpectedlyClosedStreams()).as("closed streams").isEmpty();
     }
 

@@ -33,13 +33,15 @@ final class Subject implements AutoCloseable {
     /** The live objects, and the classes that occupy the most memory. */
     record LiveHeap(long bytes, String largestClasses) {}
 
-    Subject(Path home, Path directory, int heapMib, List<String> arguments) {
+    Subject(Path home, Path directory, Scenario scenario, List<String> arguments) {
         List<String> all = new ArrayList<>(arguments);
         all.add("--listen-node=" + api);
         all.add("--state-dir=" + directory.resolve("state"));
         all.add("--snapshot-dir=" + directory.resolve("snapshots"));
+        // C1 alone starts faster, but has no intrinsics for AES-GCM.
+        String jit = scenario.tls() ? "" : " -XX:TieredStopAtLevel=1";
         process = Distribution.rafthttp(home, all)
-                .env("JAVA_OPTS", "-Xmx" + heapMib + "m -XX:TieredStopAtLevel=1")
+                .env("JAVA_OPTS", "-Xmx" + scenario.heapMib() + "m" + jit)
                 .start(directory.resolve("log"));
     }
 
