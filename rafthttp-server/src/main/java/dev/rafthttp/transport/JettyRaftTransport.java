@@ -437,16 +437,17 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
 
         /**
          * Gives this transport a memory budget of its own. The budget covers all queued messages, messages being written
-         * or decoded, and buffers. By default, all transports in the JVM share one budget of half the maximum heap size.
+         * or decoded, and buffers. By default, all transports in the JVM share one budget: half the maximum heap size,
+         * or less for heaps below 96 MiB.
          *
-         * @param bytes from 1 MiB to half the maximum heap size
+         * @param bytes from 1 MiB to the size of the default budget
          */
         public Builder maxMemoryBytes(long bytes) {
             long max = MemoryBudget.ofProcess().maxBytes();
             check(
                     bytes >= MIN_MEMORY_BYTES && bytes <= max,
-                    "memory budget must be between " + LogText.size(MIN_MEMORY_BYTES) + " and half the heap ("
-                            + LogText.size(max) + "): " + bytes + " bytes");
+                    "memory budget must be between " + LogText.size(MIN_MEMORY_BYTES)
+                            + " and the default for this heap (" + LogText.size(max) + "): " + bytes + " bytes");
             memory = new MemoryBudget(bytes);
             return this;
         }

@@ -130,7 +130,7 @@ class BuilderTest {
                                 + " http://[user:password@]host:port: unsupported scheme"),
                 error(b -> b.maxMessageBytes(1023), "message size limit must be at least 1024 bytes: 1023"),
                 error(b -> b.maxMessageBytes(1L << 40), "message size limit of 1099511627776 bytes exceeds the "),
-                error(b -> b.maxMemoryBytes(0), "memory budget must be between 1 MiB and half the heap"),
+                error(b -> b.maxMemoryBytes(0), "memory budget must be between 1 MiB and the default"),
                 error(
                         b -> b.maxMessageBytes(2 << 20).maxMemoryBytes(4 << 20),
                         "message size limit of 2097152 bytes exceeds the 1048576 bytes that a memory budget of 4 MiB supports"),

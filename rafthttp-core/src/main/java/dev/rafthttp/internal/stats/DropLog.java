@@ -40,7 +40,7 @@ final class DropLog {
     /** Logs a message to the peer that exceeds a size limit, and returns the explanation. */
     String tooLarge(Lane lane, Envelope envelope, int limit, boolean isPeersLimit) {
         String detail = ", the limit of member " + (isPeersLimit ? peer : local) + " is " + limit + " bytes"
-                + (lane == Lane.PIPELINE ? " for a post" : " (--max-message-bytes, or maxMessageBytes in Java)")
+                + " (--max-message-bytes, or maxMessageBytes in Java)"
                 + (envelope.message().getType() == MessageType.MsgSnap
                         ? "; send the snapshot data separately with sendSnapshot"
                         : "");

@@ -3,6 +3,7 @@ package dev.rafthttp.system.process;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -26,8 +27,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -35,8 +34,7 @@ import org.junit.jupiter.api.Test;
 
 /** Overloads a sidecar with a small heap, and verifies that every request terminates and that the sidecar recovers. */
 class SmallHeapIT extends SidecarFixture {
-    private static final Pattern LIMITS =
-            Pattern.compile("derived from the heap of (\\d+) bytes: (\\d+) bytes per message, (\\d+) per post");
+    private static final int HEAP_MIB = 64;
     private static final int HUGE = 100 << 20;
     private static final int CHUNK_BYTES = 64 << 10;
 
@@ -46,14 +44,12 @@ class SmallHeapIT extends SidecarFixture {
     private final List<Socket> sockets = new ArrayList<>();
     private ChildProcess sidecar;
     private DataInputStream node;
-    private int heap;
-    private int frameLimit;
-    private int postLimit;
+    private int limit;
 
     @BeforeEach
-    void start() throws IOException {
+    void start() throws Exception {
         sidecar = Jvm.rafthttp(
-                        List.of("-Xmx64m"),
+                        List.of("-Xmx" + HEAP_MIB + "m"),
                         List.of(
                                 "sidecar",
                                 "--member-id=a",
@@ -67,11 +63,10 @@ class SmallHeapIT extends SidecarFixture {
         running.add(sidecar);
         sidecar.awaitHealthy(nodeA);
         node = attach(nodeA);
-        Matcher limits = LIMITS.matcher(sidecar.output());
-        assertThat(limits.find()).as(sidecar.output()).isTrue();
-        heap = Integer.parseInt(limits.group(1));
-        frameLimit = Integer.parseInt(limits.group(2));
-        postLimit = Integer.parseInt(limits.group(3));
+        limit = JsonParser.parseString(get(nodeA.resolve("/v1/status")).body())
+                .getAsJsonObject()
+                .get("maxMessageBytes")
+                .getAsInt();
     }
 
     @AfterEach
@@ -158,8 +153,7 @@ class SmallHeapIT extends SidecarFixture {
 
     @Test
     void shouldRejectRequestsAboveHeapDerivedLimits() throws Exception {
-        assertThat(frameLimit).isEqualTo(heap / 8);
-        assertThat(postLimit).isEqualTo(heap / 16);
+        assertThat(limit).isLessThanOrEqualTo((HEAP_MIB << 20) / 8);
 
         assertThat(outcome(send(peerA, "/raft", PEER_HEADERS, HUGE, new byte[0], HUGE)))
                 .isEqualTo("413");
@@ -182,15 +176,15 @@ class SmallHeapIT extends SidecarFixture {
         Map<String, List<Socket>> all = new TreeMap<>();
         for (int i = 0; i < 30; i++) {
             all.computeIfAbsent("post", any -> new ArrayList<>())
-                    .add(send(peerA, "/raft", PEER_HEADERS, postLimit, messageHeader(postLimit), postLimit - 1));
+                    .add(send(peerA, "/raft", PEER_HEADERS, limit, messageHeader(limit), limit - 1));
         }
         for (int i = 0; i < 12; i++) {
             all.computeIfAbsent("node", any -> new ArrayList<>())
-                    .add(send(nodeA, "/v1/messages", "", frameLimit + 8, length(frameLimit), frameLimit));
+                    .add(send(nodeA, "/v1/messages", "", limit + 8, length(limit), limit));
         }
         for (int i = 0; i < 20; i++) {
             all.computeIfAbsent("snapshot", any -> new ArrayList<>())
-                    .add(send(peerA, "/raft/snapshot", PEER_HEADERS, postLimit + 8, length(postLimit), postLimit));
+                    .add(send(peerA, "/raft/snapshot", PEER_HEADERS, limit + 8, length(limit), limit));
         }
         Map<String, Map<String, Long>> outcomes = new TreeMap<>();
         for (Map.Entry<String, List<Socket>> each : all.entrySet()) {
@@ -210,15 +204,13 @@ class SmallHeapIT extends SidecarFixture {
                     each.getKey(),
                     statuses.stream().collect(Collectors.groupingBy(status -> status, Collectors.counting())));
         }
-        System.out.println("outcomes with a heap of " + heap + " bytes: " + outcomes);
         assertThat(outcomes.values().stream().flatMap(each -> each.keySet().stream()))
+                .as("%s", outcomes)
                 .contains("503");
         closeSockets();
 
         assertMessagesFlow();
         // Requests must be rejected before the heap is full, because an OutOfMemoryError can hit any thread.
-        assertThat(sidecar.output())
-                .contains("all that is being received by posts has", "posts from the node use")
-                .doesNotContain("Java heap space");
+        assertThat(sidecar.output()).contains("memory limit exceeded").doesNotContain("Java heap space");
     }
 }

@@ -2,6 +2,7 @@ package dev.rafthttp.system.stress;
 
 import dev.rafthttp.Dialect;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
@@ -89,6 +90,28 @@ record Scenario(
                 pick(random, 1, 1, 2, 8),
                 pick(random, Tap.NONE, Tap.NONE, Tap.NONE, Tap.TEXT, Tap.JSON, Tap.STALLED_JSON),
                 pick(random, 0, 0, 400, 3_000));
+    }
+
+    /** Returns a sidecar with one healthy peer, the given number of frozen peers, and no optional features. */
+    static Scenario withFrozenPeers(int frozenPeers, int heapMib) {
+        List<Stall> peers = new ArrayList<>(List.of(Stall.NONE));
+        peers.addAll(Collections.nCopies(frozenPeers, Stall.FREEZE));
+        return new Scenario(
+                0,
+                Topology.SIDECAR,
+                Dialect.PUSH,
+                heapMib,
+                peers,
+                false,
+                0,
+                false,
+                false,
+                false,
+                false,
+                false,
+                1,
+                Tap.NONE,
+                0);
     }
 
     private static List<Stall> stalls(RandomGenerator random) {

@@ -113,7 +113,7 @@ final class Subject implements AutoCloseable {
         return String.join("\n", lines.subList(Math.max(0, lines.size() - LOG_TAIL_LINES), lines.size()));
     }
 
-    private String get(String path) throws IOException {
+    String get(String path) throws IOException {
         try (InputStream body = api.resolve(path).toURL().openStream()) {
             return new String(body.readAllBytes(), UTF_8);
         }
