@@ -77,7 +77,7 @@ class StressIT {
 
             assertThat(sidecar.get("/metrics"))
                     .as("drops for stalled peers")
-                    .containsPattern("reason=\"" + DropReason.QUEUE_FULL.label() + "\".*} [1-9]");
+                    .containsPattern("reason=\"" + DropReason.MEMORY_LIMIT.label() + "\".*} [1-9]");
             assertThat(sidecar.process.isAlive()).isTrue();
         }
     }
