@@ -101,7 +101,7 @@ class MembersFileTest {
 
         assertThatExceptionOfType(StateFileException.class)
                 .isThrownBy(() -> MemberDocument.file(directory, ALONE).read())
-                .withMessageContaining("it has $.removed twice");
+                .withMessageContaining("duplicate JSON key $.removed");
     }
 
     @Test
