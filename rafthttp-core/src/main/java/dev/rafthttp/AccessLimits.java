@@ -32,7 +32,7 @@ public record AccessLimits(
     /** The time before the minimum body rate applies, which lets a connection recover from packet loss. */
     public static final Duration BODY_GRACE_PERIOD = Duration.ofSeconds(10);
 
-    /** Ample for a few dozen members with eight connections each: two streams, four posts, a snapshot and a probe. */
+    /** Enough for a few dozen members, each with eight connections: two streams, four posts, a snapshot and a probe. */
     private static final int DEFAULT_CONNECTIONS = 4096;
 
     /** Allows 64 posts in flight, plus streams, a snapshot and a probe. */
@@ -95,7 +95,10 @@ public record AccessLimits(
                 DEFAULT_REQUEST_RATE);
     }
 
-    /** Returns the open-file limit. A custom runtime image may lack the module that provides it. */
+    /**
+     * Returns the open-file limit, or {@code Long.MAX_VALUE} if it is unknown. A custom runtime image may lack the
+     * {@code jdk.management} module, which reports the limit.
+     */
     private static long openFileLimit() {
         if (ModuleLayer.boot().findModule("jdk.management").isEmpty()) {
             return Long.MAX_VALUE;

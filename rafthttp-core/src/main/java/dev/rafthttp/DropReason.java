@@ -11,7 +11,7 @@ public enum DropReason {
     NO_ROUTE("no_route"),
     /** The message was still queued when its stream was lost, or when the preceding dial or post failed. */
     STREAM_LOST("stream_lost"),
-    /** The transport could not connect for the message's post or group stream. Nothing was written. */
+    /** The transport could not open a connection for the post or the group stream, so nothing was written. */
     UNREACHABLE("unreachable"),
     /** The peer responded to the post with an error. */
     REFUSED("refused"),
@@ -55,7 +55,8 @@ public enum DropReason {
     MALFORMED("malformed"),
 
     /**
-     * The memory budget was exhausted. Messages are dropped for stalled recipients first, then from the largest queues.
+     * The memory budget was exhausted. Messages for stalled recipients are dropped first, followed by messages in the
+     * largest queues.
      */
     MEMORY_LIMIT("memory_limit"),
 

@@ -24,7 +24,7 @@ final class FileSource implements SnapshotSource {
         }
     }
 
-    /** Defers a failure to the first read, so that it is reported to Raft. */
+    /** Opens the file. If that fails, the first read throws the exception, so that Raft is notified of the failure. */
     static SnapshotSource open(Path path) {
         try {
             return of(FileChannel.open(path));

@@ -73,9 +73,9 @@ public interface RaftCallback {
     default void reportUnreachable(MemberId id) {}
 
     /**
-     * Reports that a group's messages to a peer were dropped outside an outage. Treat the group's replica on that peer
-     * as unreachable. One call may cover several drops. Drops in {@link Envelope#NO_GROUP} are reported through {@link
-     * #reportUnreachable} instead, as in etcd.
+     * Reports that a group's messages to a peer were dropped although the peer is reachable. Treat the group's replica
+     * on that peer as unreachable. One call may cover several drops. Drops in {@link Envelope#NO_GROUP} are reported
+     * through {@link #reportUnreachable} instead, as in etcd.
      */
     default void reportDropped(MemberId peer, long group, DropReason reason) {}
 

@@ -55,9 +55,10 @@ public interface RaftTransport extends AutoCloseable {
     void send(List<Message> messages);
 
     /**
-     * Sends messages in order like {@link #send(Envelope)}, but flushes each lane only after all are queued, so that
-     * small messages share a write. If the list exceeds a queue's capacity, it is written in parts while the lane is
-     * idle and the socket accepts data immediately, and the rest is dropped.
+     * Sends messages in order like {@link #send(Envelope)}, but flushes each lane only after all messages are queued,
+     * so that small messages share a write. If the list exceeds a queue's capacity, the queue is flushed early,
+     * provided that the lane is idle and the socket accepts data immediately. Messages that still do not fit are
+     * dropped.
      */
     void sendAll(List<Envelope> envelopes);
 
@@ -222,7 +223,8 @@ public interface RaftTransport extends AutoCloseable {
 
     /**
      * Reports that the application dropped a group's message after accepting it in {@link RaftCallback#process}. The
-     * drop is counted as {@link DropReason#BACKLOG_FULL} and reported to the group at the sender.
+     * drop is counted as {@link DropReason#BACKLOG_FULL}, and the sending member reports it to its replica of the
+     * group.
      */
     void reportBacklogFull(Envelope received);
 

@@ -15,7 +15,8 @@ import java.util.List;
 @FunctionalInterface
 public interface RemotePolicy {
     /**
-     * Accepts every sender that passes the checks, as etcd does. Unlike the default policy, this includes former peers.
+     * Accepts every sender that passes the cluster ID, TLS and removal checks, as etcd does. Unlike the default policy,
+     * it also accepts former peers.
      */
     RemotePolicy ALLOW_ALL = (id, urls) -> true;
 

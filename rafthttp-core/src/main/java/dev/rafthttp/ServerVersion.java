@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param patch 0 to 999,999,999
  */
 public record ServerVersion(int major, int minor, int patch) {
-    /** The version assumed for a member that announces none: etcd 2.0, which predates the header. */
+    /** The version assumed for a member that sends no version header. That header was added after etcd 2.0. */
     public static final ServerVersion UNANNOUNCED = new ServerVersion(2, 0, 0);
 
     /** The lowest version that a member announces or accepts; etcd's {@code MinClusterVersion}. */
@@ -23,7 +23,7 @@ public record ServerVersion(int major, int minor, int patch) {
     /** The version that a transport announces by default. */
     public static final ServerVersion DEFAULT = new ServerVersion(3, 6, 0);
 
-    /** {@link #parse} accepts at most nine digits. */
+    /** The largest version component, because {@link #parse} accepts at most nine digits. */
     private static final int MAX_NUMBER = 999_999_999;
 
     private static final Pattern SEMVER =

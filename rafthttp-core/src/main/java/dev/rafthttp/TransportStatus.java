@@ -27,10 +27,10 @@ public record TransportStatus(
     public record Memory(long usedBytes, long limitBytes, int maxMessageBytes, Duration pressure) {}
 
     /**
-     * The first report that this member was removed from the cluster.
+     * Describes how this member first learned that it was removed from the cluster.
      *
-     * @param reportedBy the reporting peer
-     * @param since the time of the report
+     * @param reportedBy the peer that reported the removal
+     * @param since the time when the removal was reported
      * @param reason the peer's URL and response, in human-readable form
      */
     public record Removal(MemberId reportedBy, Instant since, String reason) {}

@@ -34,7 +34,9 @@ public final class FileSnapshotStore implements SnapshotReceiver {
     private static final Pattern NAME =
             Pattern.compile("(?:group-([0-9a-f]{16})-)?([0-9a-f]{16})-([0-9a-f]{16})\\.snap\\.db");
 
-    /** The number of files whose sender is remembered. More than can arrive while Raft reads one snapshot. */
+    /**
+     * The number of files whose sender is remembered. Fewer snapshots than this can arrive while Raft is reading one.
+     */
     private static final int MAX_SENDERS = 1024;
 
     private final Path directory;

@@ -34,7 +34,10 @@ public final class MemberBinding {
     private static final String HOST = "{host}";
     private static final String COMMON_NAME = "CN=";
 
-    /** Binds a certificate to every member whose host it names. A shared certificate authenticates all members. */
+    /**
+     * Accepts a certificate for any member whose host appears in the certificate. A certificate that is shared by all
+     * members therefore authenticates all of them.
+     */
     public static final MemberBinding BY_HOST = new MemberBinding(List.of(HOST), MemberId::toString);
 
     /** Lets every trusted certificate authenticate every member. */

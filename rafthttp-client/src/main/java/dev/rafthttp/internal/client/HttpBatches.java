@@ -89,7 +89,7 @@ final class HttpBatches implements BatchSender.Transport {
                         fields.put(Protocol.POSITION, batch.position().name().toLowerCase(Locale.ROOT));
                     }
                 })
-                // The acknowledgement timeout detects a silent stream.
+                // Disable the idle timeout, because the acknowledgement timeout already detects a silent stream.
                 .idleTimeout(0, TimeUnit.MILLISECONDS)
                 .body(new ByteBufferRequestContent(Protocol.OCTETS, Buffers.split(batch.body())))
                 .onResponseHeaders(response -> {

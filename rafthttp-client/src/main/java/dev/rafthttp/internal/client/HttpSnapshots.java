@@ -90,7 +90,7 @@ final class HttpSnapshots implements SnapshotClient {
                                 ? HttpMethod.POST
                                 : uploadRequest instanceof Cancel ? HttpMethod.DELETE : HttpMethod.PATCH)
                 .headers(fields -> addHeaders(uploadRequest, fields.put(Protocol.RAFT_TO, peerId.toString())))
-                // The upload has its own timeouts.
+                // Disable the idle timeout, because the upload enforces its own timeouts.
                 .idleTimeout(0, TimeUnit.MILLISECONDS)
                 .onResponseHeaders(response -> {
                     if (!isSuccess(uploadRequest, response)) {

@@ -35,14 +35,18 @@ final class PeerHttpClient {
      */
     private static final int RESPONSE_BUFFER_BYTES = 64 << 10;
 
-    /** Minimum idle timeout for pooled connections. Under load, a request can start this long after the connect. */
+    /**
+     * Minimum idle timeout for pooled connections. Under load, a new connection can wait this long for its first
+     * request.
+     */
     private static final Duration MIN_IDLE_TIMEOUT = Duration.ofSeconds(2);
 
     /** WIRE: etcd closes connections that are idle for 5 s, which would fail a request sent at that moment. */
     private static final Duration MAX_IDLE_TIMEOUT = Duration.ofSeconds(4);
 
     /**
-     * The connect timeout as a multiple of the dial timeout. By default it covers two lost SYNs or a congested router.
+     * The connect timeout, as a multiple of the dial timeout. The default value allows for two lost SYN packets or a
+     * congested router.
      */
     private static final int CONNECT_TIMEOUT_MULTIPLIER = 5;
 
@@ -55,7 +59,8 @@ final class PeerHttpClient {
         HttpClientTransportOverHTTP transport = config.tlsContext()
                 .map(given -> ClientTls.transport(given.context()))
                 .orElseGet(() -> ClientTls.transport(runtime.tls()));
-        // Dials have their own adaptive timeout. A connection established after it expires is used by the next dial.
+        // Dials have their own adaptive timeout. If a connection is established after its dial has timed out, the next
+        // dial uses the connection.
         Duration connectTimeout = config.timers().dialTimeout().multipliedBy(CONNECT_TIMEOUT_MULTIPLIER);
         ClientConnector connector = transport.getClientConnector();
         connector.setSelectors(1);

@@ -43,7 +43,10 @@ import org.slf4j.LoggerFactory;
 public final class PeerTable implements PeerRegistry {
     private static final Logger LOG = LoggerFactory.getLogger(PeerTable.class);
 
-    /** How long shutdown waits for peers to confirm end of stream. Short, because only the write has to complete. */
+    /**
+     * How long shutdown waits for the peers to confirm that the streams have ended. The timeout is short, because only
+     * the final write has to complete.
+     */
     private static final long FINISH_TIMEOUT_MILLIS = 100;
 
     private final PeerEnvironment environment;
@@ -192,13 +195,16 @@ public final class PeerTable implements PeerRegistry {
         }
         introduced.remove(peer.id());
         if (!receiving) {
-            // Calls no user code, because a new peer has neither streams nor a backlog.
+            // This is safe under the lock. A new peer has neither streams nor a backlog, so no user code is called.
             peer.stopReceiving();
         }
         return new Insertion(true, state == State.RUNNING, peers.put(peer.id(), added));
     }
 
-    /** Runs outside the lock. Starting a peer that was closed concurrently has no effect. */
+    /**
+     * Starts a newly added peer and closes the entry that it replaced. Must be called without the lock. Starting a peer
+     * that was closed concurrently has no effect.
+     */
     private static void activate(PeerConnections added, Insertion insertion) {
         if (!insertion.succeeded) {
             return;

@@ -45,8 +45,8 @@ final class Prober {
     private static final Duration MAX_CLOCK_DIFFERENCE = Duration.ofSeconds(1);
 
     /**
-     * While streams provide liveness and round-trip times, one probe in ten is enough to check the clock. By default
-     * this matches etcd's 30 s interval.
+     * Maximum number of consecutive probes to skip while the streams measure liveness and round-trip times. One probe
+     * in ten is enough to check the clock, and by default matches etcd's 30 s interval.
      */
     private static final int MAX_SKIPPED = 9;
 
@@ -185,7 +185,8 @@ final class Prober {
         }
         Duration difference = clockDifference(peerTime.orElseThrow(), roundTripNanos);
         logClockDifference(difference);
-        // TimeUnit saturates instead of overflowing for differences above 292 years, such as to Go's zero time.
+        // TimeUnit saturates instead of overflowing if the difference exceeds 292 years, for example if the peer
+        // reports Go's zero time.
         peer.stats().probed(new ProbeStatus(true, roundTripNanos, TimeUnit.NANOSECONDS.convert(difference)));
     }
 

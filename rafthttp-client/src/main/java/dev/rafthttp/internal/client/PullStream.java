@@ -121,7 +121,8 @@ final class PullStream implements DialedStream, InboundStream, ContentReader.Sin
     }
 
     private void onHeaders(Response response) {
-        // Never reuse the connection: a rejection calls for a new DNS lookup, and a stream uses up the TLS key limit.
+        // Never reuse the connection. After a rejection the host should be resolved again, and after a stream the
+        // connection may be close to the TLS key limit.
         AnyHostClient.closeAfter(response);
         if (response.getStatus() != HttpStatus.OK_200 || closeCause.get() != null) {
             return;

@@ -62,7 +62,8 @@ final class PushStream implements DialedStream, StreamSink {
     private final AbortableRequest request;
     private volatile @Nullable OutboundStream attached;
 
-    // Tracked separately, because the response may arrive before Jetty reports that the request was sent.
+    // Whether the request has been sent. Tracked here because the response may arrive before Jetty reports the request
+    // as sent.
     private volatile boolean isSent;
     private volatile boolean hasMemberResponded;
 
@@ -133,7 +134,7 @@ final class PushStream implements DialedStream, StreamSink {
         request.send(this::onComplete);
     }
 
-    /** Fails the dial, after running a trial if needed to distinguish a buffering proxy from a slow peer. */
+    /** Fails the dial. If necessary, first runs a stream trial to distinguish a buffering proxy from a slow peer. */
     @Override
     public void dialTimedOut(long timeoutMillis) {
         if (attached != null || ended.get()) {

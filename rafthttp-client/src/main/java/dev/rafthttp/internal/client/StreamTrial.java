@@ -30,11 +30,15 @@ import org.eclipse.jetty.util.Callback;
  */
 final class StreamTrial {
 
-    /** Low enough to detect HAProxy, which delays a chunk by 200 ms in each direction. */
+    /**
+     * The longest acceptable echo delay. It is low enough to detect HAProxy, which delays each chunk by 200 ms in each
+     * direction.
+     */
     private static final long MAX_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(150);
 
     /**
-     * Number of consecutive probes that must overtake the echo. A single one can do so when a paused process resumes.
+     * The number of consecutive probes that must overtake the echo. One is not enough, because a single probe can
+     * overtake the echo when a paused process resumes.
      */
     private static final int REQUIRED_OVERTAKES = 4;
 
@@ -151,7 +155,10 @@ final class StreamTrial {
         }
     }
 
-    /** Sends a byte followed by a probe, and repeats until the echo keeps up once or has lost {@code rounds} times. */
+    /**
+     * Sends a byte followed by a probe. Repeats until an echo arrives in time, or until {@code rounds} echoes have been
+     * late.
+     */
     private void race(int rounds) {
         CompletableFuture<Long> echoed = new CompletableFuture<>();
         arrival = echoed;

@@ -134,7 +134,8 @@ public final class ContentReader {
     private void read(long turnBytes, boolean mayReadSource) {
         try {
             long turn = turnBytes;
-            // An executor may still run a task that it rejected. By then, the source may belong to another request.
+            // Check the state, because an executor may still run a task that it has rejected. By then, the source may
+            // belong to another request.
             while (turn > 0 && state.get() != State.DONE) {
                 Content.Chunk chunk = pending == null && mayReadSource ? source.read() : pending;
                 if (chunk == null) {

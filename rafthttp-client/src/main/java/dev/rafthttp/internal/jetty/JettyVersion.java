@@ -21,7 +21,10 @@ final class JettyVersion {
     /** Raise this together with the version in the POM, once {@code JettyAssumptionsTest} passes. */
     private static final int NEWEST_TESTED_PATCH = 14;
 
-    /** Repackaged without its manifest, Jetty reports no patch number, as in {@code 12.1.z-SNAPSHOT}. */
+    /**
+     * The patch number is optional. If Jetty is repackaged without its manifest, it reports a version such as {@code
+     * 12.1.z-SNAPSHOT}.
+     */
     private static final Pattern RELEASE = Pattern.compile("(\\d+\\.\\d+)\\.(\\d{1,9})?.*");
 
     private static final AtomicBoolean WARNED = new AtomicBoolean();

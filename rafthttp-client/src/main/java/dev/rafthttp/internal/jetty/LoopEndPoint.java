@@ -37,7 +37,7 @@ public class LoopEndPoint extends SocketChannelEndPoint {
     /** Maximum number of bytes that selector threads may write per turn. */
     private static final int TURN_WRITE_BYTES = 1 << 20;
 
-    /** Fixed cost charged per write call, as the number of bytes that take equally long to copy. */
+    /** Fixed cost charged per write call, in bytes. Copying this many bytes takes about as long as the call itself. */
     private static final int WRITE_CALL_BYTES = 4 << 10;
 
     private final Executor executor;

@@ -13,7 +13,10 @@ public final class LoopSelector extends ManagedSelector implements Executor {
         super(manager, id);
     }
 
-    /** Hides a pool's reserved threads, to which Jetty would move the selector before each blocking task. */
+    /**
+     * Wraps a pool to hide its reserved threads. Jetty would otherwise move the selector to one of those threads before
+     * each blocking task.
+     */
     @SuppressWarnings("UnnecessaryMethodReference") // The result must not be a TryExecutor.
     public static Executor pinning(Executor pool) {
         return pool::execute;
@@ -26,7 +29,7 @@ public final class LoopSelector extends ManagedSelector implements Executor {
 
     @Override
     protected void doStart() throws Exception {
-        // Queued first, so that it runs before the selector counts as started.
+        // Queue this task first, so that the thread is marked before the selector is considered started.
         execute(() -> EventLoopThread.enter(this));
         super.doStart();
     }

@@ -53,7 +53,7 @@ public final class TransportRuntime implements AutoCloseable {
     private @Nullable CloseDeadline deadline;
 
     /**
-     * Creates a runtime. Until {@link #start} is called, threads are started only to deliver reports.
+     * Creates a runtime. Before {@link #start} is called, threads are started only to run Raft callbacks.
      *
      * @param coupler notified of every stream; {@link StreamCoupler#NONE} except in a relay
      * @throws IllegalArgumentException if the peer TLS files are invalid
@@ -121,7 +121,7 @@ public final class TransportRuntime implements AutoCloseable {
         return tls;
     }
 
-    /** Returns the first report of this member's removal, or empty if there has been none. */
+    /** Returns the details of this member's removal, or empty if no peer has reported it. */
     public Optional<Removal> removal() {
         return environment.reports().removal();
     }
@@ -198,8 +198,8 @@ public final class TransportRuntime implements AutoCloseable {
     }
 
     /**
-     * Stops all threads within the remaining close timeout. Reports that are still pending then continue on a temporary
-     * thread. Idempotent.
+     * Stops all threads within the remaining close timeout. Any callbacks that are still pending afterward run on a
+     * temporary thread. Idempotent.
      */
     @Override
     public void close() {
@@ -207,7 +207,8 @@ public final class TransportRuntime implements AutoCloseable {
             return;
         }
         CloseDeadline left = closing();
-        // The pool finishes its pending reports. It waits for threads blocked in Raft callbacks, then interrupts them.
+        // Stopping the pool lets pending callbacks finish. The pool waits for threads that are blocked in a Raft
+        // callback, and then interrupts them.
         try {
             if (threads instanceof QueuedThreadPool own) {
                 own.setStopTimeout(left.leftMillis());

@@ -48,7 +48,8 @@ final class TransportThreads implements Executor {
         } catch (RejectedExecutionException notRunning) {
             pooled.close();
         } catch (OutOfMemoryError noThread) {
-            // Callers cannot recover from this. The task is not lost: Jetty queues it before starting a thread.
+            // Callers cannot recover from this error. The task is not lost, because Jetty queues it before starting a
+            // thread.
             FatalErrors.report(noThread);
         }
     }
@@ -81,7 +82,7 @@ final class TransportThreads implements Executor {
         }
     }
 
-    /** A stopping pool closes its queued tasks, which moves this task to the spare thread. */
+    /** A task that moves to the spare thread when it is closed. Jetty closes all queued tasks when its pool stops. */
     private final class PoolTask implements Runnable, Closeable {
         private final Runnable task;
 

@@ -23,8 +23,8 @@ public final class TrustSweep implements Consumer<TlsMaterial> {
     private static final Logger LOG = LoggerFactory.getLogger(TrustSweep.class);
 
     /**
-     * Sweeps per reload. Repeated sweeps catch handshakes that started with the old files and completed after the
-     * reload.
+     * The number of sweeps after each reload. Repeated sweeps catch handshakes that started with the old certificates
+     * and completed after the reload.
      */
     private static final int SWEEPS = 10;
 

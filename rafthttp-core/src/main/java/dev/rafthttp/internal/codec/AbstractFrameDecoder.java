@@ -37,10 +37,13 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
 
     private static final VarHandle U64 = MethodHandles.byteBufferViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
-    /** Messages up to this length skip the heap estimate, because they always fit in a stream's uncharged memory. */
+    /**
+     * The heap usage of messages up to this length is not estimated, because they always fit in the stream's free
+     * allowance.
+     */
     private static final int UNSCANNED_BYTES = 128;
 
-    /** Larger bodies take too long to parse on an event loop. */
+    /** Bodies above this size take too long to parse on an event loop. */
     private static final int LONG_BODY_BYTES = 128 << 10;
 
     private final int maxFrameBytes;
@@ -216,7 +219,7 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
         return true;
     }
 
-    /** Returns whether the body is complete. */
+    /** Buffers the available bytes of the body, and returns whether the body is complete. */
     private boolean collect(int length, FrameSink out) {
         int available = Math.min(remaining(), length - collected);
         int needed = collected + available;

@@ -2,7 +2,10 @@ package dev.rafthttp.internal.codec;
 
 import dev.rafthttp.raftpb.Message;
 
-/** Per-group state that both ends of a msgappv2 stream track, so that consecutive MsgApp frames can omit it. */
+/**
+ * The per-group state of a msgappv2 stream. Both ends track these fields, so that consecutive MsgApp frames can omit
+ * them.
+ */
 final class AppendState {
     long from;
     long to;

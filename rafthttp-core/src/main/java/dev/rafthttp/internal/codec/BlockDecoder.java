@@ -34,7 +34,9 @@ public final class BlockDecoder implements FrameDecoder {
     private final ByteBuffer header = ByteBuffer.allocate(BlockHeader.BYTES);
     private final PauseTrackingSink sink = new PauseTrackingSink();
 
-    /** Guarded by this, so that it cannot be freed while in use. Null if the stream is uncompressed. */
+    /**
+     * Null if the stream is uncompressed. Guarded by this, so that the decompressor cannot be freed while it is in use.
+     */
     private final Compression.@Nullable Decompressor decompressor;
 
     /** Kind of the current block; null until its header has been read. */

@@ -58,7 +58,7 @@ public final class BlockEncoder implements AutoCloseable {
         return block.flip();
     }
 
-    /** Recycles the last block, after it has been written successfully. */
+    /** Recycles the buffer of the last block. Call after the block has been written successfully. */
     public void written() {
         buffer.release();
     }

@@ -15,7 +15,7 @@ final class BlockHeader {
     /** Maximum uncompressed size of a block. */
     static final int MAX_FRAME_BYTES = FrameBuffer.PIECE_BYTES;
 
-    /** Blocks up to this size compress in less time than two thread handoffs. */
+    /** Blocks up to this size are compressed on the calling thread, which is faster than two thread handoffs. */
     static final int SMALL_FRAME_BYTES = 16 << 10;
 
     private static final int LENGTH_BITS = 18;
@@ -26,7 +26,7 @@ final class BlockHeader {
 
     private static final Kind[] KINDS = Kind.values();
 
-    /** WIRE: encoded by ordinal. */
+    /** WIRE: the block header stores the ordinal, so the constants must not be reordered. */
     enum Kind {
         PLAIN(MAX_FRAME_BYTES, MAX_FRAME_BYTES),
         COMPRESSED_SMALL(SMALL_FRAME_BYTES, Compression.maxCompressedBytes(SMALL_FRAME_BYTES)),

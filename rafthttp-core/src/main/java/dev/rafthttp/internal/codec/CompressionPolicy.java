@@ -13,7 +13,10 @@ public final class CompressionPolicy {
     /** Sample size for measuring compressibility. Large enough that a few outliers do not matter. */
     private static final int SAMPLE_BYTES = 128 << 10;
 
-    /** Bytes left uncompressed after an incompressible sample. Doubles with each such sample. */
+    /**
+     * The number of bytes to send uncompressed after an incompressible sample. Doubles with each consecutive
+     * incompressible sample.
+     */
     private static final int MIN_SKIP_BYTES = 2 * SAMPLE_BYTES;
 
     private static final int MAX_SKIP_BYTES = 64 * SAMPLE_BYTES;
@@ -33,7 +36,7 @@ public final class CompressionPolicy {
 
     private static final long MAX_TRIAL_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(4);
 
-    /** Maximum length of a trial in periods. Bounded because the data may change. */
+    /** Maximum length of a trial, in periods. Trials are limited because the compressibility of the data may change. */
     private static final int TRIAL_PERIODS = 30;
 
     private long sampleIn;
@@ -47,7 +50,7 @@ public final class CompressionPolicy {
     private long busyNanos;
     private long waitNanos;
 
-    /** Bytes per nanosecond in the period before the trial. */
+    /** The throughput in the period before the trial, in bytes per nanosecond. */
     private double compressedRate;
 
     /** Zero unless a trial is in progress. */

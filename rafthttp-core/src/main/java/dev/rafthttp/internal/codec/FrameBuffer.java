@@ -31,7 +31,9 @@ public final class FrameBuffer {
     /** Size of a pooled array. Matches the largest buffer in Jetty's pool. */
     static final int ARRAY_BYTES = 64 << 10;
 
-    /** Target batch size. The headroom means that the last frame rarely needs a second write. */
+    /**
+     * Target batch size. It is smaller than an array, so that the last frame usually fits and needs no second write.
+     */
     public static final int BATCH_BYTES = ARRAY_BYTES - (4 << 10);
 
     /**
@@ -89,14 +91,17 @@ public final class FrameBuffer {
     private int largeAt;
     private int largeEnd;
 
-    /** Serializes messages into the pages. Backed by an OutputStream, because an array-backed one cannot be reused. */
+    /**
+     * Serializes messages into the pages. Wraps an OutputStream, because an array-backed CodedOutputStream cannot be
+     * reused.
+     */
     private final CodedOutputStream messages = CodedOutputStream.newInstance(new PageOutputStream(), MESSAGE_BYTES);
 
     private final ByteOutput dataOutput = new DataOutput();
 
     /**
-     * Returns how much of a message is in memory twice while it is written. Small entries are copied, but one referenced
-     * entry can retain the whole array from which the message was parsed.
+     * Returns the number of bytes that are held in memory twice while a message is being written. Small entries are
+     * copied, but a single referenced entry can keep the message's entire source array reachable.
      */
     public static long copiedBesideOriginal(Message message) {
         if (message.getSerializedSize() <= ARRAY_BYTES) {
@@ -180,8 +185,8 @@ public final class FrameBuffer {
     }
 
     /**
-     * Nearly all entries share the empty set of unknown fields. Calling {@code isEmpty} on it would cost more than
-     * encoding the other fields.
+     * Compares by identity, because nearly all entries share the empty set of unknown fields. Calling {@code isEmpty}
+     * on that set would cost more than encoding the other fields.
      */
     @SuppressWarnings("ReferenceEquality")
     private static boolean mayHaveUnknownFields(Entry entry) {
@@ -330,7 +335,10 @@ public final class FrameBuffer {
         private int viewsUsed;
         private @Nullable FrameBuffer owner;
 
-        /** Views are not passed on, because a failing connection may still move their positions after its write. */
+        /**
+         * Discards the cached views if the owner changes, because the previous owner's failing connection may still
+         * modify their positions.
+         */
         void assignTo(FrameBuffer buffer) {
             if (!buffer.equals(owner)) {
                 owner = buffer;
@@ -369,8 +377,8 @@ public final class FrameBuffer {
     }
 
     /**
-     * References large data. Small fragments of a concatenated ByteString are copied, which is cheaper than one write
-     * each.
+     * References large data instead of copying it. Small fragments of a concatenated ByteString are copied, which is
+     * cheaper than writing each fragment separately.
      */
     private final class DataOutput extends ByteOutput {
         @Override

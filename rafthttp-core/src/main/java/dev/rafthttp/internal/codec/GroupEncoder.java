@@ -19,10 +19,13 @@ public final class GroupEncoder {
     private final List<Slot> slots = new ArrayList<>();
     private final Map<Long, Slot> byGroup = new HashMap<>();
 
-    /** Slots with pending repeats. */
+    /** The slots whose repeated heartbeats have not been written yet. */
     private final BitSet repeated = new BitSet();
 
-    /** Picks the slot to evict. LRU would always miss when more groups than slots send in rotation. */
+    /**
+     * Picks a random slot to evict. LRU would always miss if there are more groups than slots and the groups send in
+     * turn.
+     */
     private final SplittableRandom victims = new SplittableRandom(0);
 
     private static final class Slot {

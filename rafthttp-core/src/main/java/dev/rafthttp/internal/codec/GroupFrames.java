@@ -20,7 +20,7 @@ public final class GroupFrames {
     /** Maximum size of a slot table. */
     public static final int MAX_SLOTS = 1 << 16;
 
-    // These bytes cannot start an ordinary frame in either format, unless its length exceeds every limit.
+    // In both formats, an ordinary frame can start with one of these bytes only if its length exceeds every size limit.
     static final int BIND = 0x10;
     static final int SELECT = 0x11;
     static final int KEEP = 0x12;

@@ -4,7 +4,7 @@ import dev.rafthttp.internal.codec.FrameDecoder.FrameSink;
 import dev.rafthttp.internal.memory.MessageSize;
 import dev.rafthttp.raftpb.Message;
 
-/** Reads the message stream, {@code u64 length, Message}, repeated; etcd's {@code messageDecoder}. */
+/** Decodes the message stream, a sequence of {@code u64 length, Message} frames; etcd's {@code messageDecoder}. */
 public final class MessageDecoder extends AbstractFrameDecoder {
     private static final int NO_LENGTH = -1;
 

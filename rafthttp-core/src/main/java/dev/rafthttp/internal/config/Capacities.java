@@ -11,6 +11,9 @@ package dev.rafthttp.internal.config;
  */
 public record Capacities(
         int queueMessages, int pipelineInFlight, int pipelineQueue, int concurrentSnapshots, int maxRemotes) {
-    /** The first three are etcd's {@code streamBufSize}, {@code connPerPipeline} and {@code pipelineBufSize}. */
+    /**
+     * The default limits. The first three match etcd's {@code streamBufSize}, {@code connPerPipeline} and {@code
+     * pipelineBufSize}.
+     */
     public static final Capacities DEFAULT = new Capacities(4096, 4, 64, 4, 16);
 }

@@ -74,7 +74,7 @@ public record Timers(
             Duration proxiedStreamAge,
             Duration closeTimeout,
             Duration slowDelay) {
-        // Capped at the default, because the peer may use the default timeouts.
+        // Cap the interval at its default value, because the peer may be using the default timeouts.
         Duration signOfLife = min(min(unreachableTimeout, streamTimeout), DEFAULT_UNREACHABLE_TIMEOUT)
                 .dividedBy(3);
         Duration dialTimeout =

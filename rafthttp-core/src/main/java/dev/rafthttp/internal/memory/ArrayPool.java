@@ -14,7 +14,7 @@ public final class ArrayPool<T> {
     private final int maxIdle;
     private final Supplier<T> factory;
 
-    /** A stack, because the most recently used array is the most likely to be in a cache. */
+    /** Used as a stack, because the most recently used array is the most likely to be in the CPU cache. */
     private final Deque<T> idle = new ArrayDeque<>();
 
     public ArrayPool(int maxIdle, Supplier<T> factory) {

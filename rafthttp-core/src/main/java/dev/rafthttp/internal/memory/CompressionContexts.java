@@ -9,8 +9,8 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Limits the compressors and decompressors in a process, whose state is outside the heap. Beyond the limit, new streams
- * and uploads are not compressed. Thread-safe.
+ * Limits the number of compressors and decompressors in a process, because they use native memory. Once the limit is
+ * reached, new streams and uploads are not compressed. Thread-safe.
  */
 public final class CompressionContexts {
     /** Approximate native memory of a zstd context with a 1 MiB window. */

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * can always complete its message. The privilege then passes to the stream that has waited longest.
  */
 public final class DecoderMemory {
-    /** The uncharged bytes per message, so that heartbeats and votes never wait for memory. */
+    /** Free allowance per message, in bytes. It ensures that heartbeats and votes never wait for memory. */
     public static final int FREE_BYTES = 16 << 10;
 
     private final MemoryBudget budget;
@@ -68,7 +68,9 @@ public final class DecoderMemory {
         private boolean retained;
         private boolean closed;
 
-        /** Lets small messages skip the lock. */
+        /**
+         * Whether this reservation holds or has requested memory. Volatile so that small messages can skip the lock.
+         */
         private volatile boolean inUse;
 
         private Reservation(Runnable onGranted) {
@@ -101,8 +103,8 @@ public final class DecoderMemory {
                 }
                 missing = needed - charged;
             }
-            // Both privileged streams together can need the whole budget, so they must not depend on the pools and
-            // block buffers that waiting streams hold.
+            // The two privileged streams together can need the whole budget. Raise the limit by the memory that waiting
+            // streams hold in pools and block buffers, so that the privileged streams never wait for them.
             long limit = budget.maxBytes() + 2 * (poolBytes + MessageSize.HEAP_ALLOWANCE) + budget.blockBufferBytes();
             return budget.reclaim(limit - missing, 0) && chargeGranted();
         }
@@ -120,8 +122,8 @@ public final class DecoderMemory {
         }
 
         /**
-         * Stops charging the decoded message, because its recipient may charge it. The caller then calls {@link
-         * #release} or {@link #retain}.
+         * Stops charging the decoded message to this reservation, because the recipient may charge it instead. The
+         * caller must then call {@link #release} or {@link #retain}.
          */
         public void beginDelivery() {
             if (inUse) {
@@ -131,7 +133,10 @@ public final class DecoderMemory {
             }
         }
 
-        /** Charges the message again until {@link #release}, even if its stream is closed before that. */
+        /**
+         * Charges the message to this reservation again. The charge lasts until {@link #release}, even if the stream is
+         * closed first.
+         */
         public void retain() {
             synchronized (DecoderMemory.this) {
                 retained = granted > 0;

@@ -34,10 +34,16 @@ public final class MemoryBudget {
     /** etcd's message size limit. */
     private static final int MAX_MESSAGE_BYTES = 512 << 20;
 
-    /** Heap required per peer: about twice the 350 KiB that its uncharged connections and small buffers may use. */
+    /**
+     * Heap required per peer. A peer's connections and small buffers use up to 350 KiB outside the budget; this is
+     * about twice that amount.
+     */
     private static final long HEAP_BYTES_PER_PEER = 768 << 10;
 
-    /** Heap required without peers: about twice the 10 MiB that the servers, classes and metrics use. */
+    /**
+     * Heap required regardless of the number of peers. The servers, classes and metrics use 10 MiB; this is about twice
+     * that amount.
+     */
     private static final long BASE_HEAP_BYTES = 24 << 20;
 
     private static final MemoryBudget PROCESS = new MemoryBudget(bytesFor(HEAP_BYTES));
@@ -77,7 +83,10 @@ public final class MemoryBudget {
     public record Usage(long queuedBytes, long inFlightBytes, long stalledMillis) {
         public static final Usage NONE = new Usage(0, 0, 0);
 
-        /** Ranks writes to abort. By size alone, a receiver that only paused briefly could be the first. */
+        /**
+         * Ranks the writes to abort by size and stall duration. Ranking by size alone could abort a write to a receiver
+         * that has only paused briefly.
+         */
         long stallCost() {
             return (inFlightBytes + 1023) / 1024 * stalledMillis;
         }
@@ -95,8 +104,9 @@ public final class MemoryBudget {
     }
 
     /**
-     * Returns half of the heap. The other half is for connections, transient copies and the garbage collector. Below
-     * 96 MiB that is not enough, because the fixed costs do not shrink with the heap.
+     * Returns the budget for a heap size. This is normally half of the heap, which leaves the rest for connections,
+     * transient copies and the garbage collector. Heaps below 96 MiB get a smaller share, because the fixed costs do
+     * not shrink with the heap.
      */
     private static long bytesFor(long heapBytes) {
         return Math.max(heapBytes / 8, Math.min(heapBytes / 2, (heapBytes - BASE_HEAP_BYTES) / 3 * 2));
@@ -231,8 +241,8 @@ public final class MemoryBudget {
     }
 
     /**
-     * Enforces the limit after a message was queued and charged. The new message may be dropped. Healthy receivers
-     * whose queues are smaller than that message are spared.
+     * Enforces the limit after a message has been queued and charged. The new message itself may be dropped. The queues
+     * of healthy receivers are not affected if they are smaller than the new message.
      *
      * @return whether the limit was exceeded
      */
@@ -289,7 +299,8 @@ public final class MemoryBudget {
             if (excess <= 0) {
                 return;
             }
-            // Dropping more than the excess amortizes the search over many messages.
+            // Drop more than the excess, so that the search for a victim does not have to be repeated for every
+            // message.
             next.consumer.dropQueued(Math.max(excess, next.usage.queuedBytes / 16));
         }
     }

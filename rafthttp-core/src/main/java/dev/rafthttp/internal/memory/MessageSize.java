@@ -33,7 +33,10 @@ import org.jspecify.annotations.Nullable;
  * a JVM with compressed references.
  */
 public final class MessageSize {
-    /** Heap bytes that do not count toward the size, so that a few hundred tiny entries do not inflate it. */
+    /**
+     * Heap allowance that does not count toward the message size, so that a few hundred tiny entries do not inflate the
+     * size.
+     */
     public static final int HEAP_ALLOWANCE = 64 << 10;
 
     /** Heap size of an Entry and its list slot, including the list's spare capacity. */
@@ -173,8 +176,8 @@ public final class MessageSize {
     }
 
     /**
-     * Returns a message that retains no more memory than it is charged for. Protobuf discards all but the last value of
-     * a duplicated field, yet with aliasing a single byte of data pins the whole input array.
+     * Ensures that a parsed message retains no more memory than is charged for it. Protobuf discards all but the last
+     * value of a duplicated field, but with aliasing, a single byte of data keeps the whole input array reachable.
      *
      * @param encodedBytes the length of the input array
      * @return {@code parsed}, or a copy that does not reference the array

@@ -5,7 +5,9 @@ import java.util.concurrent.TimeUnit;
 
 /** Measures the duration of memory pressure. Thread-safe. */
 final class Pressure {
-    /** A longer gap between shortages ends a period of pressure. Raft retries dropped entries much sooner. */
+    /**
+     * A period of pressure ends if no memory shortage occurs for this long. Raft resends dropped entries much sooner.
+     */
     private static final long MAX_GAP_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private boolean recorded;

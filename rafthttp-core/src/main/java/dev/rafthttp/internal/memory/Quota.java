@@ -14,12 +14,12 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 public final class Quota {
-    /** The uncharged bytes per request. Charges also grow in steps of this size. */
+    /** Free allowance per request, in bytes. Memory beyond the allowance is charged in multiples of this size. */
     public static final int FREE_BYTES = 64 << 10;
 
     /**
-     * The uncharged bytes per request for quotas with thousands of concurrent requests. Enough for a heartbeat or a
-     * vote.
+     * Free allowance per request, in bytes, for quotas that serve thousands of concurrent requests. It is large enough
+     * for a heartbeat or a vote.
      */
     private static final int SMALL_FREE_BYTES = 4 << 10;
 
@@ -32,7 +32,7 @@ public final class Quota {
     private final Map<Optional<MemberId>, Quota> senders = new ConcurrentHashMap<>();
 
     /**
-     * Creates a quota that is a direct part of the budget.
+     * Creates a top-level quota, which draws directly on the budget.
      *
      * @param name a plural noun for error messages, such as {@code posts from the node}
      */
@@ -55,8 +55,8 @@ public final class Quota {
     }
 
     /**
-     * Creates the snapshot quota, sized for the largest message and its encoded copy. The uncharged allowance is small,
-     * because thousands of snapshots can be queued.
+     * Creates the snapshot quota, which fits the largest message and its encoded copy. The free allowance per snapshot
+     * is small, because thousands of snapshots can be queued.
      */
     static Quota forSnapshots(MemoryBudget budget) {
         return new Quota(budget, null, "outgoing snapshots", budget.maxBytes() / 2 + FREE_BYTES, SMALL_FREE_BYTES);
@@ -145,7 +145,7 @@ public final class Quota {
         private final AtomicLong charged = new AtomicLong();
         private volatile boolean closed;
 
-        /** Includes the free bytes. Owned by the reserving thread. */
+        /** The reserved bytes, including the free allowance. Accessed only by the reserving thread. */
         private long reserved = freeBytes;
 
         private Charge() {}
@@ -165,7 +165,7 @@ public final class Quota {
             charged.addAndGet(bytes);
             reserved += bytes;
             if (closed) {
-                // The closing thread may have released the charge before it grew.
+                // Another thread may have closed the charge before these bytes were added, so release them here.
                 releaseCharged();
             }
         }

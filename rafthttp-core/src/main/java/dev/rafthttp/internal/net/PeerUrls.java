@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
  * before a URL enters the Raft log, where an invalid one would fail on every member. Thread-safe.
  */
 public final class PeerUrls {
-    /** Excludes Unix socket paths, which may also contain an @. */
+    /** Matches a colon and the rest of the word. Skips Unix socket paths, which may also contain an @. */
     private static final Pattern COLON_TO_END_OF_WORD = Pattern.compile("(?<!unix):\\S*");
 
     private static final Pattern WILDCARD = Pattern.compile("[0.]+|\\[[0:.]+]");
@@ -68,7 +68,8 @@ public final class PeerUrls {
         if (scheme >= 0 && scheme < at) {
             return text.substring(0, scheme + "://".length()) + "xxxxx" + text.substring(at);
         }
-        // No scheme. Matching the @ in the pattern itself would take quadratic time.
+        // The URL has no scheme. Search for the @ separately, because matching it in the pattern would take quadratic
+        // time.
         Matcher rest = COLON_TO_END_OF_WORD.matcher(text).region(0, at + 1);
         while (rest.find()) {
             int length = rest.group().lastIndexOf('@');

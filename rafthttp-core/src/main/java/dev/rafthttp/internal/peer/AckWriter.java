@@ -19,12 +19,15 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AckWriter {
 
-    /** Maximum acknowledgements per write. Any further link heartbeats share the last acknowledgement. */
+    /**
+     * Maximum number of acknowledgements per write. If more link heartbeats are pending, the last acknowledgement
+     * covers all of them.
+     */
     private static final int MAX_ACKS = 16;
 
     /**
-     * On a quiet message stream, fewer messages than this are acknowledged with the next link heartbeat. Raft's
-     * heartbeats alone stay below this threshold.
+     * In quiet mode, the message stream delays its acknowledgement until the next link heartbeat, unless at least this
+     * many messages have arrived. Raft's heartbeats alone do not reach this threshold.
      */
     private static final int QUIET_MESSAGES = 8;
 
@@ -191,7 +194,7 @@ public final class AckWriter {
         public void failed(Throwable cause) {
             mailbox.execute(() -> {
                 broken = true;
-                // Queued first, so that the response is completed even if closing the stream throws.
+                // Queue this event first, so that the response is completed even if closing the stream throws.
                 mailbox.execute(flusher::resume);
                 receiver.close(
                         cause instanceof IOException ? cause : new IOException("cannot write acknowledgement", cause));

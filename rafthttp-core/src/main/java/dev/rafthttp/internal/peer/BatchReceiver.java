@@ -43,7 +43,7 @@ public final class BatchReceiver {
 
     private final MemoryBudget memory;
 
-    /** Charged to the budget. */
+    /** The part of the batch that has not been decoded yet. This buffer is charged to the memory budget. */
     private ByteBuffer unread = NO_BYTES;
 
     /** Whether the stream receiver has paused with unconsumed input. */

@@ -29,7 +29,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BatchSender implements DialedStream, StreamSink {
 
-    /** The batch size adapts to the link, so that even a slow link yields one acknowledgement per second. */
+    /**
+     * Minimum batch size. The size adapts to the link speed, so that even a slow link delivers one acknowledgement per
+     * second.
+     */
     private static final int MIN_BYTES = 8 << 10;
 
     private static final int INITIAL_BYTES = 16 << 10;
@@ -37,15 +40,16 @@ public final class BatchSender implements DialedStream, StreamSink {
     private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(750);
 
     /**
-     * A proxy reload or a closed keep-alive connection fails one post. Repeated failures mean that the peer is down.
+     * A proxy reload or a closed keep-alive connection can cause a single post to fail. Repeated failures mean that the
+     * peer is down.
      */
     private static final int MAX_RETRIES = 3;
 
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     /**
-     * Maximum polling interval under backpressure. This adds no delay with a rafthttp receiver, which holds each poll
-     * for longer.
+     * Maximum polling interval under backpressure. With a rafthttp receiver the interval adds no delay, because the
+     * receiver holds each poll for longer than this.
      */
     private static final long MAX_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
@@ -88,7 +92,7 @@ public final class BatchSender implements DialedStream, StreamSink {
     /** Unconfirmed bytes, starting at {@link #offset}. */
     private final Queue<byte[]> pending = new ArrayDeque<>();
 
-    /** Confirmed bytes at the start of the first pending array. */
+    /** The number of bytes at the start of the first pending array that the peer has already confirmed. */
     private int skipped;
 
     private long pendingBytes;
@@ -113,7 +117,8 @@ public final class BatchSender implements DialedStream, StreamSink {
     public BatchSender(
             PeerEnvironment environment, Peer peer, StreamType type, Transport transport, Listener listener) {
         this.scheduler = environment.scheduler();
-        // A stream holds up to three uncharged batches. This share keeps the total below a fifth of the budget.
+        // Each stream holds up to three batches that are not charged to the budget. Limit the batch size so that these
+        // batches together stay below a fifth of the budget.
         long share = environment.memory().maxBytes() / 16 / environment.memory().peers();
         this.maxBatchBytes = (int) Math.max(INITIAL_BYTES, Math.min(Protocol.MAX_BATCH_BYTES, share));
         this.peer = peer;
@@ -293,7 +298,7 @@ public final class BatchSender implements DialedStream, StreamSink {
         postNext();
     }
 
-    /** Starts a post after a delay, during which the previous one counts as in flight. */
+    /** Starts a post after a delay. The previous post counts as in flight until then. */
     private void startAfter(long delayNanos, Post previous, Position position, int bytes) {
         inFlight = previous;
         previous.abort = scheduler.schedule(() -> previous.ended(() -> new Post(position, bytes).start()), delayNanos);

@@ -17,7 +17,7 @@ final class DeliveryPermit {
      * @throws dev.rafthttp.internal.error.PeerUnreachableException if the stream is closed
      */
     synchronized boolean tryAcquire(StreamReceiver stream) {
-        // Checked under the lock, so that a replaced stream never displaces its successor.
+        // Check under the lock, so that a replaced stream cannot displace its successor as the waiter.
         stream.failIfClosed();
         if (holder != null) {
             waiter = stream;

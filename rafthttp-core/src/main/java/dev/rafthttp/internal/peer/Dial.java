@@ -20,7 +20,7 @@ final class Dial {
     enum State {
         DIALING,
         OPEN,
-        /** Open, while this member checks whether the peer accepts a replacement stream. */
+        /** The stream is open, and this member is checking whether the peer would accept a replacement. */
         RENEWING,
         /** Closing gracefully. */
         FINISHING,
@@ -33,7 +33,7 @@ final class Dial {
     final boolean isBatched;
     final long startNanos;
 
-    /** Completes when the lane's previous stream has ended, so that this one may be read. */
+    /** Completes when the lane's previous stream has ended and this stream may be read. */
     final CompletableFuture<Void> turn = new CompletableFuture<>();
 
     final CompletableFuture<Void> ended = new CompletableFuture<>();
@@ -101,7 +101,7 @@ final class Dial {
         }
     }
 
-    /** Posts the final event, which receives the state that the dial was in. */
+    /** Ends the dial and posts the final event, which receives the dial's previous state. */
     void end(Consumer<State> event) {
         post(() -> {
             State last = state;

@@ -38,7 +38,7 @@ public final class Dialers {
         mailbox.execute(() -> lanes.get(type.ordinal()).abandon(cause));
     }
 
-    /** Closes the streams whose URL or certificate name no longer belongs to the peer. */
+    /** Closes streams whose URL or certificate name no longer matches the peer's configuration. */
     public void closeMoved() {
         mailbox.execute(() -> lanes.forEach(StreamDialer::closeIfMoved));
     }

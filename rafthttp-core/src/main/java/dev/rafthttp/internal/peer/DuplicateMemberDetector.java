@@ -74,8 +74,8 @@ public final class DuplicateMemberDetector {
     }
 
     /**
-     * Returns the process that has priority over a post's sender, or empty if the post is allowed. Posts are rejected
-     * only if the sender's stream was rejected.
+     * Checks a post. Returns the process that has priority over the sender, or empty if the post is allowed. A post is
+     * rejected only if the sender's stream was also rejected.
      */
     public synchronized Optional<StreamOrigin> checkPost(StreamOrigin origin) {
         return origin.isSameProcessAs(lastRejected) && !isProbed(origin)

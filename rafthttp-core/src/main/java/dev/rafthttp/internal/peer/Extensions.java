@@ -30,15 +30,21 @@ public record Extensions(
     public static final Extensions NONE = new Extensions(false, false, false, Optional.empty(), Optional.empty());
 
     /**
-     * The factor by which an idle msgapp stream in quiet mode extends its link heartbeat interval. The message stream
-     * still proves liveness.
+     * In quiet mode, an idle msgapp stream multiplies its link heartbeat interval by this factor. The message stream
+     * still shows that the peer is alive.
      */
     private static final int IDLE_FACTOR = 4;
 
-    /** WIRE: caps every backed-off interval, because neither end knows the other's stream timeout. */
+    /**
+     * WIRE: the maximum interval on an idle stream. The value is fixed because neither end knows the other's stream
+     * timeout.
+     */
     private static final Duration MAX_IDLE = Duration.ofSeconds(2);
 
-    /** WIRE: a member with a shorter stream timeout declines quiet mode, because idle streams would time out. */
+    /**
+     * WIRE: a member whose stream timeout is below this value declines quiet mode, because its idle streams would time
+     * out.
+     */
     private static final Duration MIN_QUIET_TIMEOUT = Duration.ofSeconds(5);
 
     /**
@@ -122,7 +128,7 @@ public record Extensions(
         return hasChecksums() || compression.isPresent();
     }
 
-    /** Returns the backed-off value of an interval for an idle stream. */
+    /** Returns the interval to use while the stream is idle, which may be longer in quiet mode. */
     long idleNanos(StreamType type, Duration interval) {
         long usual = interval.toNanos();
         long longest = Math.max(usual, MAX_IDLE.toNanos());

@@ -35,10 +35,13 @@ public final class InboundLane {
 
     private final DeliveryPermit permit = new DeliveryPermit();
 
-    /** Groups with drops that have not been reported to the peer yet. Outlives a stream. Guarded by itself. */
+    /**
+     * Groups whose drops have not been reported to the peer yet. The set is kept across streams, and is guarded by its
+     * own monitor.
+     */
     private final Set<Long> droppedGroups = new LinkedHashSet<>();
 
-    /** Also read by the threads that check requests. */
+    /** The current stream. Volatile because the threads that validate requests also read it. */
     private volatile @Nullable StreamReceiver current;
 
     private DialNumber lastDial = DialNumber.NONE;
@@ -65,7 +68,8 @@ public final class InboundLane {
     }
 
     /**
-     * Accepts a stream in place of the current one. If a later dial has overtaken it, the new stream is closed instead.
+     * Accepts a stream and replaces the current one. If a stream from a later dial has already been accepted, closes
+     * the new stream instead.
      *
      * @param timeout the idle timeout of the stream
      * @throws PeerUnreachableException if the peer has been removed
@@ -143,7 +147,7 @@ public final class InboundLane {
     /** Records a drop from a group's backlog for the next acknowledgement. Thread-safe. */
     void groupDropped(long group) {
         synchronized (droppedGroups) {
-            // Bounded, because the peer may not read its acknowledgements.
+            // Limit the size of the set, because the peer may never read the acknowledgements that drain it.
             if (droppedGroups.size() < GroupFrames.MAX_SLOTS) {
                 droppedGroups.add(group);
             }
@@ -187,7 +191,7 @@ public final class InboundLane {
         }
     }
 
-    /** Records that a stream is in use, and starts reading it once the coupler allows. */
+    /** Records that a stream is in use, and starts reading it as soon as the coupler allows reading. */
     void begun(StreamReceiver receiver) {
         if (!receiver.equals(current) || receiver.isClosed()) {
             return;

@@ -6,8 +6,8 @@ public interface InboundStream {
     void close(Throwable cause);
 
     /**
-     * Resumes reading. A transport thread first passes the unconsumed bytes to {@link StreamReceiver#receive} again,
-     * even if there are none. Thread-safe and non-blocking; may be called repeatedly.
+     * Resumes reading. A transport thread first calls {@link StreamReceiver#receive} with the unconsumed bytes, or with
+     * an empty buffer if there are none. Thread-safe and non-blocking; may be called repeatedly.
      */
     void resume();
 }

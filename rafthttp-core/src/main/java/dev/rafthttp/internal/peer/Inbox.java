@@ -71,15 +71,16 @@ public final class Inbox {
      *     was rejected and counted
      */
     @Nullable CompletionStage<Void> take(Lane lane, Envelope envelope) {
-        // This check covers a closed peer, whose streams stay open until its mailbox runs. A replacement peer may
-        // already have delivered newer messages.
+        // This also rejects messages after the peer has been closed, because its streams stay open until its mailbox
+        // runs. By then, a replacement peer may already have delivered newer messages.
         DropReason rejected = rejection(lane, envelope);
         if (rejected != null) {
             dropped(lane, envelope, rejected);
             return null;
         }
         if (envelope.group() != Envelope.NO_GROUP) {
-            // The backlog counts its own drops, because it can drop a message long after the acknowledgement.
+            // Always treat the message as accepted. The backlog counts its own drops, which can occur long after the
+            // message has been acknowledged.
             dispatcher.dispatch(envelope);
             return RaftCallback.ACCEPTED;
         }
@@ -139,7 +140,7 @@ public final class Inbox {
         if (failure instanceof InterruptedException) {
             Thread.currentThread().interrupt();
         }
-        // A sidecar fails the messages that it discards for a detached node, and counts them itself.
+        // When its node detaches, a sidecar fails the pending messages and counts them itself.
         if (receiving) {
             stats.processFailed(lane, type, failure);
         }
@@ -171,7 +172,7 @@ public final class Inbox {
             if (reason != DropReason.BACKLOG_FULL) {
                 Inbox.this.dropped(laneOf(envelope), envelope, reason);
             } else if (envelope.group() == Envelope.NO_GROUP) {
-                // Not reported to Raft, because the peer is reachable.
+                // Do not report the drop to Raft, because the peer is still reachable.
                 Inbox.this.dropped(Lane.MESSAGE, envelope, DropReason.PROPOSALS_FULL);
             } else {
                 backlogFull.accept(envelope);
@@ -216,7 +217,7 @@ public final class Inbox {
         }
     }
 
-    /** Returns why a posted message is invalid, and counts it as dropped; empty if it is valid. */
+    /** Validates a posted message. If it is invalid, counts it as dropped and returns the reason. */
     public Optional<DropReason> checkPost(Message m) {
         Envelope envelope = new Envelope(peer, Envelope.NO_GROUP, m);
         return countDrop(envelope, check(Lane.PIPELINE, envelope));
@@ -250,7 +251,7 @@ public final class Inbox {
         stats.received(Lane.PIPELINE, m.getType(), 1, m.getSerializedSize());
     }
 
-    /** While paused, all messages are dropped. */
+    /** Pauses or resumes the peer. All messages are dropped while the peer is paused. */
     void setPaused(boolean paused) {
         this.paused = paused;
     }
@@ -275,7 +276,7 @@ public final class Inbox {
         receiving = true;
     }
 
-    /** Drops the backlog, and all messages from streams until {@link #startReceiving}. */
+    /** Drops the backlog, and drops all further stream messages until {@link #startReceiving} is called. */
     void stopReceiving() {
         epoch.incrementAndGet();
         receiving = false;

@@ -6,8 +6,8 @@ import java.net.ConnectException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The peer's last known {@link Protocol#INCARNATION}. Posts carry it, so that a restarted peer rejects them.
- * Thread-safe.
+ * Tracks the peer's last known {@link Protocol#INCARNATION}. Each post includes this value, so that the peer rejects
+ * posts that were sent before it restarted. Thread-safe.
  */
 public final class Incarnation {
     private final Dialect dialect;
@@ -17,7 +17,10 @@ public final class Incarnation {
         this.dialect = dialect;
     }
 
-    /** Returns the incarnation, or null if it is unknown. Any incarnation accepts a post without this value. */
+    /**
+     * Returns the incarnation, or null if it is unknown. A post without an incarnation is accepted even after a
+     * restart.
+     */
     public @Nullable String get() {
         // Streams in etcd's dialect do not announce the incarnation, so it would be stale after every restart.
         return dialect == Dialect.PUSH ? value : null;
@@ -28,8 +31,8 @@ public final class Incarnation {
     }
 
     /**
-     * Forgets the incarnation if nothing listens at the peer's URL. Otherwise the next process would reject the first
-     * posts.
+     * Forgets the incarnation if the connection was refused. Otherwise the peer would reject the first posts after it
+     * restarts.
      */
     public void requestFailed(Throwable failure) {
         if (failure instanceof ConnectException || failure.getCause() instanceof ConnectException) {

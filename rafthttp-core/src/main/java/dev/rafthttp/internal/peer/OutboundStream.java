@@ -46,7 +46,9 @@ public final class OutboundStream {
 
     private static final int MAX_RETAINED_SNAPSHOT_BYTES = 16 << 10;
 
-    /** In etcd's dialect, the number of timeouts for which a write may stall while the peer is still sending. */
+    /**
+     * In etcd's dialect, a write may stall for this multiple of the timeout, provided that the peer is still sending.
+     */
     private static final int STALLED_TIMEOUTS = 12;
 
     /** Implemented by the stream's lane. Called in the mailbox while the stream is attached. */
@@ -78,8 +80,8 @@ public final class OutboundStream {
     private final long idleAllowanceNanos;
 
     /**
-     * How soon after the last batch a due link heartbeat is deferred to share a packet with the next batch. Zero unless
-     * in quiet mode.
+     * If a link heartbeat falls due within this time after a batch, it is deferred so that it can share a packet with
+     * the next batch. Zero unless the stream is in quiet mode.
      */
     private final long piggybackNanos;
 
@@ -87,7 +89,7 @@ public final class OutboundStream {
     /** Null if the stream carries no groups. */
     private final @Nullable GroupEncoder groups;
 
-    /** Unacknowledged group MsgSnap messages, in order. */
+    /** The MsgSnap messages of groups that have not been acknowledged yet, oldest first. */
     private final Queue<UnackedSnapshot> snapshots = new ArrayDeque<>();
 
     /** The peer's message size limit. */
@@ -138,7 +140,9 @@ public final class OutboundStream {
     /** Initially true, because the reader considers the stream open only after its first bytes arrive. */
     private boolean hasSentSinceHeartbeat = true;
 
-    /** Time of the last acknowledgement or, without acknowledgements, the start of the last write. */
+    /**
+     * The time of the last acknowledgement. If the peer sends no acknowledgements, the start time of the last write.
+     */
     private long lastProgressNanos;
 
     /** @param acknowledged whether the peer sends acknowledgements, so that silence means failure */
@@ -170,7 +174,8 @@ public final class OutboundStream {
                 ? config.timers().linkHeartbeatInterval().toNanos()
                 : timeoutNanos / HEARTBEATS_PER_READ_TIMEOUT;
         this.idleHeartbeatNanos = extensions.idleNanos(type, Duration.ofNanos(heartbeatNanos));
-        // Under backpressure the peer reads no link heartbeats, so only its timer triggers acknowledgements.
+        // Under backpressure the peer does not read link heartbeats, and sends acknowledgements only when its timer
+        // fires.
         Duration ackIdle = config.timers().ackIdleInterval();
         this.idleAllowanceNanos =
                 Math.max(idleHeartbeatNanos - heartbeatNanos, extensions.idleNanos(type, ackIdle) - ackIdle.toNanos());
@@ -215,7 +220,8 @@ public final class OutboundStream {
                 groups.flush(batch);
             }
         } finally {
-            // This includes a message whose encoding failed: it has left the queue, and is in doubt.
+            // The count includes a message that failed to encode, because that message has left the queue and is now in
+            // doubt.
             sent.enter();
             counters.sent(batchMessages);
         }
@@ -243,7 +249,7 @@ public final class OutboundStream {
                 encodeOrDrop(messages.get(next++));
             }
         } finally {
-            // The remainder is nonempty only if the encoder has failed.
+            // Messages remain only if the encoder has thrown an exception.
             messages.subList(next, messages.size()).forEach(lost -> drop(lost.envelope(), DropReason.STREAM_LOST));
         }
     }
@@ -293,7 +299,10 @@ public final class OutboundStream {
         }
     }
 
-    /** A snapshot waits for its acknowledgement without being charged, so it must not retain much. */
+    /**
+     * Strips a large MsgSnap down to its metadata. The message is retained until it is acknowledged, and is not charged
+     * to the memory budget during that time.
+     */
     private static Envelope withoutLargeData(Envelope snapshot) {
         Message message = snapshot.message();
         if (message.getSerializedSize() <= MAX_RETAINED_SNAPSHOT_BYTES) {
@@ -360,12 +369,15 @@ public final class OutboundStream {
 
     // Acknowledgements and liveness.
 
-    /** Returns when the peer last showed liveness. Meaningful only if it sends acknowledgements. */
+    /** Returns the time of the peer's last sign of life. Meaningful only if the peer sends acknowledgements. */
     long lastProgressNanos() {
         return lastProgressNanos;
     }
 
-    /** Returns the extra silence to tolerate because link heartbeats and acknowledgements back off. */
+    /**
+     * Returns how much longer an idle stream may be silent, because link heartbeats and acknowledgements are less
+     * frequent on it.
+     */
     long idleAllowanceNanos() {
         return idleAllowanceNanos;
     }
@@ -427,13 +439,16 @@ public final class OutboundStream {
         }
     }
 
-    /** Closes a silent stream, or schedules a link heartbeat. Busy streams send them too, to measure the round trip. */
+    /**
+     * Closes the stream if it has timed out, and otherwise schedules a link heartbeat if one is due. Busy streams also
+     * send link heartbeats, in order to measure the round-trip time.
+     */
     void tick(long now, boolean mayTimeOut, boolean isPeerSending) {
         // WIRE: etcd's dialect has no acknowledgements. The only sign of a dead reader is a write that does not
         // complete.
         long silence = acknowledged || hasPiece() ? now - lastProgressNanos : 0;
-        // The kernel accepts bytes only when a third of its buffer is free, so a slow link looks stalled. A peer that
-        // is still sending is alive.
+        // The kernel accepts more bytes only once a third of the socket buffer is free, so a slow link can look
+        // stalled. Assume that the peer is alive as long as it is still sending.
         boolean isSlowLink = !acknowledged && isPeerSending && silence < STALLED_TIMEOUTS * timeoutNanos;
         if (mayTimeOut && !isSlowLink && silence >= stats.detector().closeNanos(timeoutNanos)) {
             String reason = acknowledged ? "no acknowledgement" : "write stalled";
@@ -480,7 +495,10 @@ public final class OutboundStream {
         return !acknowledged;
     }
 
-    /** Handles a normal end of the response, which counts as a lost stream unless this member has ended the body. */
+    /**
+     * Handles a normal end of the response. The stream counts as lost unless this member has already ended the request
+     * body.
+     */
     public void responseEnded(Throwable otherwise) {
         post(() -> listener.ended(state == State.BODY_ENDED ? new Reopening() : otherwise));
     }

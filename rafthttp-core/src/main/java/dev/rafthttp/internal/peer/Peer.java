@@ -139,9 +139,9 @@ public final class Peer {
     }
 
     /**
-     * Queues a message. On a stream, it waits for the next {@link #flush}.
+     * Queues a message. A message for a stream is not written until the next {@link #flush}.
      *
-     * @return false if the message was dropped, which has been counted and reported
+     * @return false if the message was dropped, in which case the drop has already been counted and reported
      */
     public boolean enqueue(Envelope envelope) {
         QueuedMessage queued = new QueuedMessage(envelope);
@@ -163,8 +163,8 @@ public final class Peer {
     }
 
     /**
-     * Starts writing the lane of a queued message, possibly on this thread. Group heartbeats may be delayed to coalesce
-     * them.
+     * Starts writing the lane in which a message was queued, possibly on this thread. Group heartbeats may be delayed
+     * so that they can be coalesced.
      */
     public void flush(Envelope envelope) {
         MessageType type = envelope.message().getType();
@@ -173,7 +173,7 @@ public final class Peer {
             if (type == MessageType.MsgApp) {
                 msgApp.flush();
             }
-            // A MsgApp may have fallen back to this lane.
+            // Also flush the message lane, because a MsgApp may have fallen back to it.
             message.flush();
         } else if (delay.isZero() || !GroupFrames.isHeartbeat(type)) {
             (Lane.inGroup(type) == Lane.MSGAPP ? msgApp : message).flush();
@@ -340,7 +340,7 @@ public final class Peer {
         mailbox.execute(watchdog::start);
     }
 
-    /** While paused, messages are dropped in both directions. */
+    /** Pauses or resumes the peer. While the peer is paused, messages are dropped in both directions. */
     public void setPaused(boolean paused) {
         state.updateAndGet(current -> current == State.CLOSED ? current : paused ? State.PAUSED : State.RUNNING);
         inbox.setPaused(paused);
@@ -445,7 +445,8 @@ public final class Peer {
     }
 
     /**
-     * Returns the limits for inbound streams. They are fixed at the first call, when the other peers have been added.
+     * Returns the limits for inbound streams. The limits depend on the number of peers, so they are computed on first
+     * use, after the other peers have been added.
      */
     public StreamLimits ownLimits() {
         return Objects.requireNonNull(

@@ -34,7 +34,7 @@ final class Pipeline {
 
     private static final Logger LOG = LoggerFactory.getLogger(Pipeline.class);
 
-    /** An event loop offloads encoding to another thread above this queue size. */
+    /** If the queue exceeds this size, an event loop hands the encoding off to another thread. */
     private static final int EVENT_LOOP_BYTES = 256 << 10;
 
     private final MessageQueue queue;
@@ -68,7 +68,10 @@ final class Pipeline {
         this.flusher = new Flusher(mailbox, this::step);
     }
 
-    /** Queues a message and posts it when possible. Returns false if it was dropped, which has been reported. */
+    /**
+     * Queues a message and posts it as soon as possible. Returns false if the message was dropped, in which case the
+     * drop has already been reported.
+     */
     boolean offer(QueuedMessage message) {
         if (!queue.offer(message.withEncodedCopy())) {
             return false;
@@ -77,7 +80,7 @@ final class Pipeline {
         return true;
     }
 
-    /** Drops all queued and later messages. Posts in flight end when the HTTP client is closed. */
+    /** Drops the queued messages and any that are offered later. Posts in flight end when the HTTP client is closed. */
     void close() {
         mailbox.execute(() -> queue.close(null));
     }

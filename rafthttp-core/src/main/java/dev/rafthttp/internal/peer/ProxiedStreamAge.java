@@ -11,7 +11,10 @@ final class ProxiedStreamAge {
     /** Proxy timeouts are assumed to be longer than this. */
     private static final long MIN_AGE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** Each confirmation of the learned limit doubles its validity period, because confirming it loses a stream. */
+    /**
+     * The learned limit expires after this time. The period doubles each time the limit is confirmed, because every
+     * confirmation costs a lost stream.
+     */
     private static final long FIRST_EXPIRY_NANOS = TimeUnit.MINUTES.toNanos(5);
 
     private static final long MAX_EXPIRY_NANOS = TimeUnit.HOURS.toNanos(24);

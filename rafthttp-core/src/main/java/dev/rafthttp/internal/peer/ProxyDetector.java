@@ -63,7 +63,8 @@ final class ProxyDetector {
         if (dial.isBatched || dial.isProxied()) {
             scheduleTrial(dial);
         } else {
-            // Reset the trial schedule, so that a later fallback to batches after a slow dial is retested promptly.
+            // Reset the trial schedule. If a slow dial later causes a fallback to batches, streams are then tested
+            // again promptly.
             nextTrialNanos = dial.openedNanos;
             trialIntervalNanos = MIN_TRIAL_INTERVAL_NANOS;
             recordPassage(dial.url, Passage.CLEAR);
@@ -126,7 +127,7 @@ final class ProxyDetector {
     }
 
     private void recordPassage(URI url, Passage passage) {
-        // Both lanes take the same route, so only one logs.
+        // Both lanes use the same network path, so only the message lane logs the change.
         if (passage == lastPassage || type != StreamType.MESSAGE) {
             return;
         }

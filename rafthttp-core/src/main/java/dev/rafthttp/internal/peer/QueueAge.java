@@ -10,7 +10,10 @@ import dev.rafthttp.internal.queue.MessageQueue;
 final class QueueAge {
     private final MessageQueue queue;
 
-    /** Total messages enqueued when the last sample was taken. Once as many have been dequeued, a new sample starts. */
+    /**
+     * The total number of enqueued messages at the last sample. A new sample is taken once that many messages have been
+     * dequeued.
+     */
     private long queuedAtMark;
 
     private long markNanos;

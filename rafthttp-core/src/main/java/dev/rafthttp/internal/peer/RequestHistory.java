@@ -15,15 +15,18 @@ import java.util.concurrent.CompletionStage;
  * @param <R> a response
  */
 public final class RequestHistory<R> {
-    /** Sequence numbers tracked per sender process, in 8 KiB. An older request counts as a repeat. */
+    /**
+     * The number of sequence numbers tracked per sender process, which occupies 8 KiB. Requests older than this window
+     * are treated as duplicates.
+     */
     static final int WINDOW = 1 << 16;
 
     /** Maximum tracked sender processes, far more than any cluster has. The least recently active one is evicted. */
     static final int MAX_SENDERS = 512;
 
     /**
-     * Maximum cached responses, enough for prompt proxy retries. Later duplicates are still detected, but their
-     * responses are unknown.
+     * Maximum number of cached responses. This is enough for a proxy that retries promptly. Later duplicates are still
+     * detected, but the original response is no longer available.
      */
     static final int MAX_RESPONSES = 4096;
 

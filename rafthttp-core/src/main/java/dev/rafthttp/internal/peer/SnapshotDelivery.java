@@ -26,11 +26,12 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class SnapshotDelivery {
     /**
-     * Concurrent snapshots per peer and group. Raft sends one at a time, but may start the next while one is stalled.
+     * Maximum number of concurrent snapshots per peer and group. Raft sends one snapshot at a time, but may start
+     * another if the first one stalls.
      */
     public static final int MAX_PER_GROUP = 8;
 
-    /** Concurrent snapshots per peer, including queued ones. Each may hold a file open. */
+    /** Maximum number of concurrent snapshots per peer, including queued ones. Each snapshot may hold a file open. */
     public static final int MAX_PER_PEER = 4096;
 
     private final long group;
@@ -139,7 +140,7 @@ public final class SnapshotDelivery {
         pickUrl();
     }
 
-    /** Returns whether the URL in use is still one of the peer's. */
+    /** Returns whether the URL in use is still configured for the peer. */
     public boolean isUrlListed() {
         return urls.urls().contains(url);
     }

@@ -7,8 +7,8 @@ import dev.rafthttp.internal.stats.PeerStats;
 /** Counts the sent, written and acknowledged messages of one stream. Owned by the lane's mailbox. */
 final class StreamCounters {
     /**
-     * The number of link heartbeat send times to keep. More are in flight only under backpressure, and the older ones
-     * then yield no round-trip sample.
+     * The number of link heartbeat send times to keep. More heartbeats are in flight only under backpressure, in which
+     * case the round trips of the oldest ones are not measured.
      */
     private static final int TIMED_HEARTBEATS = 16;
 
@@ -28,7 +28,7 @@ final class StreamCounters {
     /** Value of {@link #sent} at the last link heartbeat. */
     private long sentAtHeartbeat;
 
-    /** Value of {@link #sent} at the last link heartbeat that directly followed another. */
+    /** The value of {@link #sent} when the stream was last idle between two link heartbeats. */
     private long sentAtSilence;
 
     /** @param acknowledged whether the peer sends acknowledgements */
@@ -38,7 +38,7 @@ final class StreamCounters {
         this.acknowledged = acknowledged;
     }
 
-    /** Counts encoded messages, which must now be written. */
+    /** Counts messages that have been encoded but not yet written. */
     void sent(int messages) {
         sent += messages;
     }

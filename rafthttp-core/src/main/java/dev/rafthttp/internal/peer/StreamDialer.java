@@ -29,8 +29,8 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Keeps one stream of a peer open, redialing with backoff. In the push dialect the stream carries this member's
- * messages; in etcd's dialect, the peer's. The peer's mailbox owns the state.
+ * Keeps one stream of a peer open, redialing with backoff. The stream carries this member's messages in the push
+ * dialect, and the peer's messages in etcd's dialect. The peer's mailbox owns the state.
  */
 final class StreamDialer {
     private static final Logger LOG = LoggerFactory.getLogger(StreamDialer.class);
@@ -39,17 +39,17 @@ final class StreamDialer {
     private static final int MAX_TIMEOUT_MULTIPLIER = 4;
 
     /**
-     * How long to use an advertised URL before retrying the configured ones. Most members learn the new membership
-     * sooner.
+     * How long to use an advertised URL before retrying the configured ones. Raft usually delivers the peer's new URL
+     * before this time has passed.
      */
     private static final long URL_FALLBACK_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /** What happens when the current dial ends. */
     private enum Mode {
         REDIAL,
-        /** No further dial, because the relay's coupler requests each one. */
+        /** Do not dial again until the relay's coupler requests it. */
         ON_REQUEST,
-        /** One more dial, which the coupler has requested. */
+        /** Dial once more, because the coupler has requested it. */
         REQUESTED,
         CLOSED
     }
@@ -217,11 +217,12 @@ final class StreamDialer {
     private void onLost(Dial dial, boolean isGraceful) {
         long age = environment.scheduler().nanoTime() - dial.openedNanos;
         proxies.ended(dial, age, isGraceful);
-        // A peer that accepts streams and closes them at once must not defeat the backoff.
+        // Do not reset the backoff if the peer accepts streams and then closes them immediately.
         if (isGraceful || age >= timers.redial().max().toNanos()) {
             backoff.reset();
         }
-        // After a graceful close the peer is known to be alive, and a timeout would drop the queued messages.
+        // After a graceful close, use the longest dial timeout. The peer is known to be alive, and a timeout would drop
+        // the queued messages.
         timeoutMultiplier = isGraceful ? MAX_TIMEOUT_MULTIPLIER : Math.max(1, timeoutMultiplier / 2);
         Dial successor = dial.successor;
         if (successor == null) {
@@ -278,7 +279,7 @@ final class StreamDialer {
 
     private long permanentFailureDelayNanos(URI url) {
         if (isMisdirected && !UrlHost.isLiteral(UrlHost.of(url).name())) {
-            // The host name may resolve to the peer at any moment.
+            // Retry soon, because the DNS record may be updated to point to the peer at any moment.
             return timers.redial().max().toNanos();
         }
         long delay = timers.redial().afterRejection().toNanos();
@@ -312,7 +313,7 @@ final class StreamDialer {
         }
     }
 
-    /** Closes the stream if its URL or its certificate name is no longer the peer's. */
+    /** Closes the stream if its URL or certificate name no longer matches the peer's configuration. */
     void closeIfMoved() {
         if (current != null
                 && !(isConfigured(current.url) && expectedNames(current.url).equals(current.peerNames))) {

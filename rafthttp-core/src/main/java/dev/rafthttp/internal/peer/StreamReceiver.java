@@ -38,20 +38,26 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StreamReceiver implements FrameDecoder.FrameSink {
     /**
-     * Limits link heartbeats per second, because each must be acknowledged (compare CVE-2019-9512). High enough for the
-     * burst that follows an hour-long hang.
+     * Maximum number of link heartbeats per second. The rate is limited because each heartbeat must be acknowledged
+     * (compare CVE-2019-9512). The limit allows for the burst that follows an hour-long hang.
      */
     private static final int MAX_LINK_HEARTBEATS = 10_000;
 
     /**
-     * Repeated heartbeats to deliver before yielding the thread. A few input bytes can repeat any number of heartbeats.
+     * The number of repeated heartbeats to deliver before yielding the thread. A few bytes of input can expand to a
+     * very large number of heartbeats.
      */
     private static final int REPEATS_PER_STEP = 16_384;
 
-    /** While other streams wait for its memory, a stream must receive at least this much per second. */
+    /**
+     * The minimum data rate, in bytes per second, for a stream that holds memory that other streams are waiting for.
+     */
     private static final int MIN_CONTENDED_BYTES = 64 << 10;
 
-    /** It must also fill that memory within this time, which is shorter where heartbeats may be waiting. */
+    /**
+     * Such a stream must also fill its reserved memory within this time. The limit is shorter for message streams,
+     * because heartbeats may be waiting.
+     */
     private static final int CONTENDED_SECONDS_MSGAPP = 32;
 
     private static final int CONTENDED_SECONDS_MESSAGE = 4;
@@ -59,7 +65,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private enum State {
-        /** All input is consumed. Silence counts only in this state. */
+        /** All input has been consumed. The idle timeout applies only in this state. */
         AWAITING_INPUT,
         DECODING,
         /** Resumed when the lane allows reading and its {@link DeliveryPermit} is free. */
@@ -302,7 +308,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         return false;
     }
 
-    /** Needs no atomic operation, because each counter has one writer at a time. */
+    /** Increments a counter. No atomic operation is needed, because each counter has only one writer at a time. */
     private static void increment(AtomicLong count) {
         count.setRelease(count.getPlain() + 1);
     }
@@ -348,9 +354,9 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     }
 
     /**
-     * Checks the end of the body.
+     * Verifies that the body ended at a frame boundary.
      *
-     * @throws CorruptFrameException if it ended within a frame
+     * @throws CorruptFrameException if the body ended in the middle of a frame
      */
     public void end() {
         if (!decoder.isAtFrameBoundary()) {
@@ -380,12 +386,18 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         return Objects.requireNonNull(closeCause.get());
     }
 
-    /** Stops charging a message that Raft may never accept, because the peer is closed. */
+    /**
+     * Releases the memory of the pending message. Called when the peer is closed, because Raft may never accept that
+     * message.
+     */
     void releaseMemory() {
         memory.release();
     }
 
-    /** Frees the partial frame of a closed stream that stays referenced. Called by the reading thread. */
+    /**
+     * Frees the partially decoded frame, because a closed stream may remain reachable for a while. Called by the
+     * reading thread.
+     */
     void discardInput() {
         if (!decoder.isAtFrameBoundary()) {
             decoder = new MessageDecoder(FrameLimits.DEFAULT);
@@ -404,7 +416,8 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
 
     /** Returns the next acknowledgement. Each dropped group is listed only once. */
     Acknowledgement acknowledgement() {
-        // Read first, so that the acknowledgement of a link heartbeat covers all messages before it.
+        // Read the heartbeat count first, so that acknowledging a link heartbeat also acknowledges all earlier
+        // messages.
         long heartbeats = linkHeartbeats();
         List<Long> dropped = extensions.hasGroups() ? lane.takeDroppedGroups() : List.of();
         return new Acknowledgement(delivered(), rejected(), heartbeats, dropped);

@@ -25,7 +25,10 @@ import org.slf4j.LoggerFactory;
 final class StreamRenewer {
     private static final Logger LOG = LoggerFactory.getLogger(StreamRenewer.class);
 
-    /** After each failure, twice as many periodic checks are skipped, up to this number. */
+    /**
+     * Maximum number of periodic checks to skip after a failed renewal. The number doubles with each consecutive
+     * failure.
+     */
     private static final int MAX_SKIPPED_CHECKS = 8;
 
     private final PeerEnvironment environment;
@@ -38,7 +41,7 @@ final class StreamRenewer {
     /** Certificates of the last stream that this member dialed and the peer accepted. */
     private @Nullable Certificates dialed;
 
-    /** Certificates that the stream dialed by the peer is assumed to use. */
+    /** The certificates that are assumed to be in use on the stream that the peer dialed. */
     private @Nullable Certificates served;
 
     private int backoffChecks;
@@ -131,8 +134,8 @@ final class StreamRenewer {
             return;
         }
         served = dialed;
-        // etcd never renews its streams. Other readers do, but a relay must not wait for them, because their renewal
-        // would close both halves of the coupled stream.
+        // etcd never renews its streams. Other readers do, but a relay must not wait for that, because a renewal by the
+        // reader would close both halves of the coupled stream.
         if (peer.duplicates().isDialedByEtcd(type) || !environment.coupler().isAutoDial(peer.id(), type)) {
             LOG.info("closing the {} stream to peer {} so that it redials using {}", type.label(), peer.id(), dialed);
             peer.writer(type).finish();

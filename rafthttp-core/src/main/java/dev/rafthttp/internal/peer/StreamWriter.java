@@ -39,12 +39,12 @@ import org.jspecify.annotations.Nullable;
 final class StreamWriter {
 
     /**
-     * Maximum consecutive writes, of at most 128 KiB each, before the thread is released to other lanes or to the
-     * sender.
+     * Maximum number of consecutive writes before the thread moves on to other lanes or returns to the sender. Each
+     * write is at most 128 KiB.
      */
     private static final int WRITES_PER_TURN = 4;
 
-    /** An event loop offloads encoding to another thread above this queue size. */
+    /** If the queue exceeds this size, an event loop hands the encoding off to another thread. */
     private static final int EVENT_LOOP_BYTES = 256 << 10;
 
     /** Determines how the lane handles messages. */
@@ -54,8 +54,9 @@ final class StreamWriter {
         /** Messages are written to the stream. */
         ATTACHED,
         /**
-         * New messages are rejected and queued ones are dropped. A lane that the peer dials is in this phase whenever
-         * no stream is attached. After a graceful close, it first waits for one dial timeout.
+         * New messages are rejected and queued ones are dropped. If the peer dials the lane's streams, the lane is in
+         * this phase whenever no stream is attached. After a graceful close, the lane waits for one dial timeout before
+         * entering this phase.
          */
         DETACHED
     }
@@ -124,10 +125,14 @@ final class StreamWriter {
         return phase == Phase.ATTACHED;
     }
 
-    /** Queues a message until the next {@link #flush}. Returns false if it was dropped, which has been reported. */
+    /**
+     * Queues a message until the next {@link #flush}. Returns false if the message was dropped, in which case the drop
+     * has already been reported.
+     */
     boolean offer(QueuedMessage message) {
         if (queue.messages() >= config.capacities().queueMessages() || message.size() > EVENT_LOOP_BYTES) {
-            // The caller's own unflushed messages must not fill the queue or the budget while the lane is idle.
+            // Start writing now, so that unflushed messages cannot fill the queue or the memory budget while the lane
+            // is idle.
             flusher.signal();
         }
         return queue.offer(message);
@@ -176,7 +181,7 @@ final class StreamWriter {
                     return true;
                 }
             } catch (Throwable e) {
-                // The encoder state and the bytes written are unknown, so continue on a new stream.
+                // The encoder state and the number of bytes written are unknown, so the stream has to be replaced.
                 stats.failed(type, e);
                 if (current != null) {
                     end(stream, e, unattached);
@@ -307,7 +312,8 @@ final class StreamWriter {
             boolean isRenewal = cause instanceof Reopening;
             end(current, cause, isRenewal ? Phase.CONNECTING : unattached);
             if (!isRenewal) {
-                // The next stream may reach a new Raft process, which must not receive the backlog of the old one.
+                // The next stream may reach a restarted Raft node, which must not receive messages that were queued for
+                // its predecessor.
                 dropQueued();
             }
             flusher.resume();
@@ -358,7 +364,7 @@ final class StreamWriter {
         mailbox.execute(() -> onStreamEnded(cause));
     }
 
-    /** Closes the lane and its stream, and drops all queued and later messages. */
+    /** Closes the lane and its stream. Drops the queued messages and any that are offered later. */
     void close(Throwable cause) {
         mailbox.execute(() -> {
             closeCause = cause;
@@ -393,7 +399,7 @@ final class StreamWriter {
         return isAttached() ? nowNanos - lastAckNanos : Long.MAX_VALUE;
     }
 
-    /** Like {@link #silenceNanos}, minus the allowance for an idle stream. */
+    /** Like {@link #silenceNanos}, but subtracts the extra time for which an idle stream may be silent. */
     long unusualSilenceNanos(long nowNanos) {
         return isAttached() ? nowNanos - lastAckNanos - idleAllowanceNanos : Long.MAX_VALUE;
     }

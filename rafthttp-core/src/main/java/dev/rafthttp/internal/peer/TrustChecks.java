@@ -4,8 +4,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Certificate checks for the streams that a peer has dialed. Each closes its stream if it is no longer trusted.
- * Thread-safe.
+ * Holds the certificate checks for the streams that a peer has dialed. A check closes its stream if the certificate is
+ * no longer trusted. Thread-safe.
  */
 public final class TrustChecks {
     private final Set<Runnable> checks = ConcurrentHashMap.newKeySet();

@@ -12,7 +12,10 @@ import org.jspecify.annotations.Nullable;
  * bypassed. The fallback is therefore disabled once a configured URL works, until the peer's advertised URLs change.
  */
 final class UrlFallback {
-    /** Failed dials before falling back: two per stream, because the first dial may precede the peer's startup. */
+    /**
+     * The number of failed dials that triggers the fallback. Each stream gets two attempts, because the peer may not
+     * have started yet at the first one.
+     */
     static final int FAILURES = 4;
 
     private List<URI> advertised = List.of();

@@ -26,7 +26,7 @@ final class Watchdog {
 
     private enum State {
         RESPONSIVE,
-        /** Reported to Raft, but still active in the status. */
+        /** The peer has been reported to Raft as unreachable, but its status still shows it as active. */
         SUSPECT,
         UNRESPONSIVE
     }
@@ -100,7 +100,7 @@ final class Watchdog {
 
     private void checkSilence(long silenceNanos, boolean mayTimeOut) {
         if (silenceNanos == NO_STREAM) {
-            // Already reported when the streams closed.
+            // The peer was already reported as unreachable when its streams closed.
             return;
         }
         PeerStats stats = peer.stats();
@@ -116,7 +116,8 @@ final class Watchdog {
             state = State.SUSPECT;
             stats.silent();
         }
-        // In etcd's dialect, one missed link heartbeat is enough for a report. The status changes after the second.
+        // In etcd's dialect, the peer is reported as unreachable after one missed link heartbeat, but is marked
+        // inactive only after the second.
         long unresponsiveNanos =
                 peer.dialect() == Dialect.PUSH ? suspectNanos : Math.min(2 * suspectNanos, readTimeoutNanos / 10 * 9);
         if (mayTimeOut && state == State.SUSPECT && silenceNanos >= unresponsiveNanos) {

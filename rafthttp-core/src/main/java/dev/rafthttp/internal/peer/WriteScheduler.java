@@ -20,7 +20,10 @@ public final class WriteScheduler {
     /** A lane written within this time is busy: its sender will probably send again before a write completes. */
     static final long BUSY_WITHIN_NANOS = 50_000;
 
-    /** Maximum consecutive writes on sender threads: both lanes of each peer in a five-member cluster. */
+    /**
+     * Maximum number of consecutive writes on sender threads. This covers both lanes of every peer in a five-member
+     * cluster.
+     */
     static final int MAX_SENDER_WRITES = 8;
 
     /** Maximum consecutive urgent turns while a bulk turn is waiting. */
@@ -42,7 +45,7 @@ public final class WriteScheduler {
         this.lastWriteNanos = clock.nanoTime() - BUSY_WITHIN_NANOS;
     }
 
-    /** Uses at most half of the processors, so that the others are free for Raft and for receiving. */
+    /** Creates a scheduler that uses at most half of the processors, leaving the rest for Raft and for receiving. */
     static WriteScheduler ofProcessors(Executor executor, Clock clock) {
         return new WriteScheduler(executor, Math.max(1, Runtime.getRuntime().availableProcessors() / 2), clock);
     }

@@ -102,8 +102,8 @@ public final class Protocol {
 
     /**
      * Response header for numbered requests: an opaque value that changes when the responder's process or Raft node
-     * restarts. Posts and batches echo the last known value. A different incarnation rejects them, because they may be
-     * duplicates or stale.
+     * restarts. Posts and batches include the last known value. The receiver rejects them if the value has changed,
+     * because they may be stale or duplicates.
      */
     public static final String INCARNATION = "X-Rafthttp-Incarnation";
 

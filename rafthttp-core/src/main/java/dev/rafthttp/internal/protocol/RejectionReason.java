@@ -32,11 +32,12 @@ public enum RejectionReason {
     TO_FIELD_MISMATCH(412, "to field mismatch", Meaning.OTHER_MEMBER),
     DIALECT_MISMATCH(412, "dialect mismatch", Meaning.OTHER_DIALECT),
     CHECKSUMS_REQUIRED(412, "checksums required"),
-    // WIRE: not 403, which etcd treats as removal. Considered transient, because a new URL or certificate fixes it.
+    // WIRE: must not use 403, which etcd interprets as its own removal. The error is considered transient, because a
+    // new URL or certificate can fix it.
     CERTIFICATE_MISMATCH(412, "certificate of another member"),
     CERTIFICATE_NOT_TRUSTED(412, "certificate not trusted"),
     NOT_FOUND(404, "404 page not found"),
-    /** A path of a sidecar's or relay's HTTP API was requested from a peer port. */
+    /** The client sent a sidecar or relay API request to the peer port. */
     NOT_THE_API(404, "this port is for Raft peers; the HTTP API of a sidecar or relay is at its --listen-node"),
     AMBIGUOUS_HEADER(400, "ambiguous header"),
     INVALID_PATH(404, "invalid path"),
@@ -49,12 +50,13 @@ public enum RejectionReason {
     TOO_MANY_CONNECTIONS(503, "too many connections of this member"),
     // WIRE: etcd never applies a content encoding to a body, and would misinterpret an encoded one.
     BODY_ENCODED(415, "Unsupported Media Type"),
-    // WIRE: the only 403. In etcd the server, not the transport, rejects such a post, with a different status and text.
+    // WIRE: this is the only rejection with status 403. etcd rejects such a post in its server rather than its
+    // transport, and uses a different status and text.
     POST_FROM_REMOVED_MEMBER(403, "cannot process message from removed member", Meaning.REMOVED),
     INVALID_BATCH(400, "invalid batch"),
     UNKNOWN_STREAM(409, "no such stream"),
     OFFSET_MISMATCH(409, "offset mismatch"),
-    /** Raft may or may not have received the request's message. */
+    /** It is unknown whether Raft received the message. */
     OUTCOME_UNKNOWN(409, "outcome unknown"),
 
     POST_TOO_LARGE(413, "raft message too large", Meaning.TOO_LARGE),
@@ -90,9 +92,9 @@ public enum RejectionReason {
 
     /** How the sender interprets a rejection. */
     public enum Meaning {
-        /** {@link RemovedMemberException}. */
+        /** The sender has been removed from the cluster; see {@link RemovedMemberException}. */
         REMOVED,
-        /** {@link IncompatibleVersionException}. */
+        /** The versions are incompatible; see {@link IncompatibleVersionException}. */
         INCOMPATIBLE_VERSION,
         /** {@link ClusterMismatchException}: the peer belongs to another cluster. */
         OTHER_CLUSTER,
@@ -100,9 +102,9 @@ public enum RejectionReason {
         OTHER_MEMBER,
         /** {@link IncompatibleVersionException}: the peer uses the other dialect. */
         OTHER_DIALECT,
-        /** {@link dev.rafthttp.internal.error.FrameTooLargeException}. */
+        /** The message is too large; see {@link dev.rafthttp.internal.error.FrameTooLargeException}. */
         TOO_LARGE,
-        /** {@link dev.rafthttp.internal.error.PeerUnreachableException}: everything else. */
+        /** Any other rejection; see {@link dev.rafthttp.internal.error.PeerUnreachableException}. */
         UNREACHABLE
     }
 

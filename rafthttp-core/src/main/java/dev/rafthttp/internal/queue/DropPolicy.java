@@ -15,7 +15,7 @@ final class DropPolicy {
     private DropPolicy() {}
 
     /**
-     * Sorts nonempty flows so that the first victim comes first.
+     * Sorts nonempty flows in the order in which their messages should be dropped.
      *
      * @param sequence the queue's current sequence number
      */

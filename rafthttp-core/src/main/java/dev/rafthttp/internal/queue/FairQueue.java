@@ -26,7 +26,8 @@ public final class FairQueue {
     static final int FRAME_BYTES = 16;
 
     /**
-     * The number of idle flows whose loss scores and deficits are retained. One more is retained for each queued KiB.
+     * The minimum number of idle flows whose loss scores and deficits are retained. The limit grows by one flow for
+     * each KiB of queued messages.
      */
     private static final int MIN_IDLE_FLOWS = 64;
 
@@ -281,7 +282,7 @@ public final class FairQueue {
         return flow;
     }
 
-    /** Forgets idle flows. The collections are replaced, because they never shrink. */
+    /** Discards idle flows. Allocates new collections, because the existing ones would never shrink. */
     private void sweep() {
         Map<Flow.Key, Flow> active = new HashMap<>();
         flows.values().stream().filter(flow -> !flow.isIdle()).forEach(flow -> active.put(flow.key, flow));

@@ -41,7 +41,10 @@ public final class GroupDispatcher {
     private final Handler handler;
     private final Flusher flusher;
 
-    /** Incremented before a message leaves the backlog, so that no later message of its flow can overtake it. */
+    /**
+     * The number of messages being processed. Incremented before a message leaves the backlog, so that later messages
+     * of the same flow cannot overtake it.
+     */
     private final AtomicInteger inProgress = new AtomicInteger();
 
     private volatile boolean closed;
@@ -86,8 +89,8 @@ public final class GroupDispatcher {
     }
 
     /**
-     * Resumes a flow when the stage completes. Keeps no reference to the message, which a stalled group would pin in
-     * memory.
+     * Resumes a flow when the stage completes. Keeps no reference to the message, so that a stalled group does not
+     * retain it.
      */
     private void resumeAfter(CompletionStage<Void> processed, Flow flow) {
         processed.whenComplete((result, failure) -> {

@@ -39,7 +39,8 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
     private static final long STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     /**
-     * A source is paused when its flow exceeds this size. Enough to read one large message while others are written.
+     * A source is paused when its flow exceeds this size. The window is large enough to read one large message while
+     * others are being written.
      */
     private static final long WINDOW_BYTES = 4 << 20;
 
@@ -77,7 +78,7 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
         this.queue = new FairQueue(clock);
     }
 
-    /** Adds a message. Returns false if it was dropped, which has then been reported. */
+    /** Adds a message. Returns false if the message was dropped, in which case the drop has already been reported. */
     public boolean offer(QueuedMessage message) {
         DropReason rejection = null;
         synchronized (this) {
@@ -146,7 +147,7 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
 
     private void added(QueuedMessage message) {
         if (!registered) {
-            // Deferred, so that a queue that is never used need not be closed.
+            // Register on first use, so that an unused queue does not have to be closed.
             registered = true;
             budget.register(this);
         }

@@ -43,8 +43,8 @@ public final class RejectionResponse extends Exception {
     }
 
     /**
-     * Returns whether a member reports that it did not accept the request. Any other response, such as a proxy's 504,
-     * leaves the message in doubt.
+     * Returns whether the response proves that the member did not accept the request. Any other response, such as a
+     * proxy's 504, leaves the message in doubt.
      */
     public boolean isDefinite() {
         return status >= 400

@@ -200,7 +200,7 @@ final class InboundUpload {
         announced = offer.length();
         inline = offer.inline();
         directory.reserve(announced - file.length());
-        // Unguessable, because without TLS the ID alone grants write access to the upload.
+        // The ID must be unguessable, because without TLS it is all that a client needs to write to the upload.
         id = UUID.randomUUID().toString();
         receipt.meter().setTotal(announced);
         receipt.meter().resumed(file.length());
@@ -358,7 +358,7 @@ final class InboundUpload {
                 throw new SnapshotRejectedException(
                         RejectionReason.UNKNOWN_UPLOAD, "peer " + sender.id() + " has been removed or closed");
             }
-            // Rename the file so that no upload can resume from it once Raft may have received it.
+            // Rename the file, so that no upload can resume from it after the snapshot has been passed to Raft.
             SafeFiles.rename(path, target);
             file.truncate(end - bytes);
             file.sync();

@@ -22,7 +22,7 @@ final class PartSender {
         STORED,
         /** The receiver's stored bytes differ from the local data. */
         MISMATCH,
-        /** The receiver lacks bytes that cannot be read again. */
+        /** The receiver needs earlier bytes that the source cannot provide again. */
         CANNOT_REWIND
     }
 
@@ -96,7 +96,7 @@ final class PartSender {
         return buffer.isAllRead() && buffer.start() == buffer.end() ? Result.STORED : Result.IN_PROGRESS;
     }
 
-    /** Returns 0 if no part may be sent now. */
+    /** Returns the size of the next part, or 0 if no part may be sent now. */
     private int nextPartBytes() {
         if (state != State.SENDING || !window.allows(requests.inFlight(), nextOffset - buffer.start())) {
             return 0;

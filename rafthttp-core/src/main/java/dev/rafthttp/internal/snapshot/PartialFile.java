@@ -19,14 +19,19 @@ import org.jspecify.annotations.Nullable;
  * <p>All methods may block. Not thread-safe, except for {@link #sync}.
  */
 final class PartialFile implements Closeable {
-    /** Bounded because the JDK caches a direct buffer as large as each thread's largest read. */
+    /**
+     * Maximum size of one read. The JDK caches a direct buffer for each thread, sized for the thread's largest read.
+     */
     private static final int READ_BYTES = 128 << 10;
 
     private final FileChannel channel;
     private final MessageDigest digest = Sha256.create();
     private long length;
 
-    /** Remembered because the operating system reports a failed writeback only once. Guarded by this. */
+    /**
+     * The first sync failure, which is kept because the operating system reports a failed writeback only once. Guarded
+     * by this.
+     */
     private @Nullable IOException syncFailure;
 
     /** Opens or creates a file that only its owner can read. Call {@link #load} next. */

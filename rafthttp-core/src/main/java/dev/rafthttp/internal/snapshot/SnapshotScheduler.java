@@ -21,10 +21,15 @@ public final class SnapshotScheduler {
     /** Burst allowance, which lets a sender catch up after a late timer. */
     private static final long BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** Duration of one piece at the rate limit. Short, because a piece is sent at link speed and delays heartbeats. */
+    /**
+     * The time it takes to send one piece at the rate limit. Pieces are kept short, because each one is sent at full
+     * link speed and delays heartbeats.
+     */
     private static final long PIECE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** Pieces are larger on high-latency links, because only a few can be in flight. */
+    /**
+     * Maximum duration of a piece. High-latency links need larger pieces, because only a few can be in flight at once.
+     */
     private static final long MAX_PIECE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     /** Maximum time to send one piece of every running snapshot. WIRE: etcd aborts a body that stalls for 5 s. */
@@ -75,8 +80,8 @@ public final class SnapshotScheduler {
     }
 
     /**
-     * Returns the slots per peer, reduced if necessary so that the smallest buffers of all peers fit in a third of the
-     * budget.
+     * Returns the number of slots per peer. The number is reduced if the minimum buffers of all peers would otherwise
+     * exceed a third of the memory budget.
      */
     private int slotsPerPeer() {
         long smallestBuffer = (UploadRequest.MAX_PARTS + 1L) * UploadRequest.MIN_PART_BYTES;
@@ -88,8 +93,8 @@ public final class SnapshotScheduler {
     }
 
     /**
-     * Returns the time to send a piece. Capped, so that a piece sized before the rate was lowered does not delay all
-     * others.
+     * Returns the time needed to send a piece at the rate limit. The result is capped, so that a large piece created
+     * before the rate was lowered does not delay all others.
      */
     private long nanosOf(int bytes) {
         return Math.min(maxPieceNanos(), (long) (1e9 * bytes / bytesPerSecond));
@@ -146,7 +151,10 @@ public final class SnapshotScheduler {
             }
         }
 
-        /** Returns the buffer size per snapshot that keeps all slots of all peers within {@code budget}. */
+        /**
+         * Returns the largest buffer size per snapshot such that the buffers of all peers together fit in {@code
+         * budget}.
+         */
         long bufferBytes(long budget) {
             synchronized (SnapshotScheduler.this) {
                 return budget / slotsPerPeer() / memory.peers();

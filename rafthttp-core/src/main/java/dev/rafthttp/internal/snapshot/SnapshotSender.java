@@ -101,7 +101,10 @@ public final class SnapshotSender {
                 new PeerUnreachableException("peer " + peer.id() + " was removed, or the transport was closed")));
     }
 
-    /** Moves or fails the transfers whose URL no longer belongs to the peer. */
+    /**
+     * Handles a change of the peer's URLs. Transfers to a removed URL switch to another URL, or fail if they cannot
+     * resume.
+     */
     public void leaveUnlisted() {
         inFlight.forEach(Job::leaveUnlisted);
     }
@@ -235,7 +238,8 @@ public final class SnapshotSender {
         }
 
         private void finish(Runnable completion) {
-            // Asynchronous, because a long queue of failing snapshots would otherwise overflow the stack.
+            // Release the slot asynchronously, because a long queue of failing snapshots would otherwise overflow the
+            // stack.
             environment.executor().execute(() -> share.release(this));
             data.close(() -> {
                 if (inFlight.remove(this)) {

@@ -52,7 +52,10 @@ final class SnapshotUpload implements SnapshotTransfer, UploadRequests.Listener 
      */
     private static final int MAX_INITIAL_ATTEMPTS = 3;
 
-    /** Maximum deadline extension, in snapshot timeouts, while the receiver reports that it is still working. */
+    /**
+     * While the receiver reports that it is still working, the deadline is extended by up to this multiple of the
+     * snapshot timeout.
+     */
     private static final int MAX_EXTENSIONS = 19;
 
     private static final long MIN_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(20);

@@ -29,7 +29,7 @@ public final class SourceReader {
     private long size = SnapshotSource.UNKNOWN_SIZE;
     private @Nullable IOException sizeFailure;
 
-    /** Owned by the pending read, and by the transfer between reads. */
+    /** Accessed by the pending read, or by the transfer while no read is pending. */
     private long position;
 
     // Guarded by this.

@@ -43,7 +43,7 @@ final class StagingDirectory {
      */
     static final Duration MAX_AGE = Duration.ofHours(1);
 
-    /** Bytes written between syncs and between free space checks. */
+    /** The file is synced and the free space is checked each time this many bytes have been written. */
     static final long STRIDE_BYTES = 8 << 20;
 
     private static final String PREFIX = "upload-";

@@ -16,7 +16,9 @@ import java.util.function.Consumer;
  * <p>The upload's executor owns the state. A read fills an otherwise unused region on another thread.
  */
 final class UploadBuffer {
-    /** Bounded because the JDK caches a direct buffer as large as each thread's largest read. */
+    /**
+     * Maximum size of one read. The JDK caches a direct buffer for each thread, sized for the thread's largest read.
+     */
     private static final int READ_BYTES = 128 << 10;
 
     /** An upload that restarts more often than this is unlikely to finish. */

@@ -19,7 +19,7 @@ public sealed interface UploadRequest {
     /** Maximum parts in flight per upload. */
     int MAX_PARTS = 8;
 
-    /** Returns the part size limit at which one upload uses an eighth of {@code receiveBytes}. */
+    /** Returns the maximum part size, chosen so that one upload uses at most an eighth of {@code receiveBytes}. */
     static int maxPartBytes(long receiveBytes) {
         return partBytes(receiveBytes / 8 / MAX_PARTS);
     }

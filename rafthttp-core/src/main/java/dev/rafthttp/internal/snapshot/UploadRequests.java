@@ -21,8 +21,8 @@ import java.util.function.Supplier;
  */
 final class UploadRequests {
     /**
-     * The polling interval while the receiver is still working. This adds no delay with a rafthttp receiver, which
-     * holds each request for the maximum interval.
+     * Minimum polling interval while the receiver is still working. With a rafthttp receiver the interval adds no
+     * delay, because the receiver holds each request for the maximum interval.
      */
     private static final long MIN_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 

@@ -41,7 +41,10 @@ import org.slf4j.event.Level;
 public final class Uploads {
     private static final Logger LOG = LoggerFactory.getLogger(Uploads.class);
 
-    /** Every upload may leave a file, so the number of uploads below this size is limited per sender and group. */
+    /**
+     * Uploads below this size count as small. Their number is limited per sender and group, because each one may leave
+     * a file behind.
+     */
     private static final int SMALL_BYTES = 256 << 10;
 
     private static final int MAX_SMALL = 64;
@@ -58,7 +61,7 @@ public final class Uploads {
     private final List<InboundUpload> uploads = new ArrayList<>();
     private final List<Cancellable> timers = new ArrayList<>();
 
-    /** Also read by {@link #knows}. */
+    /** The uploads by ID. A concurrent map, because {@link #knows} reads it from other threads. */
     private final Map<String, InboundUpload> byId = new ConcurrentHashMap<>();
 
     private boolean closed;
@@ -195,7 +198,7 @@ public final class Uploads {
         }
         directory.admit(sender.id(), directory.pathOf(sender.id(), offer));
         freeSlot(sender, own.stream().filter(InboundUpload::isActive).toList());
-        // A peer that rejoins may need a snapshot for each of thousands of groups.
+        // Log group snapshots at DEBUG, because a rejoining member may receive thousands of them.
         LOG.atLevel(offer.group() == Envelope.NO_GROUP ? Level.INFO : Level.DEBUG)
                 .log(
                         "receiving snapshot{} at term {}, index {} from member {}",
@@ -210,8 +213,8 @@ public final class Uploads {
     }
 
     /**
-     * Suspends the sender's longest-idle upload if all its slots are occupied. A sender never uses all slots, so it
-     * must have abandoned some uploads, for example in a restart.
+     * Suspends the sender's least recently active upload if all of the sender's slots are occupied. A sender never uses
+     * all slots at once, so it must have abandoned some uploads, for example by restarting.
      */
     private static void freeSlot(Peer sender, List<InboundUpload> active) throws SnapshotRejectedException {
         if (active.size() >= SnapshotDelivery.MAX_PER_GROUP) {

@@ -34,7 +34,7 @@ public final class FailureDetector {
         this.config = config;
     }
 
-    /** Records a round trip that did not queue behind entries. */
+    /** Records a round-trip time that was not inflated by queued entries. */
     synchronized void measured(long nanos) {
         recent.record(nanos);
         lowest = recent.quantile(0);
@@ -42,10 +42,11 @@ public final class FailureDetector {
         smoothed = smoothed == 0 ? nanos : (7 * smoothed + nanos) / 8;
     }
 
-    /** Returns the silence in nanoseconds after which the peer is reported as unreachable. */
+    /** Returns how long the peer may be silent, in nanoseconds, before it is reported as unreachable. */
     public synchronized long reportNanos(Dialect dialect) {
         long floor = config.timers().unreachableTimeout().toNanos();
-        // WIRE: an idle batched stream is acknowledged once per link heartbeat. etcd sends three per read timeout.
+        // WIRE: an idle batched stream is acknowledged once per link heartbeat. etcd sends three link heartbeats per
+        // read timeout.
         long adjusted = dialect == Dialect.PUSH
                 ? Math.min(
                         Math.max(
@@ -56,7 +57,7 @@ public final class FailureDetector {
         return adjusted + Math.min(MAX_MARGIN_NANOS, 3 * lowest);
     }
 
-    /** Returns the silence in nanoseconds after which a stream or post is closed. */
+    /** Returns how long a stream or post may be silent, in nanoseconds, before it is closed. */
     public synchronized long closeNanos(long floorNanos) {
         // Limit the effect of an outlier, such as a link heartbeat that waited for a suspended peer.
         long timeout = Math.min(smoothed + 4 * variation, 3 * lowest + TimeUnit.SECONDS.toNanos(1));

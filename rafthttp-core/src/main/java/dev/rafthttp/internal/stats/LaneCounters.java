@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class LaneCounters {
     private static final DropReason[] REASONS = DropReason.values();
 
-    /** About a minute of link heartbeats at the default interval. */
+    /** The number of round-trip samples to keep. At the default link heartbeat interval, they cover about a minute. */
     private static final int ROUND_TRIPS = 128;
 
     private final DurationWindow roundTrips = new DurationWindow(ROUND_TRIPS);
@@ -91,7 +91,8 @@ final class LaneCounters {
 
     /** Returns the lane's status, combining the counters with the state that its owner supplies. */
     LaneStatus status(boolean attached, int queuedMessages, long queuedBytes, long inFlight) {
-        // Read before the sent count, so that no message appears delivered before it appears sent.
+        // Read these counters before the sent counter, so that a message never appears as delivered before it appears
+        // as sent.
         long deliveredSoFar = delivered.get();
         long inDoubtSoFar = inDoubt.get();
         return new LaneStatus(

@@ -73,7 +73,7 @@ public final class Listeners {
             }
         }
 
-        /** Avoids allocating a lambda on the message path. */
+        /** Dispatches a sent or received event without allocating a lambda, because it runs on the message path. */
         void dispatchMessages(Direction direction, Lane lane, MessageType type, int messages, long bytes) {
             for (PeerListener each : listeners) {
                 try {

@@ -46,7 +46,7 @@ final class OutageLog {
         LOST,
         SHUT_DOWN,
         UNREACHABLE,
-        /** Unreachable, but the rate limit has suppressed the warning so far. */
+        /** The peer is unreachable, but the rate limit has suppressed the warning so far. */
         UNLOGGED
     }
 

@@ -311,7 +311,7 @@ public class PeerStats {
         posted(Envelope.NO_GROUP, m);
     }
 
-    /** Like the overload without a group, for a post or upload in the given group. */
+    /** Same as the overload without a group parameter, but for a post or upload in the given group. */
     public void posted(long group, Message m) {
         counters(Lane.PIPELINE).delivered(1);
         activity.posted();
@@ -327,7 +327,7 @@ public class PeerStats {
         postRejected(Envelope.NO_GROUP, m, cause);
     }
 
-    /** Like the overload without a group, for a post or upload in the given group. */
+    /** Same as the overload without a group parameter, but for a post or upload in the given group. */
     public void postRejected(long group, Message m, RaftTransportException cause) {
         if (cause.getCause() instanceof RejectionResponse response && !response.isDefinite()) {
             inDoubt(Lane.PIPELINE, 1);
@@ -351,7 +351,7 @@ public class PeerStats {
         postFailed(Envelope.NO_GROUP, m, begun, cause);
     }
 
-    /** Like the overload without a group, for a post or upload in the given group. */
+    /** Same as the overload without a group parameter, but for a post or upload in the given group. */
     public void postFailed(long group, Message m, boolean begun, Throwable cause) {
         if (!closed && !activity.hasStreams()) {
             outageLog.failed("cannot post to peer " + peer + ": " + Failures.brief(cause));
@@ -504,7 +504,7 @@ public class PeerStats {
 
     // Peer lifecycle and health.
 
-    /** Notifies the listeners that the peer was added. Tolerates a concurrent removal. */
+    /** Notifies the listeners that the peer was added. Safe to call while the peer is being removed. */
     public void started(Supplier<PeerStatus> status) {
         listeners.dispatch(each -> each.started(status));
         if (closed) {
@@ -566,7 +566,7 @@ public class PeerStats {
         probe = status;
         if (status.healthy()) {
             listeners.dispatch(each -> each.roundTrip(Lane.PIPELINE, status.roundTripNanos()));
-            if (!hasStreamRoundTrips) { // Probes are the only round-trip source.
+            if (!hasStreamRoundTrips) { // No other round-trip times are available.
                 delay.roundTrip(Lane.PIPELINE, status.roundTripNanos());
                 detector.measured(status.roundTripNanos());
             }
@@ -579,7 +579,7 @@ public class PeerStats {
     }
 
     private void onSlowChanged(LinkStatus now) {
-        // An outage makes a peer look slow, and has its own log lines.
+        // Do not warn during an outage, which makes every peer look slow and is logged separately.
         if (now.slow() && !outageLog.isOngoing()) {
             isSlowLogged = true;
             LOG.warn("peer {} is slow: {}", peer, now);

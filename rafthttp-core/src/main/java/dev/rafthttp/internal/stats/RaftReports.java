@@ -65,7 +65,8 @@ public final class RaftReports {
     public void snapshot(Envelope snapshot, SnapshotStatus status) {
         String description = "a snapshot" + LogText.ofGroup(snapshot.group()) + " to peer " + snapshot.peer()
                 + " ended with " + status;
-        // Thousands of group snapshots can end at once, and must not occupy one thread each.
+        // Report group snapshots serially, because thousands can end at once and would otherwise occupy one thread
+        // each.
         (snapshot.group() == Envelope.NO_GROUP ? executor : serial)
                 .execute(() -> run(description, () -> raft.reportSnapshot(snapshot, status)));
     }
@@ -89,7 +90,7 @@ public final class RaftReports {
         }
     }
 
-    /** Returns the first report of this member's removal, if any. */
+    /** Returns the details of this member's removal, or empty if no peer has reported it. */
     public Optional<Removal> removal() {
         return Optional.ofNullable(removal.get());
     }

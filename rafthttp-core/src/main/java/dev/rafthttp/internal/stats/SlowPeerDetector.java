@@ -25,10 +25,15 @@ final class SlowPeerDetector {
     /** A slow peer recovers below this score. The hysteresis prevents flapping around 1. */
     private static final double RECOVERY_SCORE = 0.5;
 
-    /** With one sample per link heartbeat, the median reflects a higher delay after 3.5 s by default. */
+    /**
+     * The number of samples in the median. With one sample per link heartbeat, an increased delay is detected after 3.5
+     * s by default.
+     */
     private static final int SAMPLES = 13;
 
-    /** With one probe every 3 s, the median reflects a higher delay after 9 s. */
+    /**
+     * The number of probe samples in the median. With one probe every 3 s, an increased delay is detected after 9 s.
+     */
     private static final int PROBE_SAMPLES = 5;
 
     /** This many lost streams within {@link #LOSS_WINDOW_NANOS} make a peer slow. */

@@ -18,7 +18,9 @@ final class UnreachableReporter {
     private final RaftReports reports;
     private final AtomicBoolean inOutage = new AtomicBoolean();
 
-    /** Whether a report is scheduled or about to be made. The thread that sets it owns {@link #nextReportNanos}. */
+    /**
+     * Whether a call to Raft is scheduled or imminent. The thread that sets this flag owns {@link #nextReportNanos}.
+     */
     private final AtomicBoolean pending = new AtomicBoolean();
 
     private long nextReportNanos;

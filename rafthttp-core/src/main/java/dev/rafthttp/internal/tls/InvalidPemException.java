@@ -1,6 +1,9 @@
 package dev.rafthttp.internal.tls;
 
-/** Thrown for invalid file content. The message is a predicate that follows the file name, such as "is encrypted". */
+/**
+ * Thrown when a TLS file has invalid content. The message is a phrase such as "is encrypted", which the caller appends
+ * to the file name.
+ */
 final class InvalidPemException extends Exception {
     InvalidPemException(String problem) {
         super(problem);

@@ -29,7 +29,10 @@ import javax.security.auth.x500.X500Principal;
  * outbound connections, the host name. Immutable.
  */
 final class PeerTrust extends X509ExtendedTrustManager {
-    /** The JDK's own value for TLS 1.3, where the certificate does not depend on the key exchange. */
+    /**
+     * The authentication type that the JDK passes for TLS 1.3, where the certificate does not depend on the key
+     * exchange.
+     */
     private static final String ANY_KEY_EXCHANGE = "UNKNOWN";
 
     private final X509ExtendedTrustManager validator;
@@ -170,7 +173,10 @@ final class PeerTrust extends X509ExtendedTrustManager {
         }
     }
 
-    /** Replaces the JDK's message, which names no certificate or date and is usually just "path building failed". */
+    /**
+     * Returns an exception with a more helpful message. The JDK's message is usually just "path building failed", and
+     * identifies neither the certificate nor its validity period.
+     */
     private CertificateException explained(X509Certificate[] chain, CertificateException failure) {
         String own = "the certificate of " + CertificateNames.describe(chain[0]);
         List<X509Certificate> trusted = List.of(getAcceptedIssuers());

@@ -26,7 +26,10 @@ import org.slf4j.LoggerFactory;
 public final class TlsReloader {
     private static final Logger LOG = LoggerFactory.getLogger(TlsReloader.class);
 
-    /** Maximum polling interval. Certificates are renewed days ahead, and reading a few cached files is cheap. */
+    /**
+     * Maximum polling interval. Certificates are renewed days before they expire, and reading a few cached files is
+     * cheap.
+     */
     static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private static final long MIN_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
@@ -145,7 +148,8 @@ public final class TlsReloader {
 
     private void replace(TlsMaterial loaded) {
         consumers.forEach(consumer -> consumer.accept(loaded.newContext()));
-        // Set last, so that a connection that uses the old files is never mistaken for an up-to-date one.
+        // Publish the material last, so that a connection with the old certificates is never mistaken for an up-to-date
+        // one.
         material = loaded;
         if (!loaded.hasCertificate()) {
             LOG.info("reloaded TLS trusted CAs and CRLs");

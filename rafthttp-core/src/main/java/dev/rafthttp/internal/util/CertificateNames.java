@@ -34,7 +34,7 @@ public final class CertificateNames {
     /** Maximum length of each certificate field in messages, because the fields are untrusted. */
     private static final int SHOWN_CHARACTERS = 80;
 
-    /** Rejects leading zeros, which some programs parse as octal. */
+    /** Matches an IPv4 address. Leading zeros are rejected, because some programs parse such numbers as octal. */
     private static final Pattern IPV4 =
             Pattern.compile("((25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])(\\.(?!$)|$)){4}");
 

@@ -31,7 +31,10 @@ public final class Failures {
         return isWrapped && cause != null ? cause(cause) : failure;
     }
 
-    /** Describes a failure on one line. The text is stable across recurrences, and is never just a class name. */
+    /**
+     * Describes a failure in one line. Repeated failures produce the same text, and the text is never just a class
+     * name.
+     */
     public static String brief(@Nullable Throwable failure) {
         if (failure == null) {
             return "no cause reported";

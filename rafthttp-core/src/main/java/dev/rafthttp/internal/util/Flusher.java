@@ -68,7 +68,7 @@ public final class Flusher {
         return state.get() == State.IDLE;
     }
 
-    /** Runs the step again, ending its wait if there is one. Called in the mailbox. */
+    /** Runs the step again, even if it is waiting for an asynchronous event. Called in the mailbox. */
     public void resume() {
         if (waiting) {
             runStep();

@@ -26,8 +26,8 @@ public final class Mailbox implements Executor {
     private static final Logger LOG = LoggerFactory.getLogger(Mailbox.class);
 
     /**
-     * Maximum events per turn. Well above the number that one action triggers, but low enough that other threads'
-     * events cannot monopolize a caller.
+     * Maximum number of events per turn. This is far more than a single call triggers, but low enough that a caller is
+     * not kept busy with other threads' events.
      */
     static final int TURN_EVENTS = 64;
 
@@ -84,7 +84,8 @@ public final class Mailbox implements Executor {
         try {
             event.run();
         } catch (Throwable e) {
-            // This may be a sender's thread, which must not see the failure of another thread's event.
+            // Do not rethrow. This may be a sender's thread, and the failed event may have been posted by another
+            // thread.
             FatalErrors.report(e);
             LOG.error("unexpected error in a peer event", e);
         }

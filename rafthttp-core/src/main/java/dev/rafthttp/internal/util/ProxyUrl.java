@@ -41,7 +41,7 @@ public record ProxyUrl(UrlHost host, Optional<String> basicAuthorization) {
     }
 
     private static String basic(String rawUserInfo) {
-        // Unlike in form encoding, '+' is a literal.
+        // Escape '+', which URLDecoder would otherwise convert to a space.
         String credentials = URLDecoder.decode(rawUserInfo.replace("+", "%2B"), StandardCharsets.UTF_8);
         String pair = credentials.contains(":") ? credentials : credentials + ":";
         return "Basic " + Base64.getEncoder().encodeToString(pair.getBytes(StandardCharsets.UTF_8));

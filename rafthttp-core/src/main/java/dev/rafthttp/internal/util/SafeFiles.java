@@ -49,7 +49,7 @@ public final class SafeFiles {
     public static void createDirectories(Path directory) throws IOException {
         Path absolute = directory.toAbsolutePath();
         Path parent = absolute.getParent();
-        // Checked first, because createDirectories fails for a symbolic link to a directory.
+        // Check first, because Files.createDirectories fails for a symbolic link to a directory.
         if (parent != null && !Files.isDirectory(absolute)) {
             createDirectories(parent);
             Files.createDirectories(absolute);

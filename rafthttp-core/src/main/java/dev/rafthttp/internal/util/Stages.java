@@ -13,7 +13,7 @@ public final class Stages {
         return future.isDone() && !future.isCompletedExceptionally();
     }
 
-    /** Other implementations need not support {@link CompletionStage#toCompletableFuture}. */
+    /** Copies a stage, because not all implementations support {@link CompletionStage#toCompletableFuture}. */
     private static CompletableFuture<Void> copy(CompletionStage<Void> stage) {
         CompletableFuture<Void> copy = new CompletableFuture<>();
         stage.thenAccept(copy::complete);

@@ -8,7 +8,7 @@ package dev.rafthttp.internal.util;
  * <p>Confined to the thread that writes or reads the stream.
  */
 public final class Yielder {
-    /** In benchmarks, halving this slowed large messages by 8%, and doubling it doubled the heartbeat delay. */
+    /** In benchmarks, half this value slowed large messages by 8%, and twice this value doubled the heartbeat delay. */
     static final int BYTES_BETWEEN_YIELDS = 1 << 20;
 
     /**

@@ -63,8 +63,8 @@ public class AnyHostClient extends HttpClient {
 
     /** Closes the connection after the response instead of pooling it. Must be called from the headers callback. */
     public static void closeAfter(Response response) {
-        // Other types are copies that Jetty forwards after a failed "Expect: 100-continue", which closes the connection
-        // anyway.
+        // Any other response type is a copy that Jetty forwards after a failed "Expect: 100-continue". Jetty closes the
+        // connection anyway in that case.
         if (response instanceof HttpResponse httpResponse) {
             httpResponse.addHeader(HttpFields.CONNECTION_CLOSE);
         }

@@ -53,7 +53,7 @@ public final class ClientTls {
         return withoutHeaderCache(new HttpClientTransportOverHTTP(connector));
     }
 
-    /** Jetty's header cache occupies 100 KiB per connection, outside the memory budget. */
+    /** Disables Jetty's header cache, which would occupy 100 KiB per connection outside the memory budget. */
     private static HttpClientTransportOverHTTP withoutHeaderCache(HttpClientTransportOverHTTP transport) {
         transport.setHeaderCacheSize(0);
         return transport;

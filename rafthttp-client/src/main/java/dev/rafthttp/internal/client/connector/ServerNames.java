@@ -8,7 +8,9 @@ import javax.net.ssl.SSLEngine;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
 import org.jspecify.annotations.Nullable;
 
-/** Sends SNI for host names without a dot, which the JDK omits. Proxies need SNI to select a certificate. */
+/**
+ * Adds SNI for host names without a dot, for which the JDK does not send it. Proxies need SNI to select a certificate.
+ */
 final class ServerNames implements SslContextFactory.Client.SniProvider {
     @Override
     public @Nullable List<SNIServerName> apply(SSLEngine engine, @Nullable List<SNIServerName> defaults) {
@@ -20,7 +22,7 @@ final class ServerNames implements SslContextFactory.Client.SniProvider {
         try {
             return List.of(new SNIHostName(host));
         } catch (IllegalArgumentException notAHostName) {
-            // For an invalid name such as a_b, a Java server may abort the handshake.
+            // Omit SNI for an invalid name such as a_b, because a Java server may abort the handshake.
             return defaults;
         }
     }
