@@ -228,8 +228,9 @@ final class InboundUpload {
             receipt.meter().retried(RetryReason.DAMAGED, "checksum mismatch in " + range);
             responder.accept(new Rejected(RejectionReason.CHECKSUM_MISMATCH, range));
         } else if (announced >= 0 && end > announced && !part.isCompressed()) {
-            responder.accept(
-                    new Rejected(RejectionReason.INVALID_UPLOAD, range + " exceed its length of " + announced));
+            responder.accept(new Rejected(
+                    RejectionReason.INVALID_UPLOAD,
+                    "part exceeds the declared snapshot size of " + announced + " bytes: " + range));
         } else if (phase != Phase.OPEN
                 || part.offset() < file.length()
                 || early.containsKey(part.offset())
