@@ -28,10 +28,15 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe. The transport is called without holding the lock.
  */
 final class ChunkUploads {
-    /** The size from which a chunk is uploaded. Smaller chunks fit through a proxy with a 1 MB body limit. */
+    /**
+     * Chunks of at least this size are sent as snapshot uploads. Smaller chunks are sent as ordinary messages, which
+     * fit through a proxy with a 1 MB body limit.
+     */
     private static final int LARGE_BYTES = 512 << 10;
 
-    /** Decoding temporarily holds two copies of a chunk on the heap. */
+    /**
+     * The maximum chunk size. It is a fraction of the heap because decoding temporarily holds two copies of the chunk.
+     */
     private static final long MAX_BYTES =
             Math.min(Integer.MAX_VALUE, Runtime.getRuntime().maxMemory() / 4);
 
@@ -45,8 +50,8 @@ final class ChunkUploads {
     private record Key(int term, long snapshotIndex, int chunkIndex) {}
 
     /**
-     * A chunk upload. The message omits the chunk and only announces the snapshot, so it is harmless to a receiver that
-     * ignores the data.
+     * A chunk upload. The message announces the snapshot but does not contain the chunk, so the message is harmless if
+     * the receiver ignores the snapshot data.
      *
      * @param data the 4-byte chunk index followed by the chunk
      */
@@ -62,7 +67,7 @@ final class ChunkUploads {
         this.uploader = uploader;
     }
 
-    /** Sends a request with its chunk. Does not block. */
+    /** Sends an install request together with its snapshot chunk. Does not block. */
     void send(RaftEndpoint to, InstallSnapshotRequest request, SnapshotChunk chunk) throws IOException {
         Key key = new Key(request.getTerm(), chunk.getIndex(), chunk.getSnapshotChunkIndex());
         if (isInFlight(to, key)) {

@@ -51,7 +51,8 @@ final class GroupPeers {
                 new HashSet<>(report.getCommittedMembers().getMembers());
         Set<RaftEndpoint> now = new HashSet<>(report.getEffectiveMembers().getMembers());
         now.addAll(nowCommitted);
-        // Only committed members count as removed; an uncommitted addition may simply have been truncated.
+        // Mark a member as removed only if its addition was committed. An uncommitted addition can also disappear
+        // because the log was truncated.
         committed.stream()
                 .filter(member -> !now.contains(member))
                 .map(GroupPeers::id)
@@ -76,16 +77,16 @@ final class GroupPeers {
     }
 
     /**
-     * Returns whether to notify a member of its removal, which MicroRaft never does. Only the leader notifies, because
-     * other members may still be applying old membership changes.
+     * Returns whether the given member should be notified that it was removed. MicroRaft itself never sends this
+     * notification. Only the leader sends it, because other members may still be applying old membership changes.
      */
     boolean isRemoved(MemberId id) {
         return local.equals(leader) && removed.contains(id);
     }
 
     /**
-     * Returns whether to accept an unknown member as a remote. This is allowed while no leader is known, because the
-     * local member may have missed the addition of the leader or of a candidate.
+     * Returns whether to accept an unknown member as a remote. Unknown members are accepted while no leader is known,
+     * because the leader or a candidate may have been added while the local member was offline.
      */
     boolean admits(MemberId id) {
         return leader == null && !removed.contains(id);

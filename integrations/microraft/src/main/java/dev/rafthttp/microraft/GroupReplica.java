@@ -74,8 +74,8 @@ final class GroupReplica {
     }
 
     /**
-     * Delivers a message to the node. Ignores messages for other incarnations of the replica, which MicroRaft would
-     * accept.
+     * Delivers a message to the node. Messages addressed to another incarnation of the replica are ignored here,
+     * because MicroRaft does not check the recipient.
      */
     void process(Envelope envelope) throws IOException {
         if (envelope.message().getTo() == id()) {

@@ -76,7 +76,8 @@ public final class MicroRaftCallback implements RaftCallback {
 
     private CompletionStage<Void> process(Message message) throws IOException {
         RaftNode target = node();
-        // Start lazily: scheduling in attach() would start the thread of a node that may never run.
+        // Start the watch on the first message. Starting it in attach() would create a thread for a node that may never
+        // be started.
         if (!isWatching.get() && isWatching.compareAndSet(false, true)) {
             ElectionWatch.start(target);
         }
@@ -89,21 +90,27 @@ public final class MicroRaftCallback implements RaftCallback {
     }
 
     /**
-     * Returns false unless this callback belongs to a {@link MicroRaftMember}, because MicroRaft does not track removed
-     * members.
+     * Returns whether the member was removed from the group. Always returns false unless this callback belongs to a
+     * {@link MicroRaftMember}, because MicroRaft does not track removed members.
      */
     @Override
     public boolean isIdRemoved(MemberId id) {
         return isRemoved.test(id);
     }
 
-    /** Only logs the report, because MicroRaft detects missing responses itself. */
+    /**
+     * Logs that the member is unreachable. No further action is needed, because MicroRaft detects missing responses
+     * itself.
+     */
     @Override
     public void reportUnreachable(MemberId id) {
         LOG.debug("member {}: member {} is unreachable", member, id);
     }
 
-    /** Only logs the report, because the follower requests missing chunks again. */
+    /**
+     * Logs the outcome of a chunk transfer. No further action is needed, because the follower requests missing chunks
+     * again.
+     */
     @Override
     public void reportSnapshot(Envelope snapshot, SnapshotStatus status) {
         LOG.debug("member {}: snapshot chunk to member {}: {}", member, snapshot.peer(), status);

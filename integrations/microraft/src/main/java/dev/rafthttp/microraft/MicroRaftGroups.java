@@ -46,7 +46,7 @@ public final class MicroRaftGroups implements AutoCloseable {
     private final GroupReplica.Host host;
     private final List<ScheduledExecutorService> threads;
 
-    /** Guarded by this. The lock also orders node starts and terminations. */
+    /** Guarded by this. The same lock serializes starting and terminating nodes. */
     private boolean isClosed;
 
     /** Decides whether to create a local replica for an unknown group. */
@@ -102,7 +102,8 @@ public final class MicroRaftGroups implements AutoCloseable {
     }
 
     /**
-     * Starts the transport. Add all restored groups first, so that none is treated as unknown.
+     * Starts the transport. Add all restored groups before calling this method, or their messages are treated as
+     * messages for unknown groups.
      *
      * @throws java.io.UncheckedIOException if the address cannot be bound
      * @throws IllegalStateException if the member was already started or closed
@@ -182,8 +183,8 @@ public final class MicroRaftGroups implements AutoCloseable {
             CompletableFuture.allOf(groups().stream().map(this::remove).toArray(CompletableFuture<?>[]::new))
                     .join();
         } finally {
-            // Queue the shutdown behind any recently removed node that is still terminating. Pending timers are
-            // discarded.
+            // Run the shutdown as a task on each thread, so that recently removed nodes finish terminating first.
+            // Pending timers are discarded.
             threads.forEach(thread ->
                     CompletableFuture.runAsync(thread::shutdownNow, thread).join());
         }
@@ -201,7 +202,10 @@ public final class MicroRaftGroups implements AutoCloseable {
         return replicas.get(envelope.group());
     }
 
-    /** Dispatches received messages to replicas. Ignores delivery reports, because MicroRaft retries on its own. */
+    /**
+     * Dispatches received messages to replicas. Ignores unreachable and snapshot status notifications, because
+     * MicroRaft retries on its own.
+     */
     private final class Receiver implements RaftCallback {
         @Override
         public CompletionStage<Void> process(Envelope envelope) throws IOException {

@@ -150,7 +150,7 @@ public final class MicroRaftMember implements AutoCloseable {
 
         /**
          * Customizes the transport, for example to enable TLS. By default, the remote policy accepts unknown members
-         * only while no leader is known, because this member may have missed their addition.
+         * only while no leader is known, because they may have joined while this member was offline.
          */
         public Builder transport(Consumer<JettyRaftTransport.Builder> options) {
             transportOptions = transportOptions.andThen(options);
@@ -182,8 +182,8 @@ public final class MicroRaftMember implements AutoCloseable {
         }
 
         /**
-         * Sets the state restored from a store. The store must preserve member URLs, as {@link RaftpbMapping} does for
-         * entries and member lists.
+         * Sets the state restored from a store. The store must preserve the member URLs. Entries and member lists that
+         * are serialized with {@link RaftpbMapping} include the URLs.
          */
         public Builder restoredState(RestoredRaftState state) {
             restored = state;

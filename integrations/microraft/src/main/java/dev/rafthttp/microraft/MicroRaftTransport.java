@@ -91,7 +91,7 @@ public final class MicroRaftTransport implements Transport {
             }
             send.accept(raftpb);
         } catch (IOException | RuntimeException failure) {
-            // MicroRaft's contract forbids a transport to throw.
+            // MicroRaft requires that a transport never throws.
             LOG.error("cannot send {} to member {}", message, target, failure);
         }
     }

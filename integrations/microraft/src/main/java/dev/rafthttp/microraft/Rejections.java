@@ -23,8 +23,8 @@ final class Rejections {
     private final RaftpbMapping mapping;
 
     /**
-     * The last rejection per follower. No rejections are synthesized for a duplicate, because the leader has already
-     * backtracked.
+     * The last rejection from each follower, used to detect duplicates. A duplicate needs no synthesized rejections,
+     * because the leader has already backtracked.
      */
     private final Map<Long, Rejected> latest = new ConcurrentHashMap<>();
 
@@ -46,7 +46,7 @@ final class Rejections {
         if (lastAcceptedIndex > 0
                 && leads(leader, rejection.getTerm())
                 && !rejected.equals(latest.put(rejection.getFrom(), rejected))) {
-            // Only the last response carries the sequence number, which triggers MicroRaft's next request.
+            // Omit the sequence number from all but the last rejection, because it triggers MicroRaft's next request.
             Message.Builder synthetic = rejection.toBuilder().setContext(ByteString.EMPTY);
             long end = Math.max(lastAcceptedIndex + 2, nextIndex - MAX_SKIPPED_ENTRIES);
             for (; nextIndex > end; nextIndex--) {
@@ -57,7 +57,10 @@ final class Rejections {
                 mapping.read(rejection.toBuilder().setRejectHint(nextIndex).build()));
     }
 
-    /** Returns whether the node leads the term. A former leader would log a warning for each synthesized response. */
+    /**
+     * Returns whether the node is the leader of the given term. A former leader would log a warning for each
+     * synthesized rejection.
+     */
     private static boolean leads(RaftNode node, long term) {
         RaftTerm current = node.getTerm();
         return current.getTerm() == term && node.getLocalEndpoint().equals(current.getLeaderEndpoint());

@@ -38,8 +38,8 @@ final class ToRaftpb {
      */
     private static final int MAX_APPEND_BYTES = 2 << 20;
 
-    // WIRE: etcd's MsgVote context for a leadership transfer. Members respond to such votes even while they have a
-    // leader.
+    // WIRE: the MsgVote context that etcd uses for a leadership transfer. Members respond to such vote requests even
+    // while they have a leader.
     static final ByteString CAMPAIGN_TRANSFER = ByteString.copyFromUtf8("CampaignTransfer");
 
     private final Object groupId;

@@ -73,7 +73,7 @@ class ElectionWatchTest {
 
     private void sendHeartbeatAndAwaitPreVote() throws IOException {
         process(HEARTBEAT);
-        // The report runs on the node's thread, so this waits for the heartbeat to be processed.
+        // getReport() runs on the node's thread, so it completes only after the heartbeat has been processed.
         node.getReport().join();
         sent.clear();
 

@@ -100,7 +100,10 @@ class MicroRaftGroupsIT {
         eventually().until(() -> threads() == 0);
     }
 
-    /** The large value forces a snapshot upload. Both groups' snapshots usually share a term and index. */
+    /**
+     * The large value forces a snapshot upload. The two groups' snapshots usually have the same term and index, so the
+     * test also checks that the uploads are not mixed up.
+     */
     @ParameterizedTest
     @ValueSource(ints = {1, 600_000})
     void shouldInstallSnapshotOnReplicaCreatedOnDemand(int bytes) {
@@ -166,7 +169,7 @@ class MicroRaftGroupsIT {
         member(3).start();
 
         awaitValue(1, 0x13, "missed");
-        // Three of four voters remain, so the write needs the acknowledgment of member 3.
+        // Only three of the four voters remain, so the write cannot commit unless member 3 acknowledges it.
         member(1).close();
         write(1, "after");
         assertThat(added.getTerm().getLeaderEndpoint()).isEqualTo(added.getLocalEndpoint());
@@ -209,8 +212,8 @@ class MicroRaftGroupsIT {
         RaftNode node = member(1).add(1, node(1, 0x21, 0x21, 0x12, 0x13)).join();
         eventually().until(() -> member(2).transport().activePeers() == 2);
 
-        // Delivery is ordered. If the node accepted either misaddressed heartbeat, it would reject the last one as
-        // stale.
+        // The heartbeats arrive in order. If the node accepted one of the first two, which are misaddressed, it would
+        // reject the third as stale.
         eventually().until(() -> {
             member(2)
                     .transport()
@@ -277,7 +280,7 @@ class MicroRaftGroupsIT {
                 .pollInSameThread();
     }
 
-    /** Retries a call until it succeeds on a leader. */
+    /** Invokes the call on the current leader, and retries until the call succeeds. */
     private <T> T onLeader(long group, Function<RaftNode, CompletableFuture<T>> call) {
         return eventually()
                 .ignoreException(CompletionException.class)

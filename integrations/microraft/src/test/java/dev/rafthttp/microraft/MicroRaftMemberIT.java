@@ -95,7 +95,9 @@ class MicroRaftMemberIT {
         assertAllConnected();
     }
 
-    /** Member 3 is down while the leader is added, and member 5 starts without knowing the leader. */
+    /**
+     * Member 3 is down while the future leader joins the group, and member 5 starts without knowing about that leader.
+     */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void shouldCatchUpWhenLeaderIsUnknown(boolean bySnapshot) throws IOException {
@@ -198,7 +200,7 @@ class MicroRaftMemberIT {
                 .pollInSameThread();
     }
 
-    /** Retries a call until it succeeds on a leader. */
+    /** Invokes the call on the current leader, and retries until the call succeeds. */
     private <T> T onLeader(Function<RaftNode, CompletableFuture<T>> call) {
         return eventually()
                 .ignoreException(CompletionException.class)

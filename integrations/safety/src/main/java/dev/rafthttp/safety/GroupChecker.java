@@ -68,7 +68,7 @@ final class GroupChecker {
         terms.of(seen.term()).recordVote(seen.from(), seen.from(), seen, violations);
     }
 
-    /** Reports a member whose log has an entry from a future term, which means that its term regressed. */
+    /** Reports that a member's term went backward, which is evident from a log entry whose term is too high. */
     private void reportTermRegression(long index, long logTerm, Seen seen) {
         violations.add(
                 SafetyProperty.CURRENT_TERM,
@@ -98,9 +98,9 @@ final class GroupChecker {
     }
 
     /**
-     * Records the entry that precedes an append. etcd's heartbeats omit this entry.
+     * Records the log entry that precedes the appended entries. etcd's heartbeats do not identify such an entry.
      *
-     * @return the term of that entry, or 0 at the start of the log
+     * @return the term of the preceding entry, or 0 at the start of the log
      */
     private long checkPreviousEntry(Message message, Seen seen, Term leader) {
         long index = message.getIndex();
@@ -117,8 +117,8 @@ final class GroupChecker {
     }
 
     /**
-     * Records a snapshot's last entry as committed. The sender need not be the leader: MicroRaft followers also send
-     * snapshots.
+     * Records a snapshot's last entry as committed. Does not treat the sender as the leader, because MicroRaft
+     * followers also send snapshots.
      */
     private void snapshot(SnapshotMetadata metadata, Seen seen) {
         if (metadata.getIndex() > 0 && metadata.getTerm() > 0) {

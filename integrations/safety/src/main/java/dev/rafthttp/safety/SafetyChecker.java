@@ -18,7 +18,7 @@ import java.util.function.Consumer;
  * <p>Pass messages exactly as they were sent, before any modification. Thread-safe.
  */
 public final class SafetyChecker {
-    /** The default number of recent entries to compare, which requires 16 MB. */
+    /** The default number of recent log entries to retain for comparison. They occupy about 16 MB. */
     public static final int DEFAULT_ENTRIES = 1_000_000;
 
     /** The maximum number of tracked groups. Beyond this limit, the least recently active group is evicted. */
@@ -31,7 +31,7 @@ public final class SafetyChecker {
     private Violations violations = new Violations();
     private GroupChecker single;
 
-    /** In access order, least recently active first. */
+    /** The checker for each group, ordered from least to most recently active. */
     private final Map<Long, GroupChecker> groups = new LinkedHashMap<>(16, 0.75f, true);
 
     private long messages;
@@ -108,8 +108,8 @@ public final class SafetyChecker {
     }
 
     /**
-     * Clears all history and violations. Call this when members restart from an earlier state with the same IDs, such
-     * as after a restore from backup, because they would contradict their earlier messages.
+     * Clears all history and violations. Call this method when members restart from an earlier state with the same IDs,
+     * such as after a restore from backup. Otherwise their new messages would contradict the recorded history.
      */
     public synchronized void forget() {
         violations = new Violations();

@@ -14,7 +14,7 @@ public enum SafetyProperty {
     LOG_MATCHING,
     /** A committed entry is in the logs of the leaders of all later terms. */
     LEADER_COMPLETENESS,
-    /** A member's log contains no entry from a term above its current term, which would imply a term regression. */
+    /** A member's term never decreases, so its log contains no entry with a term higher than its current term. */
     CURRENT_TERM;
 
     /** Returns the name used in JSON and metrics, such as {@code election-safety}. */

@@ -12,8 +12,8 @@ import java.util.List;
  */
 public record SafetyReport(long messages, long checked, long count, List<SafetyViolation> violations) {
     /**
-     * Returns whether messages were observed but none could be checked, for example because they wrap another format.
-     * The absence of violations then proves nothing.
+     * Returns whether messages were observed but none could be checked, for example because they only wrap the messages
+     * of another protocol. In that case, the absence of violations proves nothing.
      */
     public boolean isInconclusive() {
         return messages > 0 && checked == 0;

@@ -6,8 +6,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log as reconstructed from leader messages. Each index holds the committed entry if known, and otherwise the most
- * recent leader's entry. Guarded by the checker's lock.
+ * The Raft log as reconstructed from the leaders' messages. Each index holds the committed entry if that is known, and
+ * otherwise the entry sent by the most recent leader. Guarded by the checker's lock.
  *
  * <p>Entries use 16 bytes each and are stored in a bounded ring of lazily allocated segments.
  */
@@ -72,7 +72,10 @@ final class SharedLog {
     private final int segmentSize;
     private final @Nullable Segment[] ring;
 
-    /** The most recent origin per receiver. Sharing origins keeps each entry at 16 bytes. */
+    /**
+     * The most recent origin for each receiver. Consecutive entries share one origin object, which keeps the memory use
+     * at 16 bytes per entry.
+     */
     private final Map<Long, Origin> recentOrigins = new HashMap<>();
 
     /** Caches the last segment used, which almost always contains the next entry. */

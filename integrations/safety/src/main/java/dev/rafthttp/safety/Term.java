@@ -25,7 +25,7 @@ final class Term {
         return number;
     }
 
-    /** Records the sender of a leader-only message as the term's leader. */
+    /** Records the sender as the term's leader. Called for message types that only a leader sends. */
     void recordLeader(Seen seen, Violations violations) {
         Seen known = leader;
         if (known == null) {

@@ -5,7 +5,9 @@ import org.jspecify.annotations.Nullable;
 
 /** A bounded map of the most recent terms. Guarded by the checker's lock. */
 final class Terms {
-    /** The number of terms to retain. Covers hours of failed elections, or years in a healthy cluster. */
+    /**
+     * The number of terms to retain. This is enough for hours of failed elections, or for years of normal operation.
+     */
     static final int MAX = 1024;
 
     private final int max;

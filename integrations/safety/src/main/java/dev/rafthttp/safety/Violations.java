@@ -7,8 +7,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Collects and deduplicates violations. Many messages can repeat one violation, such as the heartbeats of a second
- * leader, so each combination of group, property, term and member counts once. Guarded by the checker's lock.
+ * Collects and deduplicates violations. One violation can show up in many messages, for example in every heartbeat of a
+ * second leader. Each combination of group, property, term and member is therefore counted only once. Guarded by the
+ * checker's lock.
  */
 final class Violations {
     /** Only the earliest violations are retained, because they usually cause the later ones. */

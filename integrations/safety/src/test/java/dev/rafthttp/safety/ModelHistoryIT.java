@@ -61,7 +61,7 @@ class ModelHistoryIT {
 
             for (Observed observed : history) {
                 checker.saw(observed.message(), observed.timeMillis());
-                // Groups have a small history, so this also exercises eviction.
+                // Also check the message as part of a group. Groups retain little history, so this exercises eviction.
                 checker.saw(7, observed.message(), observed.timeMillis());
             }
 

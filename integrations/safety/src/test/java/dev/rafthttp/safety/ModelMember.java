@@ -332,7 +332,7 @@ final class ModelMember {
         follow();
         SnapshotMetadata snapshot = message.getSnapshot().getMetadata();
         if (snapshot.getIndex() > commit) {
-            // Keep a matching log, because entries after the snapshot may have been acknowledged.
+            // Keep the log if it matches the snapshot, because later entries may already have been acknowledged.
             if (!log.has(snapshot.getIndex(), snapshot.getTerm())) {
                 log.restore(snapshot, message.getSnapshot().getData());
             }

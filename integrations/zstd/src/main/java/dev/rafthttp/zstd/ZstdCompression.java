@@ -21,24 +21,25 @@ import java.util.concurrent.atomic.AtomicLong;
  * <p>Each stream uses up to 2.2 MiB of native memory on the sender and 1.5 MiB on the receiver.
  */
 public final class ZstdCompression implements Compression {
-    /** On Kubernetes traffic, level 1 is a third faster but saves 10% less. */
+    /** The compression level. On Kubernetes traffic, level 1 is a third faster but saves 10% fewer bytes. */
     private static final int LEVEL = 3;
 
     /**
-     * WIRE: the largest window that a receiver accepts. An 8 MiB window would save 25% more but use six times the
-     * memory.
+     * WIRE: the base-2 logarithm of the largest window that a receiver accepts (1 MiB). An 8 MiB window would save 25%
+     * more bytes but use six times as much memory.
      */
     private static final int WINDOW_LOG = 20;
 
     /**
-     * Half the default table sizes for this level. This costs 0.5% in output size and keeps both ends of a stream,
-     * including buffers, within 4 MiB.
+     * The hash and chain tables are half their default size for this level. This increases the output by 0.5%, but
+     * keeps the combined memory use of a stream's sender and receiver, including buffers, within 4 MiB.
      */
     private static final int HASH_LOG = 16;
 
     private static final int CHAIN_LOG = 15;
 
-    // Measured with zstd 1.5.7: 2,168 and 1,505 KiB allocated, of which 1,740 and 1,489 KiB become resident.
+    // Native memory per context, measured with zstd 1.5.7. A compressor allocates 2,168 KiB (1,740 KiB resident), and a
+    // decompressor allocates 1,505 KiB (1,489 KiB resident).
     private static final long COMPRESSOR_BYTES = 2176 << 10;
     private static final long DECOMPRESSOR_BYTES = 1512 << 10;
 
@@ -82,7 +83,10 @@ public final class ZstdCompression implements Compression {
         return new ZstdDecompressor();
     }
 
-    /** Copies read-only heap buffers, whose backing array zstd-jni cannot access. */
+    /**
+     * Returns a buffer that zstd-jni can read. A read-only heap buffer is copied, because its backing array is not
+     * accessible.
+     */
     private static ByteBuffer accessible(ByteBuffer input) {
         return input.isDirect() || input.hasArray()
                 ? input
@@ -132,7 +136,7 @@ public final class ZstdCompression implements Compression {
         public void decompress(ByteBuffer input, ByteBuffer output) throws IOException {
             ByteBuffer source = accessible(input);
             try {
-                // Each call stops at a frame boundary.
+                // Loop, because each call decompresses only up to the end of the current frame.
                 do {
                     context.decompressByteBufferStream(output, source);
                 } while (source.hasRemaining() && output.hasRemaining());

@@ -229,7 +229,8 @@ class CompressedStreamsIT {
     }
 
     /**
-     * Sends small and large entries on both lanes, including a read-only buffer that protobuf passes through uncopied.
+     * Sends small and large entries on both lanes. One entry wraps a read-only direct buffer, which protobuf does not
+     * copy.
      */
     private void send(Member from, Member to) throws InterruptedException {
         ByteString direct = UnsafeByteOperations.unsafeWrap(
@@ -314,7 +315,7 @@ class CompressedStreamsIT {
                     input.position(input.limit());
                     output.putInt(0x28B52FFD).put((byte) 0).put((byte) ((windowLog - 10) << 3));
                     for (int left = bytes; left > 0; left -= BLOCK_BYTES) {
-                        // An RLE block.
+                        // Write a run-length encoded (RLE) block of zeros.
                         output.putInt(Integer.reverseBytes(Math.min(left, BLOCK_BYTES) << 3 | 1 << 1));
                     }
                 }

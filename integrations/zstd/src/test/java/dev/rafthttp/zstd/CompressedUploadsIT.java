@@ -33,7 +33,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests zstd-compressed snapshots over real sockets. The number of compressed parts depends on the machine. */
+/**
+ * Tests zstd-compressed snapshots over real sockets. The assertions use ranges, because the number of parts that get
+ * compressed depends on the machine's speed.
+ */
 class CompressedUploadsIT {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final int BYTES = 3_000_000;

@@ -88,7 +88,10 @@ final class Member implements RaftCallback, AutoCloseable {
                 .build();
     }
 
-    /** Sends a message and asserts that the peer receives it next. Waiting prevents writes from being batched. */
+    /**
+     * Sends a message and asserts that it is the next message that the peer receives. Waiting for each delivery
+     * prevents consecutive messages from being batched into one write.
+     */
     void deliver(Member peer, Message message) throws InterruptedException {
         transport.send(message);
         Message arrived = peer.received.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS);

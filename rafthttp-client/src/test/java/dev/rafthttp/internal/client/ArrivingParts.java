@@ -20,7 +20,7 @@ final class ArrivingParts implements SnapshotSource {
         this.size = size;
     }
 
-    /** Adds a part, which a single read returns. */
+    /** Adds a part. Each read returns one whole part. */
     void arrive(byte[] part) {
         synchronized (this) {
             parts.add(part);

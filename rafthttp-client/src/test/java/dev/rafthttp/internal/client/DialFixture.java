@@ -9,7 +9,9 @@ import java.net.URI;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 
-/** Base class for tests that dial a scripted peer. Records Raft reports and the output of one logger. */
+/**
+ * Base class for tests that dial a scripted peer. Records the calls to the Raft callback and the output of one logger.
+ */
 abstract class DialFixture {
     /** A redial delay long enough that no test sees a retry after a permanent rejection. */
     static final Duration NEVER = Duration.ofMinutes(10);

@@ -152,7 +152,7 @@ class ForeignServerTest extends DialFixture {
     @ParameterizedTest
     @ValueSource(strings = {POST, SNAPSHOT, PROBE, STREAM_MESSAGE, PULL_MESSAGE})
     void shouldCloseConnectionWhenRequestIsRejected(String request) {
-        // With the streams open, only the rejected request uses the connection pool.
+        // Accept the streams, so that only the rejected request uses the connection pool.
         peer.acceptStreams().writeStreams(Transports.LOCAL.toString());
         CompletableFuture<Integer> next = new CompletableFuture<>();
         peer.on(request, (headers, in, out) -> {

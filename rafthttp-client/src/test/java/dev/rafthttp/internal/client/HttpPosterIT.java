@@ -175,7 +175,7 @@ class HttpPosterIT {
         });
         start(config(), peer.url());
 
-        // Larger than the send and receive socket buffers combined.
+        // Send a message that is larger than the socket send and receive buffers combined.
         manager.send(app(1, 48 << 20));
 
         await().atMost(Duration.ofSeconds(30))
@@ -269,7 +269,7 @@ class HttpPosterIT {
 
     private void assertOnly(SnapshotStatus status) {
         await().until(() -> !reports.snapshots().isEmpty());
-        // Closing stops all threads, so no report can arrive after the assertion.
+        // Close the transport first, so that no further snapshot status can be reported after the assertion.
         manager.close();
         assertThat(reports.snapshots()).containsExactly(status);
     }

@@ -17,7 +17,10 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs in a separate JVM, because the key limit is read only once. */
+/**
+ * Tests stream renewal before the TLS key usage limit is reached. Runs in a separate JVM, because the limit is read
+ * only once per JVM.
+ */
 class KeyLimitIT {
     private static final int LIMIT = 4 << 20;
 

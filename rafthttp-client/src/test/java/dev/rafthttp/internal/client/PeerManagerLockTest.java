@@ -21,7 +21,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests that listeners are called without the peer manager's lock when a peer is closed. */
+/** Tests that the peer manager does not hold its lock while it calls the listeners of a closing peer. */
 class PeerManagerLockTest {
     private static final MemberId OTHER = MemberId.parse("c3");
 

@@ -524,7 +524,7 @@ class PeerManagerTest {
         assertThat(reports.unreachable()).hasSize(unreachable);
     }
 
-    /** Three snapshots are in flight and the rest are queued. */
+    /** When the transport closes, three snapshots are in flight and the rest are still queued. */
     @Test
     void shouldReportEachQueuedSnapshotOnceOnClose() {
         peer.acceptStreams().on(POST, (headers, in, out) -> in.transferTo(OutputStream.nullOutputStream()));

@@ -55,7 +55,10 @@ class ProberIT extends DialFixture {
         return peer(manager).probe().orElseThrow();
     }
 
-    /** Waits for {@code count} more probes. All but the last have been fully processed on return. */
+    /**
+     * Waits until the peer has received {@code count} more probes. When this method returns, the prober has processed
+     * the responses to all but the last of them.
+     */
     private void awaitMoreProbes(int count) {
         int before = peer.requests(PROBE).size();
         await().until(() -> peer.requests(PROBE).size() >= before + count);
@@ -238,7 +241,7 @@ class ProberIT extends DialFixture {
             fixture.scheduler.advance(Duration.ofMinutes(1));
             await().until(() -> !peer.requests(PROBE).isEmpty());
 
-            // Advance the clock before the peer reads it, so that only the request is delayed.
+            // Advance the clock before the peer reads the time, to simulate a slow request followed by a fast response.
             fixture.scheduler.advance(Duration.ofSeconds(10));
             peerTime.complete(fixture.scheduler.now());
 

@@ -73,7 +73,7 @@ class PullRefusalIT extends DialFixture {
 
         await().until(() -> peer.requests(PULL_MSGAPP).size() >= 3
                 && peer.requests(PULL_MESSAGE).size() >= 3);
-        // Reports are delivered asynchronously.
+        // The Raft callback is invoked asynchronously.
         await().until(() -> !reports.removals().isEmpty());
         assertThat(reports.removals())
                 .singleElement()
@@ -125,7 +125,7 @@ class PullRefusalIT extends DialFixture {
 
         await().until(() -> peer.requests(PULL_MESSAGE).size() >= 5
                 && peer.requests(PULL_MSGAPP).size() >= 5);
-        // Jetty reports most of these responses as a 400.
+        // Jetty reports most of these malformed responses as status 400.
         assertThat(log.texts()).hasSize(1).allSatisfy(line -> assertThat(line).contains("peer b2 "));
     }
 
@@ -203,7 +203,8 @@ class PullRefusalIT extends DialFixture {
         start(pullConfig().dialTimeout(Duration.ofMillis(300)), peer.url());
 
         await().until(() -> disconnects.get() >= 4);
-        // The dial timeout doubles after each expiry, and the first dial may fail for a different reason.
+        // Accept any of the three timeouts. The dial timeout doubles each time it expires, and the first dial may fail
+        // for a different reason.
         assertThat(log.texts())
                 .anySatisfy(line -> assertThat(line)
                         .containsPattern("peer b2 at " + peer.url() + " did not respond within (300|600|1200) ms; "));

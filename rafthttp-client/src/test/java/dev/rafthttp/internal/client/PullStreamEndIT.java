@@ -144,7 +144,8 @@ class PullStreamEndIT {
 
         peer.awaitResponse(Lane.MESSAGE).send(heartbeats(2));
         await().until(() -> raft.processed().equals(List.of(fromPeer(heartbeat(1)), fromPeer(heartbeat(2)))));
-        // On a reused connection, the old stream's bytes would count toward the new stream's key limit.
+        // The connection must not be reused, or the old stream's bytes would count toward the new stream's TLS key
+        // usage limit.
         await("only the ended stream's connection is closed").until(() -> peer.open() == peer.accepted() - 1);
         assertThat(log.warnings()).isEmpty();
     }

@@ -79,7 +79,7 @@ class PullStreamTest {
         return fromPeer(lane == Lane.MSGAPP ? app(number) : heartbeat(number));
     }
 
-    /** etcd's own request adds only Go's default {@code User-Agent} and {@code Accept-Encoding} headers. */
+    /** etcd sends the same standard headers, plus Go's default {@code User-Agent} and {@code Accept-Encoding}. */
     @Test
     void shouldSendEtcdHeadersWhenDialing() {
         start(pullConfig());
@@ -273,7 +273,10 @@ class PullStreamTest {
         assertThat(uncaught).hasAtLeastOneElementOfType(InternalError.class);
     }
 
-    /** Returns the list that collects errors passed to the uncaught exception handler. */
+    /**
+     * Makes the Raft callback throw an error for the message with commit index 1. Returns a list that collects the
+     * errors passed to the uncaught exception handler.
+     */
     private List<Throwable> throwFatalErrorOnCommit1() {
         List<Throwable> uncaught = new CopyOnWriteArrayList<>();
         raft.onProcess(message -> {

@@ -274,7 +274,8 @@ class PushStreamTest {
         ScriptedStream second = peer.awaitStream(Lane.MSGAPP);
         manager.sendAll(Stream.of(app(4), app(5)).map(Envelope::of).toList());
 
-        // The new decoder starts at (0, 0), so it would misdecode frames that depend on the first stream's state.
+        // The new decoder starts at term 0 and index 0, so it would decode these messages incorrectly if the encoder
+        // had kept the first stream's state.
         await().until(() -> second.messages().equals(List.of(app(4), app(5))));
     }
 
@@ -299,7 +300,7 @@ class PushStreamTest {
             for (int cut = 0; cut < 40; cut++) {
                 ScriptedStream stream = peer.awaitStream(Lane.MSGAPP);
                 int messages = random.nextInt(100);
-                // The previous cut may already have closed this stream.
+                // This stream may already have been reset in the previous iteration.
                 await("seed " + seed).until(() -> stream.messages().size() >= messages || stream.isOver());
                 peer.cut();
             }

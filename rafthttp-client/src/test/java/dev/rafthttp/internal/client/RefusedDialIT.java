@@ -26,7 +26,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests redialing in the push dialect after a dial is rejected or times out. */
 class RefusedDialIT extends DialFixture {
-    /** The dial timeout doubles after each expiry, and the first dial may fail for a different reason. */
+    /**
+     * Matches the error for a dial timeout. The value varies, because the timeout doubles each time it expires and the
+     * first dial may fail for a different reason.
+     */
     private static final String TIMED_OUT = " did not accept the stream within (300|600|1200) ms; ";
 
     RefusedDialIT() throws IOException {
@@ -79,7 +82,7 @@ class RefusedDialIT extends DialFixture {
                 .hasSize(1)
                 .allSatisfy(line -> assertThat(line)
                         .endsWith(" responded with " + status.substring(0, 3) + " \"" + body + "\"; retrying"));
-        // Reports are delivered asynchronously.
+        // The Raft callback is invoked asynchronously.
         await().until(() -> reports.unreachable().contains(REMOTE));
         assertThat(reports.removals()).isEmpty();
     }
@@ -270,7 +273,7 @@ class RefusedDialIT extends DialFixture {
                 .orElse("");
     }
 
-    /** A fixed dial timeout would never succeed against a peer that always responds more slowly. */
+    /** With a fixed timeout, every dial would fail if the peer always took longer than that timeout to respond. */
     @Test
     void shouldIncreaseTimeoutWhenDialTimesOut() {
         peer.on(STREAM_MESSAGE, (headers, in, out) -> in.transferTo(OutputStream.nullOutputStream()));

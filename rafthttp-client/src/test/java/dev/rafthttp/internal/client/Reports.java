@@ -11,7 +11,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** A Raft callback that records reports and the threads that deliver them. Thread-safe. */
+/**
+ * A Raft callback that records the unreachable, snapshot and removal notifications, and the threads on which they
+ * arrive. Thread-safe.
+ */
 final class Reports implements RaftCallback {
     private final List<MemberId> unreachable = new CopyOnWriteArrayList<>();
     private final List<SnapshotStatus> snapshots = new CopyOnWriteArrayList<>();

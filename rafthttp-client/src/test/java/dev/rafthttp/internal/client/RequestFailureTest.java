@@ -62,7 +62,7 @@ class RequestFailureTest {
             throw (RuntimeException) failure;
         }
 
-        /** The client was never started. */
+        /** Does nothing, because the client was never started. */
         @Override
         public void close() {}
     }

@@ -58,7 +58,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests etcd wire compatibility and failure reporting for snapshots sent to a peer without upload support. */
+/**
+ * Tests sending snapshots to a peer that does not support uploads. Covers compatibility with etcd's wire format and the
+ * reporting of failures.
+ */
 class SnapshotSenderIT {
     private static final String NO_CONTENT = "HTTP/1.1 204 No Content\r\nX-Etcd-Cluster-ID: c1\r\n\r\n";
 
@@ -285,7 +288,7 @@ class SnapshotSenderIT {
         expectReported(SnapshotStatus.FINISH, SnapshotStatus.FINISH);
     }
 
-    /** etcd aborts a body that stalls for 5 s. */
+    /** The chunks must be small, because etcd aborts a request if no body data arrives for 5 seconds. */
     @Test
     void shouldSendSmallChunksToEtcdAtMinimumRate() throws Exception {
         int rate = RaftTransport.MIN_SNAPSHOT_RATE;
@@ -435,7 +438,7 @@ class SnapshotSenderIT {
                 .hasMessageContaining("TimeoutException");
 
         assertThat(snapshotData.isClosed()).isTrue();
-        // Bounded by the socket buffers on both ends plus one write buffer.
+        // The sender reads no more than fits into both socket buffers and one write buffer.
         assertThat(snapshotData.position()).isLessThan(64 << 20);
         expectReported(SnapshotStatus.FAILURE);
     }

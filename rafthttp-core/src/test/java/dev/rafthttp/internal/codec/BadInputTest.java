@@ -102,7 +102,8 @@ class BadInputTest {
     }
 
     /**
-     * An AppEntries frame can be larger than its message. The encoder must not emit a frame that the decoder rejects.
+     * An AppEntries frame can be larger than the message that it encodes. The encoder must not emit a frame that the
+     * decoder would reject as too large.
      */
     @Test
     void shouldUseMsgAppFrameWhenAppEntriesFrameExceedsLimit() {

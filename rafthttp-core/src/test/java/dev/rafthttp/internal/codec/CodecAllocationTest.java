@@ -27,7 +27,10 @@ class CodecAllocationTest {
     /** Size of one socket read. */
     private static final int INPUT_BYTES = 32 << 10;
 
-    /** Some allocations disappear only after JIT compilation, which can be late on a busy machine. */
+    /**
+     * The maximum number of warm-up runs. Some allocations disappear only after JIT compilation, which can take a while
+     * on a busy machine.
+     */
     private static final int WARM_UPS = 200;
 
     private static final FrameSink IGNORE = new FrameSink() {
@@ -67,7 +70,7 @@ class CodecAllocationTest {
         assertNegligible(allocated - 64L * messages.size());
     }
 
-    /** Allows for one extra batch array, but no allocation per message or batch. */
+    /** Asserts that nothing was allocated per message or per batch. One additional buffer array is tolerated. */
     private static void assertNegligible(long allocated) {
         assertThat(allocated).isLessThan(2L * FrameBuffer.ARRAY_BYTES);
     }

@@ -23,7 +23,7 @@ class DecoderMemoryTest {
     private static final int DECLARED = 500 << 20;
     private static final int FRAME_HEADER = Long.BYTES;
 
-    /** Covers the initial 64 KiB body buffer and allocations from class loading. */
+    /** Allowance for the initial 64 KiB body buffer and for allocations caused by class loading. */
     private static final long SLACK = 1 << 20;
 
     /** Length prefix of a 500 MiB frame. */
@@ -83,7 +83,10 @@ class DecoderMemoryTest {
         assertThat(allocated).isBetween((long) arrived, 4L * arrived + SLACK);
     }
 
-    /** A second body of the same size needs a single array, which the message then aliases. */
+    /**
+     * If a body has the same size as the previous one, the decoder allocates a single array, and the decoded message
+     * references that array without copying it.
+     */
     @Test
     void shouldAllocateOnceWhenPreviousBodyHadSameSize() {
         ByteString data = ByteString.copyFrom(new byte[1 << 20]);

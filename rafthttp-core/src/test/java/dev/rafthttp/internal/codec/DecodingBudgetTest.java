@@ -41,7 +41,7 @@ class DecodingBudgetTest {
                 .hasMessageContaining("limit of " + LIMITS.maxDecodedBytes() + " bytes"));
 
         assertThat(sink.frames()).isEmpty();
-        // Includes buffers, discarded arrays and builders.
+        // The bound is generous, because the total includes buffers, builders and discarded arrays.
         assertThat(allocated).isLessThan(100L * MIB);
     }
 

@@ -29,7 +29,10 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  */
 final class FuzzedStream {
-    /** Four times the worst-case {@link MessageSize} estimate, because each input is decoded four times. */
+    /**
+     * The allocation limit per input byte. It is four times the worst-case {@link MessageSize} estimate, because each
+     * input is decoded four times.
+     */
     static final int ALLOCATED_PER_BYTE = 2_000;
 
     private static final FrameLimits WIDE = new FrameLimits(1 << 20);
@@ -39,7 +42,7 @@ final class FuzzedStream {
     private final Function<FrameLimits, FrameDecoder> newDecoder;
     private final Supplier<FrameEncoder> newEncoder;
 
-    /** Reused across inputs, as a stream writer reuses it across batches. */
+    /** Reused for all inputs, in the same way that a stream writer reuses its buffer for all batches. */
     private final FrameBuffer buffer = new FrameBuffer();
 
     /** The result of decoding one input. */

@@ -31,7 +31,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MessageSizeTest {
     private static final int COUNT = 20_000;
 
-    /** Inputs that expand greatly when decoded. Field numbers from 100 up are unknown in every message. */
+    /**
+     * Returns inputs that expand greatly when decoded. No raftpb message defines a field number of 100 or higher, so
+     * such fields are always unknown.
+     */
     static Stream<Arguments> amplifiers() throws IOException {
         return Stream.of(
                 Arguments.of("empty entries", repeated("3a00")),
@@ -82,7 +85,7 @@ class MessageSizeTest {
             }
         }
         out.flush();
-        // The unpacked case is re-serialized by protobuf, at two bytes per voter.
+        // For the unpacked case, let protobuf serialize the message, which uses two bytes per voter.
         SnapshotMetadata metadata = SnapshotMetadata.newBuilder()
                 .setConfState(ConfState.parseFrom(state.toByteString()))
                 .build();
@@ -93,7 +96,10 @@ class MessageSizeTest {
         return isPacked ? packed(state.toByteString()) : whole;
     }
 
-    /** Wraps raw bytes as Message.snapshot.metadata.conf_state, because protobuf does not pack proto2 fields itself. */
+    /**
+     * Returns a message with the given bytes in {@code snapshot.metadata.conf_state}. The message is assembled by hand,
+     * because protobuf would not write the voters in packed form.
+     */
     private static ByteString packed(ByteString state) throws IOException {
         return field(9, field(2, field(1, state)));
     }

@@ -105,7 +105,7 @@ class PeerUrlsTest {
         assertThat(PeerUrls.redact(text)).isEqualTo(redacted);
     }
 
-    /** Takes milliseconds if matching is linear, and hours if it is quadratic. */
+    /** This test takes milliseconds if matching runs in linear time, but hours if it runs in quadratic time. */
     @Test
     @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void shouldNotBacktrackWhenInputHasManyColons() {

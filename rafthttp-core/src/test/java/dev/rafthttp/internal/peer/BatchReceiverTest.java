@@ -21,7 +21,10 @@ class BatchReceiverTest {
     private final BatchReceiver receiver =
             bench.peer.inbound(StreamType.MESSAGE).acceptBatches("one", new DialNumber("process", 2), Extensions.NONE);
 
-    /** Posts a batch and returns a live list of its outcomes: responses with their delivered count, or rejections. */
+    /**
+     * Posts a batch and returns a list that collects its outcomes. Each outcome is either a response with the number of
+     * delivered messages, or a rejection reason.
+     */
     private List<String> post(Batch batch) {
         List<String> outcomes = new ArrayList<>();
         receiver.receive(batch, new BatchReceiver.Responder() {

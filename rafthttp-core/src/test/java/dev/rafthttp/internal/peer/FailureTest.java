@@ -415,7 +415,7 @@ class FailureTest {
         assertWritten(sink, heartbeat(1));
     }
 
-    /** The removal is reported first, and an exception from that callback must not suppress the snapshot report. */
+    /** The removal callback runs first. If it throws, the snapshot callback must still be called. */
     @ParameterizedTest
     @FieldSource("FAILURES")
     void shouldReportSnapshotWhenRemovalCallbackThrows(Throwable failure) {

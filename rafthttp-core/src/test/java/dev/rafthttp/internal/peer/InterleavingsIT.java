@@ -75,7 +75,7 @@ class InterleavingsIT {
         Lincheck.runConcurrentTest(INTERLEAVINGS, () -> {
             Threads threads = new Threads();
             Mailbox mailbox = new Mailbox(threads);
-            // Deliberately unsynchronized: overlapping events lose a digit.
+            // Deliberately not synchronized, so that a digit is lost if two events run concurrently.
             int[] digits = {0};
 
             threads.runAll(

@@ -112,7 +112,7 @@ final class PeerBench {
         }
     }
 
-    /** Runs pending executor tasks: reports, proposals and drains. */
+    /** Runs the pending executor tasks, such as Raft callbacks and queue drains. */
     void settle() {
         fixture.executor.runAll();
     }

@@ -255,7 +255,8 @@ class PeerSendTest {
                 .startsWith("unexpected IOException at ");
     }
 
-    // Unreachable is reported once per outage, and again at most once per second while messages are lost.
+    // The peer is reported as unreachable once per outage, and then at most once per second while messages are being
+    // lost.
 
     @Test
     void shouldReportUnreachableOnceWhenManyMessagesAreDropped() {

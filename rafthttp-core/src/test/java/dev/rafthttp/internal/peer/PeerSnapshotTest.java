@@ -21,7 +21,7 @@ import dev.rafthttp.raftpb.MessageType;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Tests the Raft reports and metrics for snapshot transfers. */
+/** Tests the Raft callbacks and metrics that result from snapshot transfers. */
 class PeerSnapshotTest {
     private static final SnapshotReport FINISH = new SnapshotReport(ID, SnapshotStatus.FINISH);
     private static final SnapshotReport FAILURE = new SnapshotReport(ID, SnapshotStatus.FAILURE);

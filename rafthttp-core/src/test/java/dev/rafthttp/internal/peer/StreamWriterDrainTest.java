@@ -15,7 +15,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests which thread performs a write: the sender, the write completion, or the executor. */
+/**
+ * Tests whether a write runs on the sending thread, in the completion callback of the previous write, or on the
+ * executor.
+ */
 class StreamWriterDrainTest {
     /** Entry size at which one message fills a batch but still fits in a single write. */
     private static final int FULL_BATCH = 61 << 10;

@@ -31,8 +31,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Races pairs of writer operations. Drains run on the calling thread, so the writer must be in its final state when
- * both calls return.
+ * Runs pairs of writer operations concurrently. The queue is drained on the calling threads, so the writer must be in
+ * its final state when both operations have returned.
  */
 @Timeout(120)
 @Tag("simulation")

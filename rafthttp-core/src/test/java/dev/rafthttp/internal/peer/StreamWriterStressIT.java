@@ -343,7 +343,7 @@ class StreamWriterStressIT {
         private void succeed() {
             WriteCompletion completion;
             synchronized (this) {
-                // Decode under the lock: a real receiver reads nothing from a closed stream.
+                // Decode while holding the lock, so that no data is read after the stream has been closed.
                 if (piece != null) {
                     decoder.decode(piece, this);
                 }

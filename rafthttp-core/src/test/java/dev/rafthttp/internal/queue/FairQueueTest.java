@@ -162,7 +162,8 @@ class FairQueueTest {
     }
 
     /**
-     * Each stalled group enqueues fewer bytes than the healthy group, but together they far exceed the dequeue rate.
+     * Each stalled group enqueues fewer bytes than the healthy group, but together the stalled groups enqueue far more
+     * than is dequeued.
      */
     @ParameterizedTest
     @CsvSource({"8192, 300", "65536, 1500"})

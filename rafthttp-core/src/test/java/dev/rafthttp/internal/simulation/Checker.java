@@ -60,7 +60,7 @@ final class Checker {
 
     private final World world;
 
-    /** Indexed by message number, which is stored in the {@code commit} field. */
+    /** All sent messages, indexed by message number. Each message carries its number in the {@code commit} field. */
     private final List<Sent> sent = new ArrayList<>();
 
     private final Map<Order, Integer> last = new HashMap<>();
@@ -109,7 +109,7 @@ final class Checker {
             case 0, 1 -> message.setType(MessageType.MsgHeartbeat);
             case 2 -> message.setType(MessageType.MsgProp).addEntries(entry);
             default -> {
-                // Indexes are usually consecutive, which selects the compact frame.
+                // Make most indexes consecutive, so that the encoder uses the compact frame format.
                 long index = nextIndex.merge(List.of(link, group), world.chance(8) ? 5L : 1L, Long::sum);
                 message.setType(MessageType.MsgApp)
                         .setLogTerm(1)

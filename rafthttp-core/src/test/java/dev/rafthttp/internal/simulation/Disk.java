@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 /** One process's in-memory snapshot directory. Methods throw {@link UncheckedIOException}. */
 final class Disk {
 
-    /** Too small for the larger snapshots. */
+    /** A quota that is deliberately too small for the larger simulated snapshots. */
     private static final long SMALL_QUOTA = 160 << 10;
 
     final FileSnapshotStore store;
@@ -72,7 +72,10 @@ final class Disk {
         return next;
     }
 
-    /** Opens an unlinked file with the given data. It occupies disk space until closed, which exposes leaks. */
+    /**
+     * Writes the data to a file, then opens and deletes the file. The file occupies space until the channel is closed,
+     * so a leaked channel can be detected.
+     */
     FileChannel open(ByteString data) {
         return unchecked(() -> {
             Path file = Files.write(root.resolve("data"), data.toByteArray());

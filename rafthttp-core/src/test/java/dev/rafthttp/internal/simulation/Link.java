@@ -56,8 +56,8 @@ final class Link implements PeerListener {
     private boolean hasGroups;
 
     /**
-     * Number of messages that were neither delivered nor dropped. Snapshots and proposals are excluded; the receiver
-     * acknowledges a proposal before delivering it.
+     * Number of messages that were neither delivered nor dropped. Snapshots are not counted. Proposals are not counted
+     * either, because the receiver acknowledges them before delivering them.
      */
     private long unaccounted;
 
@@ -107,7 +107,9 @@ final class Link implements PeerListener {
         envelopes.forEach(peer::flush);
     }
 
-    /** Sends like a relay: one message at a time, waiting while the queue is full. */
+    /**
+     * Sends a message the way a relay does. Does nothing while the previous message is still waiting for queue space.
+     */
     void sendWithBackpressure(Supplier<Message> next) {
         if (!waitsForSpace) {
             waitsForSpace = true;

@@ -48,10 +48,10 @@ final class Member implements RaftCallback {
 
     CompletableFuture<Void> stall = CompletableFuture.completedFuture(null);
 
-    /** Generation of the simulated TLS files. */
+    /** The version of the simulated TLS certificates, incremented on each renewal. */
     int certificates;
 
-    /** Times of the unreachable reports. */
+    /** The times at which a peer was reported as unreachable. */
     final List<Long> unreachable = new ArrayList<>();
 
     /** The peers that were reported as unreachable. */
@@ -99,7 +99,7 @@ final class Member implements RaftCallback {
         this.snapshotScheduler = new SnapshotScheduler(config, host);
     }
 
-    /** Attaches a disk. Used only in runs with snapshots. */
+    /** Gives the member a snapshot directory. Used only in runs with snapshots. */
     void mount(Disk mounted, boolean supportsUploads) {
         disk = mounted;
         uploads = supportsUploads ? startUploads() : null;
@@ -169,8 +169,8 @@ final class Member implements RaftCallback {
     }
 
     /**
-     * Delays message processing for the given time. Half of the time, only proposals are delayed, as if there were no
-     * leader.
+     * Delays message processing for the given duration. With a probability of 50%, only proposals are delayed, as if
+     * there were no leader.
      */
     void slowDown(long nanos) {
         slowUntil = world.now() + nanos;

@@ -73,7 +73,10 @@ final class Network {
     /** Batch streams that are open on the sending side. */
     private final Set<DialedStream> batches = new HashSet<>();
 
-    /** Batch posts started during a partition. Their streams are dead but have not timed out yet. */
+    /**
+     * Batch posts that were started during a partition. The streams that they belong to are broken but have not timed
+     * out yet.
+     */
     private final List<Socket> silencedPosts = new ArrayList<>();
 
     private long extraLatency;
@@ -108,7 +111,7 @@ final class Network {
         extraLatency = nanos;
     }
 
-    /** Sets whether all push streams, or none, use the groups extension. */
+    /** Sets whether the push streams use the groups extension. The setting applies to all streams. */
     void setHasGroups(boolean has) {
         hasGroups = has;
     }
@@ -166,7 +169,7 @@ final class Network {
         return near;
     }
 
-    /** Forwards a non-streaming request from the server-side socket to its member. */
+    /** Passes a non-streaming request through the proxy to the member that owns the server-side socket. */
     void pass(Socket far, ReplayingProxy.Exchange exchange) {
         proxy.pass(exchange, far.owner, losesPosts, response -> {
             if (far.isOpen()) {
@@ -257,7 +260,8 @@ final class Network {
     }
 
     /**
-     * Negotiates a stream's extensions. TLS is chosen independently for each side, because a proxy may terminate it.
+     * Negotiates a stream's extensions. Each side decides independently whether it uses TLS, because a proxy may
+     * terminate TLS between them.
      */
     private Extensions negotiate(Member writer, Member reader) {
         Extensions offer = Extensions.offer(writer.config, world.chance(3));
@@ -314,7 +318,7 @@ final class Network {
             this.listener = listener;
         }
 
-        /** Handles the request on the server, where {@code sender} represents the client. */
+        /** Handles the request on the server. {@code sender} is the server's peer object for the client. */
         abstract void serve(Socket far, Peer sender);
 
         Socket near() {

@@ -22,7 +22,10 @@ import org.jspecify.annotations.Nullable;
  * returns gateway errors. The receiving side mirrors the server module's {@code ReplayGuard}.
  */
 final class ReplayingProxy {
-    /** Longer than the typical lifetime of a stream, peer or process between faults. */
+    /**
+     * The maximum delay of a request. It is long enough that the stream, peer or process has often been replaced by the
+     * time the request arrives.
+     */
     private static final long MAX_DELAY = 2 * World.SECONDS;
 
     private final World world;
@@ -76,8 +79,8 @@ final class ReplayingProxy {
 
     private void serveLater(Exchange exchange, Member first) {
         world.after(world.random.nextLong(world.chance(2) ? 20 * World.MILLIS : MAX_DELAY), () -> {
-            // Forward to a restarted process only if the request has an instance ID. Otherwise, the duplicate is
-            // undetectable.
+            // Forward the request to a restarted process only if the request names an instance ID. Without that ID, the
+            // new process cannot detect that the request is a duplicate.
             Member server = exchange.expectedInstance == null ? first : members.apply(first.id);
             server.host.execute(() -> {
                 if (server.isRunning()) {

@@ -46,10 +46,13 @@ final class Simulation {
 
     private static final long FAULTS_NANOS = 3 * World.SECONDS;
 
-    /** Covers the longest fault, a stream timeout, and redials at the maximum timeout and backoff. */
+    /**
+     * The time allowed for recovery. It covers the longest fault, one stream timeout, and redials with the maximum
+     * timeout and backoff.
+     */
     private static final long RECOVERY_NANOS = 60 * World.SECONDS;
 
-    /** The simulation running on this thread, to which ERROR log lines are reported as violations. */
+    /** The simulation that is running on this thread. ERROR log lines are recorded as violations of that simulation. */
     private static final ThreadLocal<World> RUNNING = new ThreadLocal<>();
 
     private final World world;
@@ -66,7 +69,7 @@ final class Simulation {
     private boolean hasGroups;
     private final CountedDeflate compression = new CountedDeflate();
 
-    /** Keyed by a bit mask of the two member IDs. */
+    /** The dialect for each pair of members, keyed by a bit mask of the two member IDs. */
     private final Map<Long, Dialect> dialects = new HashMap<>();
 
     /** The fingerprint of a run and the scenarios that it covered. */
@@ -106,7 +109,8 @@ final class Simulation {
     }
 
     /**
-     * Treats ERROR log lines as violations until the returned handle is closed. A replay also enables DEBUG logging.
+     * Treats ERROR log lines as violations until the returned handle is closed. Also enables DEBUG logging if {@code
+     * isReplay} is true.
      */
     static AutoCloseable watchLog(boolean isReplay) {
         Logger logger = (Logger) LoggerFactory.getLogger("dev.rafthttp");
@@ -222,7 +226,7 @@ final class Simulation {
             config.streamTimeout(Duration.ofSeconds(2)).pullStreams(Duration.ofSeconds(2), Duration.ofMillis(100));
         }
         if (hasQuietStreams && !world.chance(4)) {
-            // The shortest timeout that permits the quiet extension.
+            // Use the shortest timeout that permits the quiet extension.
             config.streamTimeout(Duration.ofSeconds(5));
         }
         if (hasCompression && !world.chance(4)) {
@@ -255,7 +259,7 @@ final class Simulation {
     private void withFaults() {
         members.forEach(member -> member.setInterleaving(true));
         network.setLosesPosts(true);
-        // Concentrate traffic and faults on a few members, so that they coincide.
+        // Concentrate the traffic and the faults on a few members, so that faults are likely to hit messages in flight.
         List<MemberId> busy = List.of(world.anyOf(members).id, world.anyOf(members).id);
         for (int i = 0; i < 60; i++) {
             long time = world.random.nextLong(FAULTS_NANOS);
@@ -314,7 +318,7 @@ final class Simulation {
 
     private void burst(Link link, int count, int maxBytes) {
         if (hasGroups && !world.chance(4)) {
-            // 1000 groups overflow the smallest slot table.
+            // Sometimes use 1000 groups, which is enough to overflow the smallest slot table.
             int groups = world.chance(4) ? 1000 : 3;
             IntStream.range(0, count)
                     .forEach(i -> link.send(checker.newEnvelopes(link, 1L + world.random.nextInt(groups), maxBytes)));
@@ -485,11 +489,12 @@ final class Simulation {
         Member sender = world.anyOf(members);
         Link link = world.anyOf(sender.links());
         Member receiver = member(link.to);
-        // Skip etcd's dialect, which has no groups, and memory budgets that cannot hold the largest block.
+        // Skip this check if the link uses etcd's dialect, which has no groups, or if the receiver's memory budget
+        // cannot hold the largest block.
         if (link.peer.dialect() != Dialect.PUSH || receiver.received.maxBytes() < 1 << 20) {
             return;
         }
-        // Wait for pending unreachable reports, which may be deferred by up to one second.
+        // Wait for pending reportUnreachable() calls, which may be deferred by up to one second.
         pass(World.SECONDS);
         int first = checker.nextNumber();
         long lostStreams = link.lostStreams;
@@ -578,7 +583,10 @@ final class Simulation {
         world.failIfViolated();
     }
 
-    /** Verifies that only partial files remain, and that a new process deletes them once they expire. */
+    /**
+     * Verifies that only partially uploaded snapshot files remain, and that a new process deletes those files once they
+     * expire.
+     */
     private void expireFiles() {
         pass(3_600 * World.SECONDS);
         for (Member member : allProcesses) {

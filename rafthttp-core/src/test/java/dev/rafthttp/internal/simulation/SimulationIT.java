@@ -8,7 +8,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Runs {@code -Dsimulation.seeds=N} simulations in parallel, starting at {@code -Drafthttp.seed}. */
+/**
+ * Runs many simulations in parallel. {@code -Dsimulation.seeds} sets the number of runs, and {@code -Drafthttp.seed}
+ * sets the first seed.
+ */
 @Tag("simulation")
 class SimulationIT {
 

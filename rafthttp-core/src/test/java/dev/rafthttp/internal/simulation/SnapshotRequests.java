@@ -27,7 +27,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
-/** Replaces the client and server modules for snapshot requests to one peer, and injects network and proxy faults. */
+/**
+ * Simulates the snapshot requests to one peer, in place of the HTTP client and server modules. Injects network and
+ * proxy faults.
+ */
 final class SnapshotRequests implements SnapshotClient {
 
     private final World world;
@@ -98,7 +101,8 @@ final class SnapshotRequests implements SnapshotClient {
             } else if (!isFault(40)) {
                 serve(far, request);
             } else {
-                // The sender sees a failure, while the request is either lost or delivered after later requests.
+                // Fail the request at the sender. The receiver either never sees the request or receives it out of
+                // order.
                 far.close(new IOException("bad gateway"));
                 if (world.chance(2)) {
                     far.owner.host.schedule(() -> serve(far, request), world.random.nextLong(100 * World.MILLIS));

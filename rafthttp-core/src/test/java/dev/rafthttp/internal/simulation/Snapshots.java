@@ -18,8 +18,8 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Sends snapshots and verifies that each is delivered intact and at most once. Also verifies that the sender receives
- * exactly one report per snapshot.
+ * Sends snapshots and verifies that each is delivered intact and at most once. Also verifies that the sender's Raft
+ * callback is notified exactly once of each outcome.
  */
 final class Snapshots {
 
@@ -30,7 +30,7 @@ final class Snapshots {
     private final World world;
     private final Checker checker;
 
-    /** Indexed by snapshot number, which is stored in the {@code commit} field. */
+    /** All snapshots, indexed by snapshot number. Each message carries its number in the {@code commit} field. */
     private final List<Content> contents = new ArrayList<>();
 
     /** Number of completed snapshots that have not been reported to Raft yet. */
@@ -80,7 +80,7 @@ final class Snapshots {
         return content;
     }
 
-    /** Returns the snapshots sent between the link's two members, including by earlier processes. */
+    /** Returns the snapshots sent between the link's two members, including those sent before a restart. */
     private Stream<Content> between(Link link) {
         return contents.stream()
                 .filter(each ->

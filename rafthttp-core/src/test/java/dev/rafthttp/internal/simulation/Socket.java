@@ -241,7 +241,10 @@ final class Socket implements StreamSink, InboundStream {
         flipsNext = hasChecksums;
     }
 
-    /** Discards all further segments from this end. The other end stalls soon after for lack of ACKs. */
+    /**
+     * Discards all further segments from this end. The other end stalls soon afterward, because it no longer receives
+     * TCP acknowledgements.
+     */
     void silence() {
         silenced = true;
         world.after(300 * World.MILLIS, () -> other.silenced = true);

@@ -17,7 +17,10 @@ final class World {
     static final long MILLIS = 1_000_000;
     static final long SECONDS = 1_000_000_000;
 
-    /** Just below overflow, to catch code that compares timestamps instead of their differences. */
+    /**
+     * The initial clock value. It is just below overflow, to catch code that compares timestamps instead of their
+     * differences.
+     */
     private static final long FIRST_NANO_TIME = Long.MAX_VALUE - SECONDS;
 
     final SplittableRandom random;
@@ -121,7 +124,7 @@ final class World {
         bytes[random.nextInt(bytes.length)] ^= (byte) (1 << random.nextInt(Byte.SIZE));
     }
 
-    /** Schedules a task outside any process. */
+    /** Schedules a task that belongs to no simulated process and is therefore never suspended. */
     void after(long nanos, Runnable task) {
         add(null, nanos, task);
     }

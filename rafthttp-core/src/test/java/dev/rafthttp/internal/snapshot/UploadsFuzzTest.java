@@ -71,13 +71,13 @@ public class UploadsFuzzTest {
         return response instanceof Rejected rejected && UNEXPECTED.contains(rejected.rejection());
     }
 
-    /** Acts as the sender and derives the receiver's expected content from the responses. */
+    /** Acts as the sender, and uses the responses to track which data the receiver should have stored. */
     private static final class Script {
         private final UploadFixture receiver;
         private final List<UploadResponse> responses = new ArrayList<>();
         private final List<ByteString> completed = new ArrayList<>();
 
-        /** Keyed by term and index. */
+        /** The data that the receiver should have stored for each snapshot, keyed by term and index. */
         private final Map<String, ByteString> contents = new HashMap<>();
 
         private int requests;

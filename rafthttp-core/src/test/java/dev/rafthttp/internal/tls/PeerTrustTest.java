@@ -41,7 +41,10 @@ class PeerTrustTest {
                 .hasMessageEndingWith("was issued by CA \"CN=" + name + "\", which " + reason);
     }
 
-    /** An open connection survives the expiry of its certificate, but not the removal of its CA. */
+    /**
+     * An open connection is kept when its certificate expires, but must be rejected when the issuing CA is no longer
+     * trusted.
+     */
     @Test
     void shouldRejectUntrustedChainPaddedWithExpiredCertificate() {
         X509Certificate[] chain = {

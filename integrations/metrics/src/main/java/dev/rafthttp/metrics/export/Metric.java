@@ -11,8 +11,8 @@ import java.util.List;
 /**
  * The transport metrics documented in docs/reference/metrics.md.
  *
- * <p>etcd's metrics keep their names and labels for compatibility with its dashboards and alerts. Those that violate
- * the Prometheus {@code _total} suffix convention are exported as untyped.
+ * <p>etcd's metrics keep their names and labels for compatibility with etcd's dashboards and alerts. Metrics whose
+ * names violate the Prometheus {@code _total} suffix convention are exported as untyped.
  */
 enum Metric {
     ACTIVE_PEERS(GAUGE, "etcd_network_active_peers", Labels.LOCAL_REMOTE, "1 while the peer is active, otherwise 0"),

@@ -56,7 +56,10 @@ public final class MicrometerMetrics {
             }
         }
 
-        /** Micrometer holds the state object weakly, so the lambdas capture it to keep it alive. */
+        /**
+         * Registers a meter. Micrometer holds only a weak reference to {@code value}, so the lambdas capture {@code
+         * value} to keep it from being garbage collected.
+         */
         private Meter register(Metric metric, List<Tag> tags, Supplier<Reading> value) {
             return switch (metric.type) {
                 case HISTOGRAM ->

@@ -26,8 +26,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Publishes a peer's series while the peer is running. Values available in the peer's status are read from it; the rest
- * are counted here.
+ * Publishes a peer's time series while the peer is running. Some values are read from the peer's status, and the rest
+ * are counted by this class.
  *
  * <p>Thread-safe. The lock is acquired only to add or remove series.
  */

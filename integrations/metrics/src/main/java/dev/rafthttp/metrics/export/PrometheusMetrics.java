@@ -29,7 +29,8 @@ import java.util.stream.Stream;
 /**
  * Exports the transport metrics listed in docs/reference/metrics.md to Prometheus. Thread-safe.
  *
- * <p>A peer's series are removed with the peer. A transport's series are removed with its last peer.
+ * <p>A peer's time series are removed when the peer is removed. A transport's time series are removed when its last
+ * peer is removed.
  */
 public final class PrometheusMetrics implements MultiCollector {
     private final SeriesTable table = new SeriesTable(new SeriesTable.Listener() {});
@@ -38,7 +39,8 @@ public final class PrometheusMetrics implements MultiCollector {
     public PrometheusMetrics() {}
 
     /**
-     * Creates and registers a collector. A registry can contain only one, so share the collector between transports.
+     * Creates and registers a collector. A registry can contain only one such collector, so transports that use the
+     * same registry must share the collector.
      *
      * @throws IllegalArgumentException if the metrics are already registered
      */

@@ -8,8 +8,9 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 
 /**
- * Maps the active series to their value sources. Sources of the same series are summed, because a relay has several
- * transports that send to one member and etcd's labels do not distinguish them.
+ * Maps each active time series to the sources of its value. If a series has several sources, their values are summed.
+ * This happens in a relay, where several transports send to the same member and etcd's labels do not distinguish the
+ * transports.
  *
  * <p>Thread-safe. Reads are lock-free; writes synchronize on the table.
  */

@@ -10,7 +10,7 @@ import dev.rafthttp.spi.TransportListener;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 
-/** Publishes a transport's series while it has peers. Thread-safe. */
+/** Publishes the transport-wide metrics for as long as the transport has at least one peer. Thread-safe. */
 final class TransportMeters implements TransportListener {
     private final MemberId local;
     private final SeriesTable table;

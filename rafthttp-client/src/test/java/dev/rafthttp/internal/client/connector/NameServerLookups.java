@@ -34,7 +34,7 @@ final class NameServerLookups {
         Security.setProperty("networkaddress.cache.negative.ttl", "0");
         ScheduledExecutorScheduler scheduler = new ScheduledExecutorScheduler("time", true);
         scheduler.start();
-        // Long enough that each lookup completes before the next one starts, even on a slow machine.
+        // Use a long timeout, so that each lookup completes before the next one starts, even on a slow machine.
         Duration timeout = Duration.ofSeconds(25);
         PeerAddresses addresses = new PeerAddresses(
                 InetAddress::getAllByName, task -> new Thread(task).start(), scheduler, timeout, timeout);

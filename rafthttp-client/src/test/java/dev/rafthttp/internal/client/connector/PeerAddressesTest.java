@@ -212,7 +212,7 @@ class PeerAddressesTest {
         failure = "etcd-0: Name or service not known";
         dial("etcd-0");
         completeLookup();
-        // Java's negative cache reports only the host name.
+        // When Java serves a failure from its negative cache, the exception message is just the host name.
         failure = "etcd-0";
         Dial dial = dial("etcd-0");
         completeLookup();
