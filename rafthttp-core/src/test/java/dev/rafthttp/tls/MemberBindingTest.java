@@ -107,7 +107,7 @@ class MemberBindingTest {
     }
 
     @Test
-    void shouldAcceptUriInsteadOfHostForServerCertificate() {
+    void shouldAcceptServerCertificateWithUriSanOnly() {
         MemberBinding binding = named("spiffe://example.org/{name}");
         URI url = URLS.get(0);
 

@@ -145,7 +145,7 @@ class MicroRaftGroupsIT {
     }
 
     @Test
-    void shouldCatchUpWhenMemberMissedAdditionOfLeader() {
+    void shouldCatchUpWhenLeaderJoinedWhileMemberWasDown() {
         member(3).close();
         member(1).add(1, node(1, 0x11, 0x11, 0x12, 0x13)).join();
         member(2).add(1, node(1, 0x12, 0x11, 0x12, 0x13)).join();

@@ -408,7 +408,7 @@ class SafetyCheckerTest {
     }
 
     @Test
-    void shouldBeInconclusiveUntilRuleApplies() {
+    void shouldBeInconclusiveUntilAnyMessageIsChecked() {
         saw(heartbeat(A, B, 0, 0));
         saw(heartbeat(A, B, 2, 0).setType(MessageType.MsgProp));
         assertThat(checker.report().isInconclusive()).isTrue();

@@ -161,7 +161,7 @@ class GroupCodecTest {
     }
 
     @Test
-    void shouldAddThreeBytesPerCompactFrameWhenGroupsInterleave() {
+    void shouldAddThreeBytesOfOverheadPerGroupFrame() {
         FrameEncoder alone = encoder(true);
         GroupEncoder groups = new GroupEncoder(encoder(true), 1000);
         long[] bytes = new long[2];

@@ -200,7 +200,7 @@ class MessageSizeTest {
     }
 
     @Test
-    void shouldKeepReceiverEstimateWithinSenderEstimate() {
+    void shouldNotEstimateLargerSizeOnReceiverThanOnSender() {
         long seed = Seed.or(17);
         RandomMessages messages = new RandomMessages(seed);
         for (int i = 0; i < 5_000; i++) {

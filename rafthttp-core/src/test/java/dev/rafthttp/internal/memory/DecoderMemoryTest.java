@@ -53,14 +53,14 @@ class DecoderMemoryTest {
     }
 
     @Test
-    void shouldGrantPrivilegedStreamWhenWaitingStreamsHoldBlockBuffers() {
+    void shouldGrantMemoryToOneStreamWhenBlockBuffersExhaustBudget() {
         budget.chargeBlockBuffer(budget.maxBytes());
 
         assertThat(open("privileged").tryReserve(8 * MIB)).isTrue();
     }
 
     @Test
-    void shouldKeepRetainedMessageChargedAfterClose() {
+    void shouldKeepMemoryReservedForRetainedMessageAfterClose() {
         Reservation stream = open("stream");
         stream.tryReserve(8 * MIB);
         stream.beginDelivery();

@@ -127,7 +127,7 @@ class MemoryBudgetTest {
     }
 
     @Test
-    void shouldAbortLongStalledWriteBeforeLargerOneThatPausedBriefly() {
+    void shouldAbortLongestStalledWriteFirst() {
         List<Receiver> frozen = receivers(4);
         frozen.forEach(receiver -> receiver.send(20 * MIB));
         nanos += 5_000_000_000L;

@@ -221,7 +221,7 @@ class StreamDialerTest {
     }
 
     @Test
-    void shouldRecheckStreamSupportImmediatelyAfterDirectStreamFails() {
+    void shouldRecheckStreamSupportImmediatelyAfterSecondFallback() {
         fallBack();
         endTrial(Passage.CLEAR);
         accept(false).listener.lost();

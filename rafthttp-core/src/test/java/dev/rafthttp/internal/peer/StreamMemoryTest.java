@@ -38,7 +38,7 @@ class StreamMemoryTest {
     }
 
     @Test
-    void shouldCloseSlowStreamWhenAnotherWaitsForItsMemory() {
+    void shouldCloseSlowStreamWhenAnotherStreamNeedsMemory() {
         bench.peer.start();
         ByteBuffer frame = frames(app(1, 2 * MIB));
         reader.read(frame.slice(0, MIB));

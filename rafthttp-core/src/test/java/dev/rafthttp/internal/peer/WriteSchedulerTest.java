@@ -44,7 +44,7 @@ class WriteSchedulerTest {
     }
 
     @Test
-    void shouldDenyInlineWritesWhileBusy() {
+    void shouldDenyInlineWritesWhileSchedulerIsBusy() {
         exhaust();
 
         long later = NOW;

@@ -76,7 +76,7 @@ class MessageQueueTest {
     }
 
     @Test
-    void shouldChargeCopiedEntriesTwiceWhenLargeEntryRetainsOriginal() {
+    void shouldChargeSmallEntriesTwiceWhenMessageAlsoHasLargeEntry() {
         Message.Builder mixed = app(1, 40_000).toBuilder()
                 .addAllEntries(Collections.nCopies(100, app(1, 10_000).getEntries(0)));
 
@@ -86,7 +86,7 @@ class MessageQueueTest {
     }
 
     @Test
-    void shouldPauseSourceUntilWrittenWhenFlowIsFull() {
+    void shouldPauseSourceUntilQueuedMessagesAreWritten() {
         assertThat(queue.put(queued(app(1, 3 * MIB)))).isCompleted();
         CompletionStage<Void> paused = queue.put(queued(app(2, 3 * MIB)));
         assertThat(queue.put(queued(heartbeat(1)))).isCompleted();

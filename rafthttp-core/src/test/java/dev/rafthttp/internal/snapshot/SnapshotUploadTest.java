@@ -238,7 +238,7 @@ class SnapshotUploadTest {
     }
 
     @Test
-    void shouldRestartWhenSeekableSourceDiffersFromPartialFile() throws IOException {
+    void shouldRestartUploadWhenPartialFileDoesNotMatchSource() throws IOException {
         ByteString data = data(1, 10 << 20);
         writePartialFile(1, data(2, 9 << 20));
         Path file = Files.write(receiver.store.directory().resolveSibling("data"), data.toByteArray());
@@ -251,7 +251,7 @@ class SnapshotUploadTest {
     }
 
     @Test
-    void shouldFailOnceWhenStreamSourceCannotRewind() throws IOException {
+    void shouldFailOnlyFirstAttemptWhenSourceCannotRewind() throws IOException {
         ByteString data = data(1, 10 << 20);
         writePartialFile(1, data(2, 9 << 20));
 

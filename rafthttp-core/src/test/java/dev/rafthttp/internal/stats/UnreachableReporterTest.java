@@ -47,7 +47,7 @@ class UnreachableReporterTest {
     }
 
     @Test
-    void shouldDeferSecondReportWithinOneSecond() {
+    void shouldDeferReportWhenPreviousReportWasRecent() {
         reporter.lost();
         fixture.scheduler.advance(Duration.ofMillis(500));
         reporter.lost();
