@@ -116,7 +116,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         /** The minimum timeout, which keeps all derived intervals above a few milliseconds. */
         private static final Duration MIN_TIMEOUT = Duration.ofMillis(100);
 
-        /** Effectively infinite, but does not overflow in nanoseconds. */
+        /** The maximum timeout, which is effectively infinite but does not overflow when converted to nanoseconds. */
         private static final Duration MAX_TIMEOUT = Duration.ofDays(365);
 
         private static final int MIN_MESSAGE_BYTES = 1 << 10;
@@ -228,8 +228,8 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Enables receiving messages and snapshots of groups other than {@link Envelope#NO_GROUP}. If disabled, their
-         * senders drop them. Disabled by default.
+         * Enables receiving messages and snapshots for groups other than {@link Envelope#NO_GROUP}. If groups are
+         * disabled, peers drop such messages instead of sending them. Disabled by default.
          */
         public Builder groups(boolean enabled) {
             groups = enabled;
@@ -396,9 +396,9 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Sets the maximum age of a push stream through an HTTP proxy. Streams are renewed without loss before this
-         * age, because proxies limit request durations: to 30 s in cloud load balancers, and 60 s in Traefik. Defaults
-         * to 25 s.
+         * Sets the maximum age of a push stream that passes through an HTTP proxy. Streams are renewed before they
+         * reach this age, without losing messages, because proxies limit the duration of a request (30 s in cloud load
+         * balancers, 60 s in Traefik). Defaults to 25 s.
          */
         public Builder proxiedStreamAge(Duration age) {
             proxiedStreamAge = inRange("the maximum age of proxied streams", age, MIN_TIMEOUT, MAX_TIMEOUT);
@@ -406,8 +406,8 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Sets how far a peer's latency must exceed its baseline for the peer to be reported as slow, at least 1 ms.
-         * Defaults to 40 ms.
+         * Sets the threshold for reporting a peer as slow, as the amount by which its latency exceeds its baseline.
+         * Must be at least 1 ms. Defaults to 40 ms.
          */
         public Builder slowDelay(Duration delay) {
             slowDelay = inRange("the slow-peer threshold", delay, Duration.ofMillis(1), MAX_TIMEOUT);
@@ -503,7 +503,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
             check(
                     checksums != Checksums.ON || peerDialect != Dialect.ETCD,
                     "cannot require checksums: etcd's dialect has none");
-            // A relay enforces the limits in a server of its own.
+            // A relay needs no listen address, because it enforces the limits in its own server.
             check(
                     !addresses.isEmpty()
                             || !ListeningTransport.needsOwnServer(access)

@@ -41,8 +41,8 @@ class BrokenStreamIT {
 
     private final List<String> violations = Collections.synchronizedList(new ArrayList<>());
     /**
-     * The last index by lane and message type. Types are tracked separately because urgent messages may overtake
-     * others.
+     * The last index received for each lane and message type. Types are tracked separately because urgent messages may
+     * overtake others.
      */
     private final Map<String, Long> last = new ConcurrentHashMap<>();
 
@@ -59,7 +59,7 @@ class BrokenStreamIT {
         try (TestMember receiver = new TestMember(RECEIVER, this::receive, builder -> builder.peerDialect(dialect));
                 TestMember sender =
                         new TestMember(SENDER, (lane, message) -> {}, builder -> builder.peerDialect(dialect));
-                // The link sits in front of whichever member accepts the streams.
+                // Place the TCP proxy in front of the member that accepts the streams.
                 TcpLink link = new TcpLink(isPush ? receiver.url() : sender.url())) {
             receiver.addPeer(sender, isPush ? sender.url() : link.url());
             sender.addPeer(receiver, isPush ? link.url() : receiver.url());
@@ -77,7 +77,8 @@ class BrokenStreamIT {
                 awaitReceived(until);
                 long cutNanos = System.nanoTime();
                 link.cut();
-                // Buffered messages arrive immediately, so wait for a later one to measure the outage.
+                // Messages that were already buffered arrive immediately, so wait for a later message to measure the
+                // outage.
                 await().pollInterval(1, TimeUnit.MILLISECONDS)
                         .atMost(30, TimeUnit.SECONDS)
                         .until(() -> lastReceivedNanos.get() - cutNanos > TimeUnit.MILLISECONDS.toNanos(20));

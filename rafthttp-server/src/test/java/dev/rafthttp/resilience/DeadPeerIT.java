@@ -129,7 +129,7 @@ class DeadPeerIT {
 
         public static void main(String[] args) throws InterruptedException {
             TestMember member = new TestMember(2, (lane, message) -> {});
-            // The sender need not be reachable.
+            // Use an unreachable URL, because this process never needs to dial the sender.
             member.transport().addPeer(new MemberId(1), List.of(URI.create("http://127.0.0.1:1")));
             System.out.println(member.url());
             new CountDownLatch(1).await();

@@ -224,7 +224,8 @@ class GroupsIT {
         await().atMost(TIMEOUT).until(() -> a.drops.contains("2 backlog_full") || a.drops.contains("2 memory_limit"));
         assertThat(a.drops).isSubsetOf("1 memory_limit", "2 memory_limit", "2 backlog_full");
         if (chunked == HttpProxy.Chunked.PASSED) {
-            // With a proxy that rejects streams, dials fail until the sender switches to batches.
+            // Skip this check if the proxy rejects streams, because dials then fail until the sender switches to
+            // batches.
             assertThat(a.unreachable).hasValue(0);
         }
 

@@ -117,7 +117,7 @@ abstract class ProxyFixture {
                 .toList();
     }
 
-    /** Returns the proxy detection and dial failure warnings for the receiver. */
+    /** Returns the warnings about the receiver that report a detected proxy or a failed dial. */
     List<String> warnings() {
         return Stream.concat(
                         log.warnings().stream(), outages.warnings().stream().filter(line -> line.endsWith("retrying")))

@@ -36,7 +36,7 @@ class ProxyIT extends ProxyFixture {
         proxy.maxAge = Duration.ofSeconds(4);
         connect(HttpProxy.Chunked.PASSED);
 
-        // Six streams per lane together outlast the proxy's maximum request age.
+        // Wait for six streams per lane, which together last longer than the proxy's maximum request age.
         sendUntil(() -> proxy.endedStreams.get() >= 12);
 
         assertNothingLost();

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class SlowPeerTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    // Short intervals make the round-trip samples reflect the delay quickly.
+    // Uses short heartbeat intervals, so that the round-trip samples reflect a delay quickly.
     private final TestMember a = new TestMember(
             1,
             (lane, message) -> {},
@@ -42,7 +42,8 @@ class SlowPeerTest {
 
         link.delay(Duration.ofMillis(150));
         await().atMost(TIMEOUT).untilAsserted(() -> {
-            // Check the last report, because a busy machine may trigger one before the delay starts.
+            // Check only the latest notification, because a busy machine may trigger an earlier one before the delay
+            // starts.
             assertThat(lastReport())
                     .hasValueSatisfying(report -> assertThat(report.slow()).isTrue());
             assertThat(a.statusOf(b.id()).link())

@@ -37,10 +37,12 @@ final class TestMember implements RaftCallback, AutoCloseable {
     /** Whether this thread's next message is a post. The listener is notified just before a post is processed. */
     private final ThreadLocal<Boolean> isPost = ThreadLocal.withInitial(() -> false);
 
-    /** Stream messages processed by this thread. The listener reports their lane afterward. */
+    /** The stream messages that this thread has processed but whose lane the listener has not reported yet. */
     private final ThreadLocal<Deque<Message>> read = ThreadLocal.withInitial(ArrayDeque::new);
 
-    /** Holds messages to simulate a slow Raft node. Released messages are reported on the pipeline lane. */
+    /**
+     * Holds messages to simulate a slow Raft node. Once released, they are recorded as received on the pipeline lane.
+     */
     final Backpressure backpressure;
 
     final Queue<Long> unreachableAtNanos = new ConcurrentLinkedQueue<>();

@@ -59,7 +59,7 @@ class TwoProcessesIT {
         one.addPeer(first, first.url());
         other.addPeer(first, first.url());
 
-        // By the first probe, member 1 has selected the process that listens at the peer's URL.
+        // After its first probe, member 1 accepts only the process that listens at the peer's URL.
         await().atMost(Duration.ofMinutes(1)).during(Duration.ofSeconds(2)).until(() -> hasAll(one) && hasNone(other));
 
         assertBothLogged();

@@ -89,7 +89,7 @@ class JettyRaftTransportTest {
         AppenderBase<ILoggingEvent> failing = new AppenderBase<>() {
             @Override
             protected void append(ILoggingEvent event) {
-                // The server logs this last, after it has started handling requests.
+                // Fail on this message, because the server logs it last, after it has started handling requests.
                 if (event.getFormattedMessage().contains("listening on")) {
                     throw failure;
                 }

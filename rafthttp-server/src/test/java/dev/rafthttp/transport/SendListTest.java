@@ -74,7 +74,7 @@ class SendListTest {
         }
     }
 
-    /** Whether messages are dropped depends on the socket and on concurrent writers. */
+    /** The test does not require any drops, because they depend on socket buffers and concurrent writers. */
     @Test
     void shouldAccountForAllMessagesWhenListOverflowsQueue() {
         List<Message> batch =

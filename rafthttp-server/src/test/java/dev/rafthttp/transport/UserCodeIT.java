@@ -84,7 +84,7 @@ class UserCodeIT {
         THROW
     }
 
-    /** A trigger, and the callback methods that it invokes. */
+    /** An event that the test triggers, and the callback methods that the event invokes. */
     private enum Event {
         CONNECT(
                 UserCodeIT::connect,
@@ -193,7 +193,7 @@ class UserCodeIT {
     private void start() throws IOException {
         TransportListener listener = peer -> spy(PeerListener.class, PeerListener.NONE);
         JettyRaftTransport.Builder builder = builder(A, urlA)
-                // With a long timeout, a close that waits for its own thread fails the test.
+                // Use a long close timeout, so that the test fails if close() waits for the thread that called it.
                 .closeTimeout(TIMEOUT.multipliedBy(20))
                 .listener(spy(TransportListener.class, listener))
                 .remotePolicy(spy(RemotePolicy.class, (id, urls) -> false))

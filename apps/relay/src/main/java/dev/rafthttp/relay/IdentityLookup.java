@@ -25,9 +25,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Determines the {@link Identity} of a relay started without {@code --initial-cluster}. Tries the state directory, then
- * the targets, and then the uplinks, because a new local member cannot start without its relay. Runs on the startup
- * thread.
+ * Determines the {@link Identity} of a relay started without {@code --initial-cluster}. Tries the state directory
+ * first, then the targets, and finally the uplinks. The uplinks are needed for a new local member, which cannot start
+ * until its relay is running. Runs on the startup thread.
  *
  * @param local the name or ID of the local member, or empty for a standalone relay
  * @param cluster the expected cluster, or empty to accept any

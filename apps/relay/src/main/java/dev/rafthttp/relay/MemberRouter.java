@@ -92,8 +92,8 @@ final class MemberRouter {
     }
 
     /**
-     * Returns the member's next hop. A known target is kept until it fails. An uplink is taken from the API, the
-     * options or the saved state, in that order.
+     * Returns the member's next hop. A known target is kept until it fails. For an uplink, a URL set through the API
+     * takes precedence over the options, followed by the saved state and the URLs reported by other relays.
      */
     private URI nextHop(
             ListedMember member, String name, Optional<RelayMember> present, Map<MemberId, URI> reportedUplinks)
@@ -115,8 +115,8 @@ final class MemberRouter {
     }
 
     /**
-     * Returns the first available of: the configured name, the listed name, the previous name, the name in {@code
-     * --initial-cluster}, and the member ID.
+     * Returns the member's name. In order of preference, this is the configured name, the listed name, the previous
+     * name, the name in {@code --initial-cluster}, or the member ID.
      */
     String name(ListedMember member, Optional<RelayMember> present) {
         Optional<String> known = present.filter(RelayMember::hasName).map(RelayMember::name);

@@ -46,8 +46,8 @@ final class Membership {
     private final MemberProxies proxies;
 
     /**
-     * Former members whose removal was confirmed in this run. Others are not rejected, because they may have been
-     * restored from a backup and a 410 would shut them down.
+     * Former members whose removal was confirmed since the relay started. Other former members are not rejected,
+     * because the cluster may have been restored from a backup, and a 410 response would shut them down.
      */
     private final Set<MemberId> confirmed = ConcurrentHashMap.newKeySet();
 
@@ -271,7 +271,10 @@ final class Membership {
         state = next;
     }
 
-    /** Checks the limits up front, because a failure while adding peers would leave the member partly connected. */
+    /**
+     * Checks the member and peer limits up front, because a failure while adding peers would leave the member partly
+     * connected.
+     */
     private void checkCapacity(RelayMember added) {
         String prefix = "cannot add member " + added.id() + ": ";
         if (state.members.size() >= ApiSettings.MAX_PEERS) {

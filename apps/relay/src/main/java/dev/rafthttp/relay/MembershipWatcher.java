@@ -32,24 +32,24 @@ import org.slf4j.LoggerFactory;
  * Polls {@code /members} at the relay's targets and keeps the {@link Membership} up to date. Any list may be stale, so
  * the lists are merged and passed to the {@link MemberRouter}, and only the {@link RemovalDetector} removes members.
  *
- * <p>A relay with a local member also polls the other relays when an unknown member connects, because that may be a
- * leader whose addition the local member missed. It does the same when the local member is unresponsive, because that
- * member may have moved.
+ * <p>A relay with a local member also polls the other relays in two cases: when an unknown member connects, because the
+ * local member may have missed the addition of a new leader; and when the local member is unresponsive, because it may
+ * have moved.
  *
- * <p>A dedicated thread runs the rounds and owns the state. Any thread may read the results.
+ * <p>A dedicated thread runs the polling rounds and owns the state. Any thread may read the results.
  */
 final class MembershipWatcher implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MembershipWatcher.class);
 
     /**
-     * The number of rounds in which other relays are polled after an unknown member connects. Enough to confirm a
-     * removal.
+     * The number of rounds in which other relays are polled after an unknown member connects. This is long enough to
+     * confirm a removal.
      */
     private static final int RELAY_POLL_ROUNDS = 5;
 
     /**
-     * The number of rounds that the local member may be unresponsive before other relays are polled. Outlasts a
-     * restart.
+     * The number of rounds that the local member may be unresponsive before other relays are polled. This is long
+     * enough for the member to restart.
      */
     private static final int SILENT_ROUNDS = 3;
 

@@ -129,7 +129,7 @@ final class RelayStatus implements AdminApi.Subject {
         return proxies.threads();
     }
 
-    /** Always reports ready, because the API starts after all frontends. */
+    /** Always reports that the relay is ready, because the API starts only after all frontends have started. */
     @Override
     public Optional<String> notReady() {
         return Optional.empty();

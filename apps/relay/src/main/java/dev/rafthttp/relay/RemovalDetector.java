@@ -15,7 +15,10 @@ import java.util.Set;
  * enough, because the list may be stale. The member that served the list must also respond with 410. Not thread-safe.
  */
 final class RemovalDetector {
-    /** The maximum interval between confirmation requests, which back off exponentially because etcd logs each one. */
+    /**
+     * The maximum number of rounds between confirmation requests. The requests back off exponentially, because etcd
+     * logs each one.
+     */
     private static final int MAX_BACKOFF_ROUNDS = 64;
 
     private final Topology topology;

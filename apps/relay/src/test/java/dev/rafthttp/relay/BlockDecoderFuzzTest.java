@@ -28,8 +28,8 @@ import org.junit.jupiter.params.provider.ArgumentsSource;
  */
 public class BlockDecoderFuzzTest {
     /**
-     * The allocation limit per input byte. Just 72 bytes can reallocate the 132 KiB buffer, and each input is decoded
-     * twice.
+     * The allocation limit per input byte. It is high because 72 bytes of input can cause the 132 KiB buffer to be
+     * reallocated, and each input is decoded twice.
      */
     private static final int ALLOCATED_PER_BYTE = 5_000;
 

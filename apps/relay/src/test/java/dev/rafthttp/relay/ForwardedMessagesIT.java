@@ -151,7 +151,7 @@ class ForwardedMessagesIT {
         JettyRaftTransport c = member(Relays.C, frontendsOfC, new RecordingCallback());
         // Wait for the streams, so that no message is posted.
         await().atMost(TIMEOUT).until(() -> isAttached(c) && isAttached(a));
-        // Under load, the first stream may time out and lose its messages.
+        // Retry, because under load the first stream may time out and lose its messages.
         await().atMost(TIMEOUT).until(() -> {
             c.send(heartbeat(1));
             return wasReceived(heartbeat(1));

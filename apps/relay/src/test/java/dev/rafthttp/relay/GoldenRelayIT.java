@@ -63,8 +63,8 @@ class GoldenRelayIT {
     }
 
     /**
-     * Serves the capture on its lane and rejects all other requests. Loops because the relay may time out and redial
-     * under load.
+     * Serves the captured stream on its lane and rejects all other requests. Keeps accepting connections, because the
+     * relay may time out and redial under load.
      */
     private void write(GoldenStream golden, RecordingCallback raft) {
         while (true) {
@@ -119,7 +119,7 @@ class GoldenRelayIT {
             member.addPeer(WRITER, List.of(frontendOfWriter));
             member.start();
 
-            // Captures include messages that Raft never sends to a peer.
+            // Filter out the captured messages that Raft would never send to a peer.
             MessageRules rules = new MessageRules(READER, removed -> false, false);
             List<Message> expected = golden.messages().stream()
                     .filter(message -> rules.checkReceived(message, WRITER, golden.lane()) == null)

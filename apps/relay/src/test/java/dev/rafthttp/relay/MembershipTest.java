@@ -58,7 +58,7 @@ class MembershipTest {
         proxies.close();
     }
 
-    /** A change holds the lock during DNS lookups, which can block for seconds. */
+    /** A membership change holds the lock during DNS lookups, which can block for seconds. */
     @Test
     void shouldNotBlockReadersDuringChange() throws Exception {
         List<RelayMember> all;

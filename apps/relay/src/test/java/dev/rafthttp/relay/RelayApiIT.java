@@ -287,7 +287,10 @@ class RelayApiIT {
         assertThat(request("DELETE", "/v1/members/b", "").statusCode()).isEqualTo(204);
     }
 
-    /** Requests b's stream as member a, responds as b, and returns the status that a receives. */
+    /**
+     * Requests b's stream on behalf of member a, sends the given response from b, and returns the status that a
+     * receives.
+     */
     private static int streamStatusOfA(URI frontendOfB, ScriptedOrigin b, String httpResponse) {
         try (RawConnection client = RawConnection.to(frontendOfB)) {
             client.send("GET /raft/stream/msgapp/a HTTP/1.1\nHost: b\nX-Server-From: a\nX-Raft-To: b\n"

@@ -85,7 +85,7 @@ class RelayOutageIT {
                 .toList();
     }
 
-    /** Waits for a line about member c, while the other members keep posting to it. */
+    /** Waits for a log message about member c, while the other members keep posting to c. */
     private static void awaitLine(LogLines log, String prefix, JettyRaftTransport a, JettyRaftTransport b) {
         await().until(() -> {
             a.send(heartbeat(Relays.A));

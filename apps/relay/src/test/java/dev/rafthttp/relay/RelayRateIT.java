@@ -22,7 +22,10 @@ import org.junit.jupiter.api.Test;
 class RelayRateIT {
     private static final byte[] NO_BODY = {};
 
-    /** Allows four unauthenticated connections, and a rate too low to recover during a test. */
+    /**
+     * Allows four unauthenticated connections. The request rate is so low that the allowance is not replenished during
+     * a test.
+     */
     private static final AccessLimits LIMITS = new AccessLimits(16, 8, Duration.ofSeconds(30), 0, 1);
 
     private final RespondingOrigin origin = new RespondingOrigin();
@@ -59,7 +62,7 @@ class RelayRateIT {
         }
     }
 
-    /** Each undecodable body counts as 100 requests. */
+    /** Exhausts the rate limit by posting undecodable bodies, each of which counts as 100 requests. */
     private void exhaustRateLimit() {
         for (int i = 0; i < 11; i++) {
             assertResponse(400, Relays.headersOfB("POST /raft", 1), new byte[] {-1});
@@ -123,7 +126,10 @@ class RelayRateIT {
         }
     }
 
-    /** Skips probes and the spare connections that Jetty closes unused. */
+    /**
+     * Accepts the next lease renewal request, skipping probes and any spare connections that Jetty closes without using
+     * them.
+     */
     private static RawConnection nextRenewal(ScriptedOrigin origin) {
         while (true) {
             RawConnection connection = origin.accept();

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests genuine and spurious removal responses from a's target to b's stream requests. */
+/** Tests how the relay handles genuine and spurious removal responses when member b requests a stream from member a. */
 class RemovalIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Map<String, String> MEMBER_HEADERS =
@@ -60,7 +60,7 @@ class RemovalIT {
         }
     }
 
-    /** Retries on 503, because a dial may time out under load. */
+    /** Requests the stream and retries on 503, because the relay's dial may time out under load. */
     private String requestStreamUntilDialed() {
         return await().until(this::requestStream, headers -> !headers.startsWith("HTTP/1.1 503 "));
     }

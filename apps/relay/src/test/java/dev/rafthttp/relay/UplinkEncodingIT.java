@@ -87,7 +87,7 @@ class UplinkEncodingIT {
         RelayOptions besideA = relay(A, uplinkOfA, member.url(), uplinkOfB, PeerEncoding.DEFAULT);
         String headers = Relays.headersOfB("POST /raft", POST.length).replace("\n\n", "\n" + DIGEST + "\n\n");
         byte[] altered = POST.clone();
-        // Changes the type, but keeps the message valid.
+        // Change the message type, so that the checksum no longer matches but the message is still valid.
         altered[1] ^= 1;
 
         RawConnection rejected =
@@ -127,7 +127,7 @@ class UplinkEncodingIT {
                             .setIndex(7)
                             .addEntries(entry)
                             .build();
-                    // Messages are posted until the streams open.
+                    // Keep sending until the streams are open, because earlier messages are posted instead.
                     await().atMost(TIMEOUT).untilAsserted(() -> {
                         b.send(message);
                         JsonObject encoding = Relays.encoding(besideB, B, lane.label());

@@ -54,7 +54,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests a snapshot that b posts to a, and that crosses the uplink as a resumable upload. */
+/** Tests snapshots that member b posts to member a, which the relays transfer over the uplink as resumable uploads. */
 class UploadIT {
     private static final TransportSettings SETTINGS =
             TransportSettings.DEFAULT.with(builder -> builder.unreachableTimeout(Duration.ofMinutes(1)));

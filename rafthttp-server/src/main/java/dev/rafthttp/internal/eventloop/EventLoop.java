@@ -13,9 +13,9 @@ import org.eclipse.jetty.io.SelectorManager;
 import org.eclipse.jetty.util.thread.ScheduledExecutorScheduler;
 
 /**
- * One selector thread shared by any number of {@linkplain EventLoopConnector connectors}, even of different Jetty
- * servers. An application that forwards messages between its own port and the transport's uses one loop for both, and
- * so wakes up once for both.
+ * One selector thread shared by any number of {@linkplain EventLoopConnector connectors}, even if they belong to
+ * different Jetty servers. An application that forwards messages between its own port and the transport's port can
+ * serve both with one loop, which avoids waking a second thread.
  *
  * <p>The thread runs while at least one connector is started; the loop itself has no lifecycle. It relies on the Jetty
  * behavior listed in docs/design/jetty.md. Thread-safe.
@@ -81,7 +81,8 @@ public final class EventLoop implements Executor {
     /** Delegates the creation of each connection to the connector that accepted it. */
     private static final class Manager extends SelectorManager {
         Manager(Executor executor) {
-            // The scheduler is only used for connect timeouts. This selector never dials, so it is never started.
+            // Jetty uses the scheduler only for connect timeouts. This selector never dials, so the scheduler is never
+            // started.
             super(LoopSelector.pinning(executor), new ScheduledExecutorScheduler(), 1);
         }
 

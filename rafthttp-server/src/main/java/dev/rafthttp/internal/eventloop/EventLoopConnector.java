@@ -32,7 +32,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Set the server's error handler before starting the connector, which wraps it in a {@link MalformedRequestGuard}.
  */
 public final class EventLoopConnector extends AbstractConnector {
-    /** With Java's default of 50, a burst of connections would lose a second to SYN retransmission. */
+    /**
+     * The accept backlog. With Java's default of 50, a burst of connections would be delayed by a second while dropped
+     * SYNs are retransmitted.
+     */
     private static final int BACKLOG = 1024;
 
     private final EventLoop loop;
@@ -93,7 +96,7 @@ public final class EventLoopConnector extends AbstractConnector {
         IO.close(listener);
         LoopSelector running = selector;
         if (running != null) {
-            // The JDK closes a registered socket at the next select.
+            // Wake up the selector, because the JDK does not close a registered socket until the next select.
             running.execute(() -> {});
         }
     }

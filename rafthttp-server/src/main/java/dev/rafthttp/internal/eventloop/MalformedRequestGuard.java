@@ -21,7 +21,10 @@ import org.eclipse.jetty.util.Callback;
 final class MalformedRequestGuard implements Request.Handler {
     private static final String PARSED = MalformedRequestGuard.class.getName() + ".parsed";
 
-    /** Jetty customizes only the requests that its parser has accepted. */
+    /**
+     * Marks well-formed requests. This works because Jetty runs customizers only for requests that its parser has
+     * accepted.
+     */
     private static final HttpConfiguration.Customizer MARK_PARSED = (request, responseHeaders) -> {
         request.setAttribute(PARSED, true);
         return request;

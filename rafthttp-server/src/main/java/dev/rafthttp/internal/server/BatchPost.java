@@ -66,7 +66,7 @@ final class BatchPost {
     /**
      * Reads the batch body asynchronously and passes it to the stream.
      *
-     * @param charge accounts for the body's memory until the stream receives it
+     * @param charge accounts for the body's memory until the body is passed to the stream
      */
     static void read(
             PeerEnvironment environment,

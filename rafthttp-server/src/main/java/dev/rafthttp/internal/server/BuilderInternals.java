@@ -11,6 +11,6 @@ public interface BuilderInternals {
     /** Serves the listen addresses on a loop that is shared with other connectors. */
     void eventLoop(EventLoop loop);
 
-    /** Returns the message size limit that a transport built now would have. */
+    /** Returns the message size limit that results from the current settings. */
     int messageLimit();
 }

@@ -118,7 +118,7 @@ final class ClusterGuard {
         try {
             return ServerVersion.ofHeader(request.getHeader(header));
         } catch (IllegalArgumentException malformed) {
-            // WIRE: etcd panics here and drops the connection.
+            // WIRE: etcd panics on a malformed version and drops the connection.
             throw incompatible(
                     "invalid " + header + " " + quoted(request.getHeader(header)) + ": expected major.minor.patch");
         }
@@ -308,7 +308,7 @@ final class ClusterGuard {
     private static void rejectIfDuplicate(Peer peer, StreamOrigin origin, Optional<StreamOrigin> existing)
             throws RejectedException {
         if (existing.isPresent()) {
-            // Omit the ports from the response. They change with every dial, and the sender logs every distinct
+            // Omit the ports from the response, because they change with every dial and the sender logs every distinct
             // response.
             throw new RejectedException(
                     RejectionReason.DUPLICATE_MEMBER,
@@ -328,7 +328,8 @@ final class ClusterGuard {
         if (header == null && binding.templates().isEmpty()) {
             return Optional.empty();
         }
-        // With member binding, require the ID now to avoid reading a body from an unauthenticated client.
+        // If certificates are bound to members, require the sender ID now, to avoid reading a body from an
+        // unauthenticated client.
         MemberId id = parse(header)
                 .orElseThrow(() ->
                         new RejectedException(RejectionReason.INVALID_FROM, "invalid sender ID " + quoted(header)));
@@ -406,7 +407,8 @@ final class ClusterGuard {
 
     private Peer senderOf(Message m, Optional<Peer> headerSender, HttpServletRequest request) throws RejectedException {
         if (headerSender.isPresent()) {
-            // Recheck, because the peer may have been updated, removed or revoked while the body was read.
+            // Check the sender again, because it may have been updated or removed, or its certificate revoked, while
+            // the body was being read.
             MemberId id = headerSender.get().id();
             checkTrusted(request);
             checkNotRemoved(id);
@@ -523,7 +525,8 @@ final class ClusterGuard {
     }
 
     /**
-     * Ends an exchange whose body could not be read. Failures other than rejections abort it, so the sender retries.
+     * Ends an exchange whose body could not be read. A rejection is sent to the sender. Any other failure aborts the
+     * exchange, so that the sender retries.
      */
     void rejectOrAbort(AsyncContext exchange, Throwable cause) {
         if (cause instanceof RejectedException rejection) {

@@ -126,7 +126,8 @@ final class Exchanges {
             if (open != null) {
                 EofException cause = new EofException("request aborted locally");
                 open.fail(cause);
-                // fail() affects only reads and writes. Without an abort, the response would appear to end normally.
+                // fail() affects only reads and writes, so also abort the channel. Otherwise the response would appear
+                // to end normally.
                 open.getServletChannel().abort(cause);
             }
         }

@@ -103,7 +103,7 @@ final class InboundPushStream implements ContentReader.Sink {
         if (cause instanceof CorruptFrameException || cause instanceof FrameTooLargeException) {
             ConnectionLimiter.penalize(request.getConnectionMetaData());
         }
-        // Omit Jetty's verbose state dump from the message. It remains available in the cause.
+        // Omit Jetty's verbose state dump from the message. The dump remains available in the cause.
         finish(
                 cause instanceof IOException
                         ? new PeerUnreachableException("the connection was lost: " + Failures.brief(cause), cause)

@@ -168,7 +168,7 @@ final class MessagePost implements ContentReader.Sink {
                         RejectionReason.CHECKSUM_MISMATCH,
                         "body of " + encoded.size() + " bytes does not match its digest");
             }
-            // Copy the body into one array, which the parsed message aliases.
+            // Copy the body into a single array, so that the parsed message can refer to it without further copies.
             charge.reserve(2L * encoded.size());
             encoded = UnsafeByteOperations.unsafeWrap(encoded.toByteArray());
             charge.reserve(

@@ -31,7 +31,10 @@ final class OutboundPullStream implements StreamSink, Callback {
     private enum State {
         IDLE,
         WRITING,
-        /** Closed, with both a write and the abort pending. Whichever finishes last completes the request. */
+        /**
+         * The stream is closed, but a write and the abort are still pending. Whichever finishes last completes the
+         * request.
+         */
         CLOSING,
         /** The connection is aborted. The pending write completes the request when it finishes. */
         ABORTED,

@@ -41,7 +41,8 @@ final class Proxies {
                 || !hasRewrittenHeaderNames(request.getHeaders())) {
             return;
         }
-        // Without a 100, Jetty would delimit the body by closing the connection, which looks like an abort.
+        // Force chunked encoding. Without a 100 response, Jetty would end the body by closing the connection, which the
+        // client would mistake for an abort.
         response.getHeaders().put(HttpHeader.TRANSFER_ENCODING, HttpHeaderValue.CHUNKED);
         request.addHttpStreamWrapper(stream -> new HttpStream.Wrapper(stream) {
             @Override

@@ -47,7 +47,7 @@ public final class RaftHttpServer implements AutoCloseable {
     /** Minimum ratio of the idle timeout to the stream timeout, so that Jetty never closes a live stream. */
     private static final int IDLE_STREAM_TIMEOUTS = 4;
 
-    /** WIRE: members send no cluster ID to these paths. */
+    /** WIRE: members do not send the cluster ID header in requests for these paths. */
     private static final Set<String> ANONYMOUS_PATHS = Set.of(
             Protocol.PROBING_PATH, Protocol.VERSION_PATH, Protocol.MEMBERS_PATH, Protocol.DOWNGRADE_ENABLED_PATH);
 

@@ -16,7 +16,10 @@ import org.eclipse.jetty.server.Response;
 record RecordedResponse(int status, HttpFields headers, ByteString body) {
     private static final String ATTRIBUTE = RecordedResponse.class.getName();
 
-    /** Bounds the history's memory use. Locally generated responses are a single line. */
+    /**
+     * The size limit for a recorded body, which bounds the memory use of the request history. Locally generated
+     * responses are a single line.
+     */
     private static final int MAX_BODY_BYTES = 1024;
 
     private record Recording(CompletableFuture<Optional<RecordedResponse>> result) {}

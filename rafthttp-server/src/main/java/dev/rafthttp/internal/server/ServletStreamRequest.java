@@ -163,8 +163,8 @@ final class ServletStreamRequest implements StreamRequest {
                         Protocol.SERVER_VERSION, environment.announcedVersion().toString());
         peer.limitsAnnounced(StreamLimits.parse(core.getHeaders()::get));
         OutboundPullStream sink = new OutboundPullStream(exchange, Exchanges.response(exchange), aborter);
-        // WIRE: the peer waits for the headers, so flush them before the first frame. If that fails, the first write
-        // also fails and closes the stream.
+        // WIRE: the peer waits for the response headers, so flush them before the first frame. If the flush fails, the
+        // first write also fails and closes the stream.
         Exchanges.commit(exchange, () -> {
             guard.closeWhenUntrusted(peer, connection, completed, peer.attach(type, sink, false)::close);
         });

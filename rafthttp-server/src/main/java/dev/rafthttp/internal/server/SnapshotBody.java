@@ -92,7 +92,7 @@ final class SnapshotBody extends InputStream {
     }
 
     private EOFException unexpectedEof() {
-        // WIRE: matches Go's error strings.
+        // WIRE: these messages match Go's error strings.
         return new EOFException(bytes == 0 ? "EOF" : "unexpected EOF");
     }
 

@@ -23,7 +23,10 @@ final class StreamConnection implements InboundStream {
     private final Peer peer;
     private final AtomicReference<State> state = new AtomicReference<>(State.OPEN);
 
-    /** Set by the closing thread or the reader, whichever finishes first. The other one completes the request. */
+    /**
+     * Set by whichever finishes first: the closing thread or the reader. The one that finishes second completes the
+     * request.
+     */
     private final AtomicBoolean firstFinished = new AtomicBoolean();
 
     private volatile Runnable completion = () -> {};

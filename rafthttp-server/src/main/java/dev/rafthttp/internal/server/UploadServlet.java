@@ -173,7 +173,7 @@ final class UploadServlet extends HttpServlet {
             }
             Exchanges.complete(exchange);
         } catch (RuntimeException e) {
-            // The request was aborted while waiting. The upload itself continues.
+            // The request was aborted before the result was available. The upload itself continues.
             LOG.debug("request already completed after a connection failure", e);
         }
     }

@@ -104,7 +104,8 @@ class JettyAssumptionsTest {
         ManagedSelector selector = start(new BareManager());
         Thread selectorThread = threadOf(selector);
 
-        // Without pinning, the selector moves as soon as the pool has a reserved thread.
+        // Repeat the task, because without pinning the selector would move to another thread as soon as the pool had a
+        // reserved thread.
         for (int i = 0; i < 100; i++) {
             CompletableFuture<Thread> taskThread = new CompletableFuture<>();
             selectOnce(selector, 1, () -> taskThread.complete(Thread.currentThread()), InvocationType.BLOCKING);
@@ -224,7 +225,8 @@ class JettyAssumptionsTest {
         Socket socket = connect(connector, tls);
         write(socket, "POST / HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\n\r\n");
         Request request = handled.get(30, SECONDS);
-        // Wait for the handler to return, or its thread would run the callback. Only the selector thread remains busy.
+        // Wait until only the selector thread is busy. If the handler had not returned yet, its thread would run the
+        // callback.
         await().until(() -> pool.getBusyThreads() == 1);
         CompletableFuture<Thread> reader = new CompletableFuture<>();
 

@@ -56,7 +56,7 @@ class ChecksumTest {
         ScriptedPeer.exchange(member, Request.firstBatch().with(Protocol.EXTENSIONS, Protocol.CRC32C), new byte[0]);
         byte[] body = blocks();
 
-        // A busy member responds with 202 first.
+        // Retry, because a busy member responds with 202 before it has processed the batch.
         await().until(() -> ScriptedPeer.exchange(member, Request.batch(0, body.length), body)
                         .status()
                 == 409);

@@ -138,14 +138,15 @@ class ClosingTest {
         try (Socket post = new Socket(url.getHost(), url.getPort())) {
             post.getOutputStream().write(post(message(MessageType.MsgHeartbeat).build()));
             transport.sendSnapshot(Envelope.of(snapshot()), SnapshotSource.of(new BlockingSnapshotData(), -1));
-            // Send more snapshots than the pool has threads, so that some reports are queued.
+            // Send more snapshots than the pool has threads, so that some reportSnapshot() callbacks are queued.
             int snapshots = 250;
             for (int i = 0; i < snapshots; i++) {
                 transport.send(snapshot());
             }
             await().atMost(Duration.ofSeconds(30)).until(() -> blocked.get() >= 150);
 
-            // Closing can take over ten seconds on a busy machine. It hangs if any component ignores the deadline.
+            // Use a long timeout, because close() can take over ten seconds on a busy machine. It would hang if any
+            // component ignored the deadline.
             assertThat(CompletableFuture.runAsync(transport::close)).succeedsWithin(Duration.ofSeconds(60));
 
             released.countDown();
@@ -188,7 +189,7 @@ class ClosingTest {
         }
     }
 
-    /** Simulates a node whose full inbox is closed before the transport. */
+    /** Simulates a Raft node whose inbox is full, and which is closed before the transport is closed. */
     private static final class FullRaft implements RaftCallback {
         private final Queue<CompletableFuture<Void>> waiting = new ConcurrentLinkedQueue<>();
 
@@ -259,7 +260,9 @@ class ClosingTest {
         }
     }
 
-    /** Uses an application server, which outlives the transport. */
+    /**
+     * Mounts the transport in an application server, so that requests can still be sent after the transport is closed.
+     */
     @Test
     void shouldRespondWith503DuringAndAfterClose() throws Exception {
         JettyRaftTransport transport = builder(Duration.ofSeconds(1)).build(new BlockingRaft());
@@ -275,12 +278,13 @@ class ClosingTest {
         try {
             transport.addPeer(PEER, List.of(FreeUrls.next()));
             transport.start();
-            // The blocked report delays the close until it is released.
+            // Block the reportSnapshot() callback, so that close() has to wait for it.
             transport.send(snapshot());
             await().until(() -> blocked.get() > 0);
             assertThat(responseTo(url, postSnapshot())).doesNotStartWith("503");
             CompletableFuture<Void> closing = CompletableFuture.runAsync(transport::close);
-            // Poll with a snapshot, because Raft would block a message that arrived before the close.
+            // Poll with a snapshot instead of a message, because a message that arrived before the close would be
+            // blocked by the Raft callback.
             await().until(() -> responseTo(url, postSnapshot()).startsWith("503"));
 
             assertAll503(url);

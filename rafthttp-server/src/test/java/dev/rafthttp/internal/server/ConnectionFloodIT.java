@@ -80,7 +80,7 @@ class ConnectionFloodIT {
     @Test
     void shouldCloseConnectionWhenSecondRequestHeadersTimeOut() throws Exception {
         member.close();
-        // The timeout also applies to the first request.
+        // Use a longer header timeout, because it also applies to the first request, which must succeed.
         member = new ReceivingMember(builder -> builder.access(new AccessLimits(64, 8, Duration.ofSeconds(1), 0, 0)));
         try (ScriptedPeer slow = new ScriptedPeer(member.url())) {
             slow.send(new Request("GET", Protocol.PROBING_PATH).bytes());

@@ -226,7 +226,10 @@ class PipelineServletTest {
                 .noneMatch(frame -> frame.getClassName().equals(AdaptiveExecutionStrategy.class.getName()));
     }
 
-    /** This client reads only after writing its entire body. Closing with unread data would reset the connection. */
+    /**
+     * The client reads the response only after writing its entire body. If the server closed the connection with unread
+     * data, the client would see a reset instead.
+     */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void shouldRespondWith413WhenClientWritesEntireBodyFirst(boolean isChunked) throws Exception {
@@ -453,7 +456,7 @@ class PipelineServletTest {
         }
     }
 
-    /** The declared lengths total about four times the test JVM's heap. */
+    /** The declared content lengths add up to about four times the test JVM's heap size. */
     @Test
     void shouldReserveMemoryOnlyForReceivedBytes() throws Exception {
         int announced = 100 << 20;

@@ -243,7 +243,7 @@ class PullStreamTest {
                 assertThat(reader.readBytes(1)).as("entries only").containsExactly(1);
             }
             await().until(() -> {
-                // Only a write detects that the reader has disconnected.
+                // Keep sending, because the disconnect is detected only when a write fails.
                 send(app(9, 8));
                 return !status(Lane.MSGAPP).attached();
             });

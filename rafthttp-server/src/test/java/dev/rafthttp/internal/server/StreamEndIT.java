@@ -126,7 +126,7 @@ class StreamEndIT {
     @Test
     void shouldAbortStreamOnLinkHeartbeatFlood() throws Exception {
         try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MSGAPP)) {
-            // Enough to exceed the limit of 10,000 per second even if reading is slow.
+            // Send enough link heartbeats to exceed the limit of 10,000 per second, even if the receiver reads slowly.
             peer.sendChunk(new Frames(StreamType.MSGAPP).linkHeartbeats(100_000));
             assertThat(peer.isAborted()).isTrue();
         }

@@ -209,7 +209,8 @@ class TrustChangesIT {
         Instant until;
         SSLContext client;
         Outcome first;
-        // On a busy machine the certificate may expire before its first use.
+        // Retry with a longer validity period, because on a busy machine the certificate may expire before its first
+        // use.
         int seconds = 2;
         do {
             until = Instant.now().plusSeconds(seconds++).truncatedTo(ChronoUnit.SECONDS);

@@ -59,7 +59,7 @@ class UploadServletTest {
         member.addPeer(ReceivingMember.PEER, List.of(URI.create("http://127.0.0.1:9")));
         member.start();
         peer = new ScriptedPeer(member.urls().get(0));
-        // A busy member responds with 202 first.
+        // Retry, because a busy member responds with 202 before it has created the upload.
         location = Objects.requireNonNull(await().until(this::offer, Objects::nonNull));
     }
 

@@ -48,7 +48,7 @@ public final class MemberListClient implements AutoCloseable {
     /** An ID that no member can have. */
     private static final String NO_RECIPIENT = "0";
 
-    /** The placeholder ID that tags requests to an unknown member. It is never checked against a certificate. */
+    /** A placeholder member ID for requests to an unknown member. It is never checked against a certificate. */
     private static final MemberId UNKNOWN_MEMBER = new MemberId(1);
 
     private final Optional<PeerTls> tls;
@@ -57,7 +57,7 @@ public final class MemberListClient implements AutoCloseable {
     private final RelayThreads threads;
     private final SystemScheduler timer;
 
-    /** Created lazily. Guarded by this, as is {@link #closed}. */
+    /** The HTTP clients, which are created lazily. This map and {@link #closed} are guarded by this object's lock. */
     private final Map<ClientKey, HttpClient> clients = new HashMap<>();
 
     private boolean closed;

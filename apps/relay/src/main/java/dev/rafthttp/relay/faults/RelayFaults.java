@@ -18,8 +18,8 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
- * Injects faults into the messages for one member. A posted message that matches a rule and is not dropped continues on
- * a stream. Thread-safe.
+ * Injects faults into the messages addressed to one member. If a posted message matches a rule that does not drop it,
+ * the message is forwarded on a stream instead. Thread-safe.
  */
 public final class RelayFaults {
     private final FaultInjector faults;

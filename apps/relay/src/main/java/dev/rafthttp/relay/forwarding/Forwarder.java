@@ -54,8 +54,8 @@ public final class Forwarder extends ProxyHandler.Reverse {
     private static final Duration KEEP_ALIVE_TIMEOUT = Duration.ofSeconds(4);
 
     /**
-     * Long enough to survive a lost SYN, because a joining member queries each peer only once. WIRE: etcd's own dial
-     * timeout is 1 s plus its election timeout.
+     * The connect timeout. It is long enough to survive a lost SYN, because a joining member queries each peer only
+     * once. WIRE: etcd's own dial timeout is 1 s plus its election timeout.
      */
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
 
@@ -88,7 +88,10 @@ public final class Forwarder extends ProxyHandler.Reverse {
     private final String relay;
     private final HttpClient http;
 
-    /** In-flight requests, oldest first. These requests do not identify their sender. Guarded by itself. */
+    /**
+     * The in-flight requests, oldest first. These requests do not identify their sender. Access is synchronized on the
+     * set.
+     */
     private final Set<org.eclipse.jetty.client.Request> anonymous = new LinkedHashSet<>();
 
     /**
@@ -227,8 +230,9 @@ public final class Forwarder extends ProxyHandler.Reverse {
     }
 
     /**
-     * Aborts the oldest in-flight request when the limit is exceeded. These requests are not rate-limited and outlive
-     * their clients. Rejecting the newest instead would let any client block lease renewals.
+     * Aborts the oldest in-flight request when the limit is exceeded. Forwarded requests are not rate-limited and
+     * continue after their client disconnects. Rejecting the newest request instead would let any client block lease
+     * renewals.
      */
     private void limitAnonymous(org.eclipse.jetty.client.Request proxyRequest) {
         org.eclipse.jetty.client.Request oldest;

@@ -58,7 +58,8 @@ public final class WireTypes {
     }
 
     /**
-     * Returns whether the field also has a recognized value. Java would use that value, whereas Go uses the last one.
+     * Returns whether the field also has a recognized value. Java would use the recognized value, whereas Go uses
+     * whichever value is encoded last.
      */
     private static boolean hasValue(MessageOrBuilder part, FieldDescriptor known) {
         return !known.isRepeated() && part.hasField(known);

@@ -19,13 +19,16 @@ import org.jspecify.annotations.Nullable;
  * <p>In etcd's dialect the reader dials, so the source opens only while a reader is waiting or the sink is open. A
  * waiting reader is accepted once the source is open.
  *
- * <p>A stream that closes with {@link Reopening} does not close the other one, so each can switch certificates without
- * losing messages (ADR 6).
+ * <p>A stream that closes with {@link Reopening} does not close the other stream, so each stream can switch
+ * certificates without losing messages (ADR 6).
  *
- * <p>Thread-safe. A {@link Mailbox} owns the state.
+ * <p>Thread-safe. All state changes run on a {@link Mailbox}.
  */
 final class Coupling {
-    /** How long one stream may wait for the other. WIRE: etcd closes a silent stream after the same time. */
+    /**
+     * How long an open stream may wait for the other stream to open. WIRE: etcd closes a silent stream after the same
+     * time.
+     */
     private static final Duration HALF_OPEN_TIMEOUT = Duration.ofSeconds(5);
 
     private final Link link;
@@ -38,7 +41,7 @@ final class Coupling {
     private Sink sink = Sink.CLOSED;
     private volatile Status status = Status.DETACHED;
 
-    /** The reader's request for a sink, until it is accepted or rejected. */
+    /** The reader's pending stream request, or null once it has been accepted or rejected. */
     private @Nullable StreamRequest reader;
 
     private @Nullable CompletableFuture<Void> readable;
@@ -200,8 +203,8 @@ final class Coupling {
     }
 
     /**
-     * Closes the sink unless it is carrying messages. An in-flight source dial is not aborted, because etcd would log
-     * that.
+     * Closes the sink unless it is carrying messages. An in-flight dial of the source is not aborted, because etcd
+     * would log the aborted request.
      */
     void closeIdleSink(Throwable cause) {
         post(() -> {
@@ -293,7 +296,8 @@ final class Coupling {
 
     private void closeSource(Throwable cause) {
         detach(cause);
-        // Skip CLOSING while reopening, because there may be no stream to confirm the close.
+        // Skip the CLOSING state if the source is reopening, because there may be no open stream that would report the
+        // close.
         source = source == Source.CLOSED || source == Source.REOPENING ? Source.CLOSED : Source.CLOSING;
         streams.closeSource(cause);
     }

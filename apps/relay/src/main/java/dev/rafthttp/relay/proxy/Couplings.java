@@ -52,21 +52,21 @@ final class Couplings {
     private final Map<Link, Coupling> couplings = new ConcurrentHashMap<>();
     private final Map<Link, UplinkDialer> dialers = new ConcurrentHashMap<>();
 
-    /** The etcd version that each member announced, which its proxy announces in turn. */
+    /** The etcd version that each member announced. The member's proxy announces the same version. */
     private final Map<MemberId, ServerVersion> versions = new ConcurrentHashMap<>();
 
-    /** Members that are currently rejected as removed by another member. Used only for status reporting. */
+    /** Members that another member currently rejects because they were removed. Used only for status reporting. */
     private final Map<MemberId, Removal> removals = new ConcurrentHashMap<>();
 
     /** Rejections to pass on to another relay when it next offers the source of a link. */
     private final Map<Link, RaftTransportException> removalNotices = new ConcurrentHashMap<>();
 
-    /** Notified when a dial confirms or casts doubt on a member's target. Must not block. */
+    /** Notified when the result of a dial shows that a member's target is correct or may be wrong. Must not block. */
     interface TargetListener {
-        /** The target has accepted a stream request that was addressed to the member. */
+        /** Called when the target accepts a stream request that is addressed to the member. */
         default void confirmed(MemberId member) {}
 
-        /** The target has rejected a stream request as addressed to another member or cluster. */
+        /** Called when the target rejects a stream request because it is addressed to another member or cluster. */
         default void suspected(MemberId member) {}
     }
 
@@ -146,7 +146,8 @@ final class Couplings {
     }
 
     /**
-     * Passes an event to the link's coupling, if it exists. Creating one here would leak it after a member is removed.
+     * Passes an event to the link's coupling, if there is one. A missing coupling is not created, because it would leak
+     * if the member has been removed.
      */
     private void withCoupling(Link link, Consumer<Coupling> event) {
         Optional.ofNullable(couplings.get(link)).ifPresent(event);
@@ -177,8 +178,8 @@ final class Couplings {
     }
 
     /**
-     * Notifies a link's reader that the writer has rejected it as removed. A reader behind an uplink is notified when
-     * its relay next dials this relay.
+     * Notifies a link's reader that it has been removed from the cluster, as reported by the writer. A reader behind an
+     * uplink is notified when its relay next dials this relay.
      */
     private void forwardRemoval(Link link, RemovedMemberException cause) {
         Removal removal = Removal.reported(link.to(), cause);

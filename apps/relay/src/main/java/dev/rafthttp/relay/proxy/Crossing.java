@@ -227,7 +227,10 @@ final class Crossing implements RaftCallback, PostForwarder {
         };
     }
 
-    /** Reports the upload as rejected only if the member rejected it. Any other failure has an unknown outcome. */
+    /**
+     * Reports the upload as rejected only if the member rejected the snapshot. For any other failure, the outcome is
+     * reported as unknown.
+     */
     private static CompletionStage<Void> uploadFailure(Throwable failure) {
         Throwable cause = Failures.cause(failure);
         boolean isDefinite = cause.getCause() instanceof RejectionResponse response && response.isDefinite();
@@ -261,6 +264,7 @@ final class Crossing implements RaftCallback, PostForwarder {
 
     @Override
     public void reportRemoved(RemovedMemberException cause) {
-        // Nothing to do. Couplings forwards every removal response, whereas this callback reports only the first.
+        // Nothing to do. The Couplings class handles every removal response, whereas this callback is invoked only for
+        // the first one.
     }
 }

@@ -33,7 +33,9 @@ import org.eclipse.jetty.server.handler.GracefulHandler;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The Jetty server of a member proxy. Its listen URLs can change at run time. Guarded by this. */
+/**
+ * The Jetty server of a member proxy. Its listen URLs can change at run time. State is guarded by this object's lock.
+ */
 final class Frontend implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Frontend.class);
 
@@ -66,7 +68,8 @@ final class Frontend implements AutoCloseable {
             AccessLimits access) {
         loop = new EventLoop(threads.pool());
         jetty = new Server(threads.pool(), threads.newJettyScheduler(), SharedBufferPool.INSTANCE);
-        // Jetty's stop timeout would also wait for idle connections.
+        // Disable Jetty's graceful stop, which would also wait for idle connections. close() waits for in-flight
+        // requests instead.
         jetty.setStopTimeout(0);
         this.requests = new GracefulHandler(handler);
         this.grace = grace;
@@ -77,11 +80,11 @@ final class Frontend implements AutoCloseable {
 
     private static HttpConfiguration http() {
         HttpConfiguration http = new HttpConfiguration();
-        // PeerPaths is stricter than Jetty, and responds with etcd's error messages.
+        // Leave URI validation to PeerPaths, which is stricter than Jetty and responds with etcd's error messages.
         http.setUriCompliance(UriCompliance.UNSAFE);
         // Forwarded responses already have a Date header.
         http.setSendDateHeader(false);
-        // Applies only during a request. Jetty then restores the connector's idle timeout.
+        // This idle timeout applies only during a request. Afterward, Jetty restores the connector's idle timeout.
         http.setIdleTimeout(Forwarder.IDLE_TIMEOUT.toMillis());
         return http;
     }

@@ -115,8 +115,8 @@ public final class MemberProxies implements AutoCloseable {
     }
 
     /**
-     * Completes when it is safe to post to the member's next hop. Uplinks are exempt, because the other relay verifies
-     * the recipient.
+     * Returns a stage that completes when it is safe to post to the member's next hop. Uplinks are not verified,
+     * because the other relay verifies the recipient.
      */
     private CompletionStage<Void> verifyRecipient(MemberId id) {
         MemberProxy proxy = proxies.get(id);
@@ -325,7 +325,7 @@ public final class MemberProxies implements AutoCloseable {
         return new ArrayList<>(proxies.values());
     }
 
-    /** Returns the members that this relay or another member rejects as removed, ordered by ID. */
+    /** Returns the removed members, ordered by ID. Includes removals that only another member has reported. */
     public List<Removal> removed() {
         Map<MemberId, Removal> all = new TreeMap<>(couplings.removals());
         all.putAll(removed);

@@ -37,8 +37,9 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
 /**
- * Represents one member to the others. A single frontend passes Raft traffic to a transport, and all other requests to
- * a forwarder. Only {@link MemberProxies} modifies it, under its lock; any thread may send messages.
+ * Represents one member to the other members. A single frontend passes Raft traffic to a transport, and all other
+ * requests to a forwarder. The proxy is modified only by {@link MemberProxies}, under that object's lock. Any thread
+ * may send messages.
  */
 public final class MemberProxy implements AutoCloseable {
     private final Topology topology;
@@ -214,7 +215,7 @@ public final class MemberProxy implements AutoCloseable {
             List<URI> urls = List.of(other.nextHop());
             if (peers.add(other.id())) {
                 transport.addPeer(other.id(), urls, topology.dialect(other.id()));
-                // A dial before the transport has started would fail.
+                // Dialing would fail before the transport has started, so start() adds the links in that case.
                 if (started) {
                     couplings.addPeer(member.id(), other.id());
                 }
@@ -238,7 +239,7 @@ public final class MemberProxy implements AutoCloseable {
         return transport;
     }
 
-    /** Returns the instance ID in the transport's requests. */
+    /** Returns the instance ID that the transport sends in its requests. */
     String instance() {
         return internals.instance().toString();
     }

@@ -17,12 +17,12 @@ final class OutageLog {
     private static final Logger LOG = LoggerFactory.getLogger(OutageLog.class);
 
     /**
-     * The minimum duration of a logged outage. Another relay routinely rejects dials until its member requests the
-     * stream.
+     * Outages shorter than this are not logged, because another relay routinely rejects dials until its local member
+     * requests the stream.
      */
     private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** The maximum time between a graceful close and an outage for the outage to count as a shutdown. */
+    /** An outage that begins within this time after a graceful close is logged as a shutdown. */
     private static final long SHUTDOWN_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private final Clock clock;

@@ -80,7 +80,7 @@ final class RejectionReporter extends Handler.Wrapper {
 
     /** Captures the body of an error response. */
     private final class CapturingResponse extends Response.Wrapper {
-        /** Enough for a typical error message from a member or proxy. */
+        /** The capture limit, which is large enough for a typical error message from a member or proxy. */
         private static final int MAX_BYTES = 256;
 
         private final RelayEvents.RequestKind kind;

@@ -15,8 +15,8 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * Publishes lane, membership, snapshot and rejection events. Repeated events are coalesced to one per subject and
- * {@link #COALESCE_INTERVAL}, so that an outage does not evict other events from the log.
+ * Publishes lane, membership, snapshot and rejection events. Repeated events about the same subject are published at
+ * most once per {@link #COALESCE_INTERVAL}, so that an outage does not evict other events from the log.
  *
  * <p>Thread-safe and non-blocking.
  */

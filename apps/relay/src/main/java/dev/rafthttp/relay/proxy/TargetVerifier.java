@@ -18,12 +18,15 @@ import java.util.function.LongSupplier;
  */
 public final class TargetVerifier {
     /**
-     * How long a verdict is cached. Caching avoids flooding etcd's log with probes, and a restart takes longer than
-     * this.
+     * How long a verdict is cached. Caching avoids flooding etcd's log with probes. It is safe because restarting a
+     * member takes longer than this.
      */
     private static final long VERDICT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    /** How long a mismatch is reported without reconfirmation. Members request streams ten times per second. */
+    /**
+     * How long a mismatch is reported after it was last confirmed. A persistent mismatch is confirmed much sooner,
+     * because members request streams ten times per second.
+     */
     private static final long MISMATCH_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /** The result of an identity probe. */

@@ -47,8 +47,8 @@ final class UplinkDialer {
     }
 
     /**
-     * Resets the backoff when the source opens. An open uplink is not sufficient, because it closes again if the local
-     * member is down.
+     * Resets the backoff. Called when the link's source opens, rather than when the uplink opens, because the uplink
+     * closes again if the local member is down.
      */
     synchronized void resetBackoff() {
         backoff.reset();

@@ -25,10 +25,16 @@ import org.slf4j.LoggerFactory;
 public final class RelayThreads implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RelayThreads.class);
 
-    /** Enough for the selectors and requests of a dozen member proxies, plus snapshots blocked on disk I/O. */
+    /**
+     * The pool size limit, which is enough for the selectors and requests of a dozen member proxies, plus snapshots
+     * that are blocked on disk I/O.
+     */
     private static final int MAX_THREADS = 400;
 
-    /** Releases threads soon after a burst. By default, Jetty evicts only one per minute. */
+    /**
+     * A short idle timeout, so that threads are released soon after a burst. By default, Jetty evicts only one thread
+     * per minute.
+     */
     private static final int IDLE_MILLIS = 5_000;
 
     private final QueuedThreadPool pool = new QueuedThreadPool(MAX_THREADS, 1, IDLE_MILLIS);

@@ -101,7 +101,8 @@ public final class Traffic {
         @Override
         public void dropped(Direction direction, Lane lane, long group, MessageType type, DropReason reason) {
             if (direction == Direction.INBOUND) {
-                // A message dropped on close was already counted as received. Other drops were not.
+                // A message that is dropped on close has already been counted as received. Messages dropped for other
+                // reasons have not.
                 in.in(type, reason == DropReason.CLOSED ? 0 : 1);
                 in.dropped(type, reason.label());
             } else {

@@ -183,7 +183,7 @@ class CouplingsTest {
         dials.clear();
         scheduler.advance(Duration.ofMillis(1_700));
 
-        // Covers the pending delay of up to 1 s, followed by delays of up to 100, 200 and 400 ms.
+        // The 1.7 s cover the pending delay of up to 1 s, followed by redial delays of up to 100, 200 and 400 ms.
         assertThat(dials).filteredOn("a to b MSGAPP"::equals).hasSizeGreaterThanOrEqualTo(4);
     }
 

@@ -57,7 +57,10 @@ public final class ClientTrust {
         return context == null ? Optional.empty() : rejectionReason(connection, context);
     }
 
-    /** Requires that the given SSLContext performed the handshake, because it does not expose its trust managers. */
+    /**
+     * Checks a connection against the application's SSLContext. An SSLContext does not expose its trust managers, so
+     * the certificate is trusted only if that context performed the handshake.
+     */
     private static Optional<String> rejectionReason(ConnectionMetaData connection, TlsContext required) {
         if (!(connection.getConnection().getEndPoint() instanceof SslConnection.SslEndPoint)) {
             return Optional.of(NO_TLS);

@@ -291,7 +291,8 @@ public final class ConnectionLimiter implements Connection.Listener {
     }
 
     /**
-     * Penalizes a connection and its address for a malformed or oversized body, which counts as many requests.
+     * Penalizes a connection and its address for a malformed or oversized body. Such a body counts as many requests
+     * toward the rate limit.
      *
      * @return whether the sender now exceeds its rate limit
      */
@@ -379,12 +380,13 @@ public final class ConnectionLimiter implements Connection.Listener {
         return result;
     }
 
-    /** Schedules the timer shared by all connections, unless there are none. */
+    /** Schedules the timer that all connections share, unless it is already scheduled or no connections are open. */
     private synchronized void scheduleTick() {
         Scheduler timer = scheduler;
         if (timer != null && !isTicking && !all.isEmpty()) {
             timer.schedule(this::tick, TICK_MILLIS, TimeUnit.MILLISECONDS);
-            // Set after scheduling, so that the next connection retries if scheduling runs out of memory.
+            // Set the flag only after scheduling succeeds, so that the next connection retries if scheduling runs out
+            // of memory.
             isTicking = true;
         }
     }

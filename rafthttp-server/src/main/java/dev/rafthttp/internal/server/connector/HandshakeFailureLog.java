@@ -33,7 +33,10 @@ final class HandshakeFailureLog implements SslHandshakeListener {
     private final LongAdder count = new LongAdder();
     private final Map<Reason, LogLimiter> logs = new EnumMap<>(Reason.class);
 
-    /** Failures are mostly classified by message, because the JDK has no exception types for them. */
+    /**
+     * The cause of a handshake failure. Most causes are identified by the exception message, because the JDK has no
+     * exception types for them.
+     */
     private enum Reason {
         NOT_ALLOWED("client certificate is not allowed", NEVER),
         REVOKED("client certificate is revoked", NEVER),
@@ -85,7 +88,7 @@ final class HandshakeFailureLog implements SslHandshakeListener {
     @Override
     public void handshakeFailed(Event event, Throwable failure) {
         SocketAddress from = event.getEndPoint().getRemoteSocketAddress();
-        // The address is null after a local close, which needs no further log message.
+        // The address is null if the connection was closed locally, in which case there is nothing more to log.
         if (from != null) {
             log(from, failure);
         }

@@ -70,7 +70,7 @@ public final class PeerConnectors {
     private PeerConnectors(
             HttpConfiguration http, Duration idleTimeout, ConnectionLimiter limiter, Optional<ServerTls> tls) {
         http.setInputBufferSize(INPUT_BUFFER_BYTES);
-        // Jetty's header cache occupies 100 KiB per connection, outside the memory budget.
+        // Disable Jetty's header cache, which would occupy 100 KiB per connection outside the memory budget.
         http.setHeaderCacheSize(0);
         http.setSendServerVersion(false);
         this.http = http;

@@ -12,7 +12,10 @@ final class RequestRate {
     /** The maximum delay. Without it, abandoned requests could delay later ones from the same address for hours. */
     static final long MAX_DELAY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** The cost of an invalid body, in requests. Decoding one can take a hundred times the usual work. */
+    /**
+     * The number of requests that an invalid body counts as. Decoding an invalid body can take a hundred times the work
+     * of a normal request.
+     */
     static final int INVALID_BODY_COST = BURST / 10;
 
     private final long intervalNanos;

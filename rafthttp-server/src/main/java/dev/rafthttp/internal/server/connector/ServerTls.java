@@ -58,15 +58,16 @@ final class ServerTls {
      */
     void addTo(AbstractConnector connector) {
         SslConnectionFactory factory = new SslConnectionFactory(tls, connector.getDefaultProtocol());
-        // The customizer would check the Host header against our certificate, which clients already verify.
+        // Do not add Jetty's SecureRequestCustomizer. It would check the Host header against the server certificate,
+        // which clients already verify.
         factory.setEnsureSecureRequestCustomizer(false);
         connector.addFirstConnectionFactory(factory);
         connector.addBean(failureLog);
     }
 
     /**
-     * Wraps a handler to close the connections of {@linkplain ClientTrust untrusted} clients, which count as failed
-     * handshakes.
+     * Wraps a handler to close the connections of {@linkplain ClientTrust untrusted} clients. Each closed connection is
+     * counted as a failed handshake.
      */
     Handler before(Handler handler) {
         return new Handler.Wrapper(handler) {

@@ -19,7 +19,10 @@ public final class SnapshotSlots {
      */
     static final int MAX_TOTAL = 32;
 
-    /** Matches the transport's limit on concurrent snapshots to one peer. */
+    /**
+     * The limit on concurrent snapshots from one sender. It matches the number that a transport sends to one peer at a
+     * time.
+     */
     public static final int PER_SENDER = 8;
 
     /** The burst size per sender, replenished at one snapshot per interval. */
@@ -29,7 +32,7 @@ public final class SnapshotSlots {
 
     private final LongSupplier nanoTime;
 
-    // Guarded by this. Bounded by the number of peers ever seen.
+    // The state of each sender, guarded by this. The map's size is bounded by the number of peers ever seen.
     private final Map<Optional<MemberId>, Sender> senders = new HashMap<>();
     private int inUse;
 

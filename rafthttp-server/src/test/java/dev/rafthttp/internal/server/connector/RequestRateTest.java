@@ -71,7 +71,7 @@ class RequestRateTest {
         assertThat(rate).hasToString("RequestRate[senders=0, intervalNanos=100000000]");
     }
 
-    /** Responds with 204, except that it declines {@code /unknown}. */
+    /** A handler that responds with 204 to every path except {@code /unknown}, which it leaves unhandled. */
     private static final class Responses extends Handler.Abstract {
         @Override
         public boolean handle(Request request, Response response, Callback callback) {
