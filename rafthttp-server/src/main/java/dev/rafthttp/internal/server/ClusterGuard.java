@@ -429,8 +429,8 @@ final class ClusterGuard {
             DropReason reason = violation.get();
             throw new RejectedException(
                     RejectionReason.of(reason),
-                    "invalid " + m.getType() + " from member " + Long.toHexString(m.getFrom()) + " to member "
-                            + Long.toHexString(m.getTo()) + " received by member " + config.memberId() + ": "
+                    "invalid " + m.getType() + " (from " + Long.toHexString(m.getFrom()) + ", to "
+                            + Long.toHexString(m.getTo()) + ", local member " + config.memberId() + "): "
                             + reason.label());
         }
         checkReceiving(sender);
