@@ -91,7 +91,7 @@ class EtcdDialectTest {
     }
 
     @Test
-    void shouldPostWhenPeerHasNotDialed() {
+    void shouldFallBackToPostsWhenPeerHasNotOpenedStream() {
         // Member 2 uses the push dialect, so it never opens a pull stream.
         introduce(Dialect.ETCD, Dialect.PUSH);
 

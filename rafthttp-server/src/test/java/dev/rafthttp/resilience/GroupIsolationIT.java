@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class GroupIsolationIT {
     @ParameterizedTest
     @EnumSource
-    void shouldIsolateHealthyGroupsFromHundredMisbehavingGroups(Behavior behavior) {
+    void shouldIsolateHealthyGroupsWithSmallHeap(Behavior behavior) {
         run(behavior, 100, "128m");
     }
 

@@ -280,7 +280,7 @@ class GroupsIT {
     @EnumSource(
             value = HttpProxy.Chunked.class,
             names = {"PASSED", "REFUSED"})
-    void shouldDropAtSenderWhenMessageExceedsReceiverLimit(HttpProxy.Chunked chunked) throws IOException {
+    void shouldNotSendMessageExceedingReceiverSizeLimit(HttpProxy.Chunked chunked) throws IOException {
         sender = start(A, a, UnaryOperator.identity());
         receiver = start(B, b, options -> options.maxMessageBytes(1 << 19));
         proxy = new HttpProxy(receiver.urls().get(0), chunked);

@@ -326,7 +326,7 @@ class PostIT extends RelayFixture {
     }
 
     @Test
-    void shouldCountInDoubtWhenMemberDisconnectsBeforeResponding() {
+    void shouldCountPostAsInDoubtWhenMemberDisconnects() {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send(withLength()).send(MESSAGE);
             try (RawConnection next = origin.accept()) {

@@ -258,7 +258,7 @@ class RelayApiIT {
     }
 
     @Test
-    void shouldRejectUnknownMemberAfterDelete() throws Exception {
+    void shouldRespond410ToUnknownMemberDeletedThroughApi() throws Exception {
         assertThat(request("DELETE", "/v1/members/b", "").statusCode()).isEqualTo(204);
 
         try (RawConnection client = RawConnection.to(frontend)) {

@@ -138,7 +138,7 @@ class RelayEventsIT {
     }
 
     @Test
-    void shouldPublishRejectionWhenTargetIsUnreachable() throws Exception {
+    void shouldPublishRejectionEventWhenTargetIsUnreachable() throws Exception {
         startRelay();
         EventReader events = events("");
 

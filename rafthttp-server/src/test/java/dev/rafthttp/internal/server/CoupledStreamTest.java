@@ -167,7 +167,7 @@ class CoupledStreamTest {
     }
 
     @Test
-    void shouldReportCloseOnce() throws Exception {
+    void shouldNotifyCouplerOnceWhenStreamIsClosedRepeatedly() throws Exception {
         try (ScriptedPeer reader = requestStream(StreamType.MESSAGE)) {
             coupler.next().accept();
             assertThat(reader.readHeaders().status()).isEqualTo(200);

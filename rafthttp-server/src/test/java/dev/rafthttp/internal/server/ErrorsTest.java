@@ -65,7 +65,7 @@ class ErrorsTest {
 
     @ParameterizedTest
     @MethodSource("requests")
-    void shouldRespondWith503WhenErrorPrecedesBody(Request request, Failure failure) throws Exception {
+    void shouldRespondWith503WhenHeaderValidationThrowsError(Request request, Failure failure) throws Exception {
         member.failure = failure;
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(request.bytes());

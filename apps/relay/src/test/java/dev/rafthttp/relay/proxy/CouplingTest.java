@@ -186,7 +186,7 @@ class CouplingTest {
     }
 
     @Test
-    void shouldReportFirstCauseOfDetach() {
+    void shouldReportOnlyFirstFailureWhenBothStreamsClose() {
         Coupling coupling = open();
         events.clear();
 

@@ -206,7 +206,7 @@ class CouplingsTest {
     }
 
     @Test
-    void shouldForwardRemovalWhenOtherRelayOffersStreamInTime() {
+    void shouldForwardRemovalNoticeUntilNoticeExpires() {
         PeerListener localMember = couplings.of(Relays.B, NO_POSTS).forPeer(Relays.A);
         RemovedMemberException removal = new RemovedMemberException(Relays.A, "b was removed");
 
