@@ -52,7 +52,7 @@ public final class Main {
         try {
             status.complete(run(args, System.getenv(), System.out, System.err, stop));
         } finally {
-            // Has no effect unless run() threw.
+            // If run() threw an exception, exit with an error status. Otherwise the status is already set.
             status.complete(CommandLine.ExitCode.SOFTWARE);
         }
         System.exit(status.join());

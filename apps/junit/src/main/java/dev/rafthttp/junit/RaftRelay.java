@@ -63,7 +63,7 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
 
     private static final String TOKEN = "junit";
 
-    /** Timeout for all waits. They normally take seconds; the margin is for busy machines. */
+    /** Timeout for all waits. A wait normally takes a few seconds, but can take much longer on a busy machine. */
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     private final Map<String, MemberUrls> members = new LinkedHashMap<>();

@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 final class Drain {
     private static final Logger LOG = LoggerFactory.getLogger(Drain.class);
 
-    /** Interval for polling the queues, because no event signals that the last one is empty. */
+    /** Interval for polling the queues. There is no notification when they become empty. */
     private static final long POLL_INTERVAL_MILLIS = 10;
 
     /** Minimum time to flush the last messages, even if the node has used up the grace period. */

@@ -49,8 +49,8 @@ final class Incoming implements IncomingSnapshots.Node {
     }
 
     /**
-     * Queues a message for the node. An ungrouped snapshot keeps its request open until delivery; group snapshots
-     * cannot, because they share a stream.
+     * Queues a message for the node. For an ungrouped snapshot, the sender's request stays open until the snapshot is
+     * delivered. Group snapshots are queued like other messages, because they share a stream with other groups.
      */
     private CompletionStage<Void> enqueue(Envelope envelope) {
         boolean isPostedSnapshot =
@@ -77,7 +77,8 @@ final class Incoming implements IncomingSnapshots.Node {
     }
 
     private RoutedMessage observe(Envelope envelope) {
-        // Check for a suspension first. If there was one, the node is detached and never receives this stale message.
+        // Check whether the process was suspended. If so, this call detaches the node, so that the node never receives
+        // this stale message.
         suspension.epoch();
         RoutedMessage routed = RoutedMessage.receivedBy(member, envelope);
         instruments.tap().observe(routed);

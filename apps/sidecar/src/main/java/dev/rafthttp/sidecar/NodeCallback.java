@@ -21,8 +21,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /**
- * Acts as the transport's Raft callback: forwards messages to the attached node and publishes reports as events.
- * Thread-safe.
+ * The transport's Raft callback. Forwards messages to the attached node, and publishes all other notifications as
+ * events. Thread-safe.
  */
 final class NodeCallback implements RaftCallback, TransportListener {
     private final MemberId member;

@@ -178,8 +178,8 @@ public final class Sidecar implements Service {
     }
 
     /**
-     * Binds all ports before dialing any peer. A port conflict usually means that another sidecar is running for this
-     * member, and dialing would replace its streams.
+     * Starts the sidecar. All ports are bound before any peer is dialed: a port conflict usually means that another
+     * sidecar is running for this member, and dialing would replace that sidecar's streams.
      *
      * @throws CannotRunException if a URL cannot be bound
      */
@@ -223,7 +223,10 @@ public final class Sidecar implements Service {
         api.drain(grace());
     }
 
-    /** Also returns true while a POST is open, because it may contain the last messages of a node that has exited. */
+    /**
+     * Returns whether a node is attached or a POST request is still open. An open request may contain the last messages
+     * from a node that has already exited.
+     */
     @Override
     public boolean isAttached() {
         return attachment.isAttached() || outgoing.hasOpenPosts();

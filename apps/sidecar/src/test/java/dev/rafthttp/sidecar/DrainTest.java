@@ -11,7 +11,10 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class DrainTest extends SidecarFixture {
-    /** The message is dequeued immediately, but is several times larger than the socket buffers. */
+    /**
+     * The message is several times larger than the socket buffers, so it is still being written when the sidecar
+     * closes, although the queue is already empty.
+     */
     @Test
     void shouldDeliverInFlightMessageBeforeClosing() throws Exception {
         Sidecar a = start(Sidecars.withGrace(

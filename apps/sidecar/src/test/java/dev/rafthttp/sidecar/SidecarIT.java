@@ -144,7 +144,7 @@ class SidecarIT extends SidecarFixture {
         b(Optional.empty());
         awaitStreams();
 
-        // Far more than the inbox, the lane's queue and the socket buffers can hold together.
+        // Post far more messages than the inbox, the send queue and the socket buffers can hold together.
         JsonObject response = json(post(largeFrames(40_000)));
         await().atMost(AWAIT_TIMEOUT)
                 .until(() -> nodeStatus(nodeB).get("backpressured").getAsInt() == 1);

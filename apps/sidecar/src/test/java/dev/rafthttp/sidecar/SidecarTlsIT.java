@@ -90,7 +90,7 @@ class SidecarTlsIT extends SidecarFixture {
             assertThat(next(in)).isEqualTo(Sidecars.message(index));
         }
         assertThat(peerOfA().getAsJsonArray("urls").get(0).getAsString()).isEqualTo(secureB.toString());
-        // On a busy machine, a dial may time out during the handshake.
+        // Tolerate handshake timeouts, which can occur on a busy machine.
         assertThat(handshakes.warnings())
                 .allMatch(line -> line.contains("client closed the connection") || line.contains("timed out"));
     }

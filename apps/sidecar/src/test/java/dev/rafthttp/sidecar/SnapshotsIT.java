@@ -405,7 +405,7 @@ class SnapshotsIT extends SidecarFixture {
         Sidecar first = b(Optional.empty());
         BufferedReader sent = lines(nodeA.resolve("/v1/events"));
         BufferedReader received = lines(nodeB.resolve("/v1/events"));
-        // Exceeds the transport's buffers, and would take minutes at this rate.
+        // Use a snapshot that exceeds the transport's buffers and would take minutes to send at the limited rate.
         byte[] large = Arrays.copyOf(snapshotData, 16 << 20);
         setRate(32 << 10);
 

@@ -126,7 +126,8 @@ class StalledNodeIT extends SidecarFixture {
     /** Opens a stream and sends enough copies of a frame to pause it. */
     private Socket flood(int from, Lane lane, byte[] frame) throws IOException {
         ByteArrayOutputStream frames = new ByteArrayOutputStream();
-        // Send one message over capacity in a single write, because a sender that pauses may time out.
+        // Send one message more than the inbox can hold. Use a single write, because the stream may time out if the
+        // sender pauses between writes.
         for (int i = 0; i <= CAPACITY; i++) {
             frames.writeBytes(frame);
         }

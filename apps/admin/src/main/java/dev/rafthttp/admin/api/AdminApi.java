@@ -182,7 +182,10 @@ public final class AdminApi implements AutoCloseable {
             return true;
         }
 
-        /** Some requests write files or close connections, so this overrides the wrapped handler's invocation type. */
+        /**
+         * Declares this handler as blocking, whatever the wrapped handler declares, because some requests write files
+         * or close connections.
+         */
         @Override
         public InvocationType getInvocationType() {
             return InvocationType.BLOCKING;

@@ -12,7 +12,7 @@ public final class Durations {
 
     private static final Pattern PART = Pattern.compile("(\\d{1,19}(?:\\.\\d{0,19})?|\\.\\d{1,19})([^\\d.]+)");
 
-    /** Nanoseconds per unit. Go accepts both the micro sign and the Greek letter mu. */
+    /** Nanoseconds per unit. For microseconds, Go accepts both the micro sign and the Greek letter mu. */
     private static final Map<String, Long> NANOS = Map.of(
             "ns", 1L,
             "us", 1_000L,

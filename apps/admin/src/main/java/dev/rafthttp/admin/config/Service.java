@@ -21,8 +21,8 @@ public interface Service extends AutoCloseable {
     boolean isAttached();
 
     /**
-     * Returns the shutdown grace period. It applies once while the node detaches after {@link #drain}, and again during
-     * {@link #close}.
+     * Returns the shutdown grace period. The period is used twice: first to wait for the node to detach after {@link
+     * #drain}, and then to wait for in-flight messages in {@link #close}.
      */
     Duration grace();
 

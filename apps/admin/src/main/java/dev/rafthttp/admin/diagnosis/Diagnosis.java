@@ -25,12 +25,15 @@ import java.util.stream.Stream;
 
 /** Derives the current problems of a sidecar or relay from a status snapshot. Not thread-safe. */
 public final class Diagnosis {
-    /** Shorter lags are usually transient. Matches the threshold of the RafthttpFollowerLags alert. */
+    /**
+     * Follower lag is reported only above this threshold, because shorter lags are usually transient. The value matches
+     * the RafthttpFollowerLags alert.
+     */
     private static final double MAX_LAG_SECONDS = 5;
 
     /** Warning threshold for uninterpreted messages. A few are normal at startup, such as forwarded proposals. */
     private static final long MIN_UNINTERPRETED = 100;
-    /** Warning threshold for memory pressure. Raft recovers from shorter bursts on its own. */
+    /** How long memory pressure must last before it is reported. Raft recovers from shorter bursts on its own. */
     private static final Duration SUSTAINED_PRESSURE = Duration.ofSeconds(3);
 
     private final Function<MemberId, String> names;

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An in-memory log of recent events for {@code GET /v1/events}. A reader can resume after a short disconnect without
- * loss; otherwise it receives the number of missed events. Events are stored in separate {@link Buffer}s, so that
- * frequent events do not evict rare ones.
+ * losing events. After a longer disconnect, the reader is told how many events it missed. Events are stored in separate
+ * {@link Buffer}s, so that frequent events do not evict rare ones.
  *
  * <p>Thread-safe. The listener is invoked without holding the lock.
  */
@@ -46,7 +46,7 @@ public final class EventLog {
      * A reader's cursor between two events.
      *
      * @param number the number of preceding events
-     * @param counted the number of preceding events that count as missed if evicted unread
+     * @param counted the number of preceding events that are reported as missed if they are evicted before being read
      */
     public record Position(long number, long counted) {
         /** The position before the first event. */
@@ -65,7 +65,7 @@ public final class EventLog {
      * A logged event.
      *
      * @param at the position after the event
-     * @param isCounted whether the event counts as missed if evicted unread
+     * @param isCounted whether the event is reported as missed if it is evicted before being read
      * @param kind the event name
      * @param data the payload as single-line JSON
      */
@@ -86,9 +86,9 @@ public final class EventLog {
     private record Run(String run, Instant started, Optional<String> previousRun) {}
 
     /**
-     * A bounded event buffer with its own eviction. A buffer either retains the most recent events and counts evicted
-     * ones as missed, or retains only the latest event per subject. In the latter case, superseded events do not count
-     * as missed.
+     * A bounded buffer that evicts events independently of the other buffers. There are two kinds. One retains the most
+     * recent events and reports evicted events as missed. The other retains only the latest event for each subject, and
+     * does not report superseded events as missed.
      */
     public final class Buffer {
         private final boolean newestOnly;

@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 
 /** A delay queue for messages, bounded by count and by size. Thread-safe. */
 final class DelayedMessages implements AutoCloseable {
-    /** Enough for a few seconds of a leader's traffic. */
+    /** Maximum number of delayed messages. This is enough for a few seconds of a leader's traffic. */
     static final int MAX_MESSAGES = 10_000;
 
     /** Limit on the heap size of the decoded messages. */

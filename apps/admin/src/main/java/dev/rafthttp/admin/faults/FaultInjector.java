@@ -189,7 +189,7 @@ public final class FaultInjector implements AutoCloseable {
     private CompletionStage<Void> throttle(ActiveRule rule, RoutedMessage routed, MessagePath path) {
         CompletableFuture<Void> sent = new CompletableFuture<>();
         boolean queued = delayed.offer(routed.message(), rule.throttleNanos(routed), () -> {
-            // Complete before sending, so that a failed send cannot stall the stream forever.
+            // Complete the future before sending, so that a failed send cannot stall the stream forever.
             var ignored = sent.complete(null);
             return send(routed, path);
         });

@@ -29,7 +29,7 @@ import java.util.stream.Stream;
 record FaultPlan(long seed, List<FaultRule> rules) {
     static final FaultPlan NONE = new FaultPlan(0, List.of());
 
-    /** Bounds the per-message cost of evaluating rules. */
+    /** Maximum number of rules in a plan. Every message is checked against the rules, so their number must be small. */
     private static final int MAX_RULES = 100;
 
     private static final Duration DEFAULT_DELAY = Duration.ofMillis(100);

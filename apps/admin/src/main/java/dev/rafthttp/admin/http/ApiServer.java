@@ -46,8 +46,8 @@ public final class ApiServer implements AutoCloseable {
     private static final int INPUT_BUFFER_BYTES = 64 << 10;
 
     /**
-     * Bounds the data generated and buffered for a stalled client. Linux would grow the buffer to megabytes per
-     * connection, which does not improve throughput on loopback.
+     * Socket send buffer size, which limits how much data is buffered for a stalled client. By default, Linux grows the
+     * buffer to several megabytes per connection, which does not improve throughput on loopback.
      */
     private static final int SEND_BUFFER_BYTES = 256 << 10;
 
@@ -74,9 +74,10 @@ public final class ApiServer implements AutoCloseable {
     }
 
     /**
-     * Creates a server with a custom connection limit and threads.
+     * Creates a server with a custom connection limit and thread pool.
      *
-     * @param connections the limit for authenticated connections; the limit for unauthenticated ones is half of it
+     * @param connections the maximum number of authenticated connections; half as many unauthenticated connections are
+     *     allowed
      */
     public ApiServer(
             URI listen,
@@ -142,7 +143,7 @@ public final class ApiServer implements AutoCloseable {
         HttpConfiguration http = new HttpConfiguration();
         http.setSendServerVersion(false);
         http.setInputBufferSize(INPUT_BUFFER_BYTES);
-        // Jetty's header cache occupies 100 KiB per connection, outside the memory budget.
+        // Disable Jetty's header cache, which uses 100 KiB per connection that the memory budget does not track.
         http.setHeaderCacheSize(0);
         HttpConnectionFactory http1 = new HttpConnectionFactory(http);
         if (isUnix(listen)) {

@@ -18,8 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Limits the number of API connections. A connection counts as unauthenticated until one of its requests passes the
- * guards and reaches this handler. When there are too many unauthenticated connections, the oldest is closed. Jetty's
- * own limit stops accepting instead, which would let any client lock out the node.
+ * security checks and reaches this handler. When there are too many unauthenticated connections, the oldest one is
+ * closed. Jetty's built-in limit is not used because it stops accepting connections, which would let any client lock
+ * out the node.
  *
  * <p>Thread-safe. Connections are closed without holding the lock.
  */
@@ -31,7 +32,9 @@ final class ConnectionQuota extends Handler.Wrapper implements Connection.Listen
     private final Set<Connection> unauthenticated = new LinkedHashSet<>();
     private final Map<Connection, Integer> requestsInProgress = new HashMap<>();
 
-    /** @param max the limit for authenticated connections; the limit for unauthenticated ones is half of it */
+    /**
+     * @param max the maximum number of authenticated connections; half as many unauthenticated connections are allowed
+     */
     ConnectionQuota(int max, Handler api) {
         super(api);
         this.max = max;

@@ -10,8 +10,8 @@ import org.eclipse.jetty.util.BufferUtil;
 import org.eclipse.jetty.util.Callback;
 
 /**
- * Detects that a client has closed its connection while the response is idle. Jetty detects this only on the next
- * write, which would lose messages that should be queued for the next reader.
+ * Detects that a client has closed its connection while the response is idle. Jetty notices a closed connection only on
+ * the next write, and the messages in that write would be lost.
  *
  * <p>An endpoint allows only one read interest at a time, and Jetty registers its own after the exchange. The watch
  * must therefore be stopped before the exchange completes.
@@ -54,7 +54,7 @@ public final class ConnectionWatch implements Callback {
         if (started) {
             connection.setIdleTimeout(idleMillis);
             if (connection instanceof AbstractEndPoint watched) {
-                // Failing the fill interest is the only way to cancel it.
+                // Jetty has no method to cancel a fill interest, so fail it instead.
                 boolean ignored = watched.getFillInterest().onFail(new CancellationException("exchange completed"));
             }
         }

@@ -48,7 +48,10 @@ final class DashboardFiles extends Handler.Wrapper {
             Map.entry("/dashboard/uplot.js", new File(UPLOT + "uPlot.iife.min.js", SCRIPT)),
             Map.entry("/dashboard/uplot.css", new File(UPLOT + "uPlot.min.css", STYLE)));
 
-    /** Marks whether the API requires a token, so that the dashboard need not find out through a rejected request. */
+    /**
+     * The meta tags that tell the dashboard whether the API requires a token, so that it can prompt for the token
+     * before sending a request.
+     */
     private static final String NO_TOKEN = "<meta name=\"token\" content=\"none\">";
 
     private static final String TOKEN = "<meta name=\"token\" content=\"needed\">";
@@ -67,7 +70,7 @@ final class DashboardFiles extends Handler.Wrapper {
             .put("Referrer-Policy", "no-referrer")
             .put("Cross-Origin-Opener-Policy", "same-origin")
             .put("Cross-Origin-Resource-Policy", "same-origin")
-            // A cached script could be incompatible with an upgraded server.
+            // Disable caching, because a cached script could be incompatible with an upgraded server.
             .put(HttpHeader.CACHE_CONTROL, "no-store")
             .asImmutable();
 

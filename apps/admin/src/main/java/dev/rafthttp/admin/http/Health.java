@@ -24,7 +24,10 @@ import org.slf4j.LoggerFactory;
 public final class Health implements AutoCloseable {
     public static final String PATH = "/healthz";
 
-    /** Spans several election timeouts. By then, the other members consider this member dead. */
+    /**
+     * Number of one-second ticks after which an unresponsive thread is considered stuck. This spans several election
+     * timeouts, so the other members already consider this member dead.
+     */
     static final int STUCK_TICKS = 5;
 
     private static final Logger LOG = LoggerFactory.getLogger(Health.class);

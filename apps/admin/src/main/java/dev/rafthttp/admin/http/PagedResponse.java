@@ -36,7 +36,8 @@ public final class PagedResponse extends IteratingCallback {
     private volatile boolean closed;
 
     /**
-     * Whether the page executor has run since the last page. Initially true, because the first page needs no signal.
+     * Whether the next page may be fetched. Set by the page executor after each signal. Initially true, because the
+     * first page is written without a signal.
      */
     private volatile boolean isTurn = true;
 
@@ -83,7 +84,7 @@ public final class PagedResponse extends IteratingCallback {
         try {
             watch.start();
         } catch (RuntimeException | Error e) {
-            // Fails the response and runs the completion callbacks.
+            // Aborting fails the response and runs the completion callbacks.
             boolean ignored = abort(e);
         }
     }
@@ -94,7 +95,8 @@ public final class PagedResponse extends IteratingCallback {
             try {
                 pageExecutor.execute(this::takeTurn);
             } catch (RuntimeException | Error e) {
-                // Write inline. Otherwise the flag would remain set and suppress all later signals.
+                // Write on this thread instead. Otherwise the signaled flag would stay set and suppress all later
+                // signals.
                 LOG.debug("failed to schedule a page; writing on the signaling thread", e);
                 takeTurn();
             }
@@ -127,7 +129,8 @@ public final class PagedResponse extends IteratingCallback {
         }
 
         if (!isTurn && !closed) {
-            // Yield so that one reader cannot monopolize the page executor. New content has already triggered a signal.
+            // Yield, so that one reader cannot monopolize the page executor. If more content is available, another
+            // signal is already pending.
             return Action.IDLE;
         }
         isTurn = false;

@@ -20,8 +20,8 @@ public final class RejectionLog {
     private static final int MAX_PATH_CHARS = 100;
 
     /**
-     * Maximum number of reasons with their own rate limit; more than the API has distinct errors. Additional reasons
-     * share one rate limit.
+     * Maximum number of rejection reasons that are rate-limited separately. The API has fewer distinct errors than
+     * this. Any further reasons share a single rate limit.
      */
     private static final int MAX_REASONS = 64;
 

@@ -20,10 +20,13 @@ import org.eclipse.jetty.util.thread.Scheduler;
  * data would reset it, and a client that writes its entire body before reading would lose the response.
  */
 public final class Rejections {
-    /** Matches nginx's default {@code lingering_time}. */
+    /** How long to keep discarding a request body. Matches nginx's default {@code lingering_time}. */
     private static final Duration LINGER = Duration.ofSeconds(30);
 
-    /** Limits discarding to about 1 Gbit/s, so that an endless body cannot saturate a core. */
+    /**
+     * Number of bytes to discard between pauses. This limits the rate to about 1 Gbit/s, so that an endless body cannot
+     * saturate a core.
+     */
     private static final int PORTION_BYTES = 1 << 20;
 
     private static final Duration PAUSE = Duration.ofMillis(10);
@@ -92,8 +95,8 @@ public final class Rejections {
     public static void discardBody(Request request, Callback exchange) {
         Components components = request.getComponents();
         EndPoint connection = request.getConnectionMetaData().getConnection().getEndPoint();
-        // The timer only closes the connection; the reader completes the exchange. Jetty reads from the connection on
-        // completion, and concurrent reads are not allowed.
+        // The timer only closes the connection and lets the reader complete the exchange. Completing the exchange from
+        // the timer would make Jetty read from the connection concurrently with the reader.
         Scheduler.Task timer = components.getScheduler().schedule(connection::close, LINGER);
         AtomicLong sincePause = new AtomicLong();
         Content.Sink discard = (isLast, bytes, written) -> {

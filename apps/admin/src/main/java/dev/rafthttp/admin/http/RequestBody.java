@@ -20,7 +20,10 @@ public final class RequestBody implements Runnable {
     /** Maximum number of bytes that the selector thread reads before yielding to its other connections. */
     private static final int TURN_BYTES = 128 << 10;
 
-    /** Fixed cost charged per chunk, in bytes, because HTTP allows one-byte chunks. */
+    /**
+     * Overhead added to the size of each chunk, in bytes. Without it, a body of one-byte chunks could occupy the
+     * selector thread for too long.
+     */
     static final int CHUNK_BYTES = 256;
 
     private final Request request;
@@ -74,7 +77,7 @@ public final class RequestBody implements Runnable {
                 deferred.release();
                 deferred = null;
             }
-            // Jetty would only log the exception and leave the request open.
+            // Notify the sink, because Jetty would only log the exception and leave the request open.
             sink.failed(e);
             LOG.error("failed to handle {} {}", request.getMethod(), request.getHttpURI(), e);
         }

@@ -8,10 +8,13 @@ import org.eclipse.jetty.util.thread.QueuedThreadPool;
  * lifecycle unless the pool is already running.
  */
 public record ServiceThreads(QueuedThreadPool pool, EventLoop loop) {
-    /** Sized for snapshot transfers, which block on disk I/O. Messages do not occupy pool threads. */
+    /**
+     * Maximum pool size, chosen for snapshot transfers, which block on disk I/O. Ordinary messages do not occupy pool
+     * threads.
+     */
     private static final int MAX_THREADS = 200;
 
-    /** The event loop, the HTTP client's selector, and one worker. */
+    /** Minimum pool size: one thread each for the event loop, the HTTP client's selector and a worker. */
     private static final int MIN_THREADS = 3;
 
     /** Releases idle threads soon after a burst. By default, Jetty evicts only one per minute. */

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 public final class SnapshotRateApi {
     public static final String PATH = "/v1/snapshot-rate";
 
-    /** Below 2^53, so every JSON parser represents the value exactly. */
+    /** The maximum rate. It is below 2^53, so that every JSON parser can represent it exactly. */
     private static final long MAX_RATE = 1_000_000_000_000_000L;
 
     private static final String FORM = "{\"bytesPerSecond\": N}, with N from " + RaftTransport.MIN_SNAPSHOT_RATE

@@ -33,7 +33,8 @@ final class UnixSocketFile {
     private static final int NAME_CHARACTERS = 3;
 
     /**
-     * Collisions are rare, because a temporary directory is left behind only if the process is killed during the bind.
+     * Maximum number of attempts to find an unused directory name. Collisions are rare, because a temporary directory
+     * is left behind only if the process is killed while binding.
      */
     private static final int MAX_ATTEMPTS = 100;
 
@@ -60,7 +61,10 @@ final class UnixSocketFile {
         }
     }
 
-    /** Creates the private directory. {@link Files#createTempDirectory} would generate a name of 20 characters. */
+    /**
+     * Creates the private directory with a short random name. {@link Files#createTempDirectory} generates names of
+     * about 20 characters, which could make the socket path too long.
+     */
     private Path createPrivateDirectory() throws IOException {
         for (int attempt = 1; ; attempt++) {
             Path directory = socket.resolveSibling("." + randomName());

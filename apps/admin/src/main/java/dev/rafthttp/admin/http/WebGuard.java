@@ -14,12 +14,12 @@ import org.eclipse.jetty.util.Callback;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rejects cross-site requests. Any web page can make a local browser send simple requests to the API, which could
- * remove a peer or consume the node's messages.
+ * Rejects cross-site requests. Any web page can make a local browser send simple requests to the API, and such requests
+ * could remove a peer or consume the node's messages.
  *
  * <p>Browsers identify the requesting page in {@code Origin} or {@code Sec-Fetch-Site}. Old browsers omit these
- * headers, and DNS rebinding makes them look same-origin. The {@code Host} header is checked as well, because it then
- * contains the page's host name rather than the API's.
+ * headers, and a DNS rebinding attack makes a request appear same-origin. The {@code Host} header is therefore checked
+ * as well: under DNS rebinding, it contains the attacker's host name.
  */
 final class WebGuard extends Handler.Wrapper {
     private static final String SEC_FETCH_SITE = "Sec-Fetch-Site";
@@ -27,7 +27,9 @@ final class WebGuard extends Handler.Wrapper {
     /** Sec-Fetch-Site values for the API's own pages and for user-initiated navigation. */
     private static final Set<String> OWN_SITES = Set.of("same-origin", "none");
 
-    /** Includes the expanded IPv6 form, which Jetty uses if the request has no Host header. */
+    /**
+     * Matches loopback host names, including the expanded IPv6 form that Jetty uses if the request has no Host header.
+     */
     private static final Pattern LOOPBACK = Pattern.compile("localhost|127(\\.[0-9]{1,3}){3}|\\[?(::1|(0:){7}1)]?");
 
     private final boolean isLocal;

@@ -24,7 +24,10 @@ import org.jspecify.annotations.Nullable;
  * The caller appends parts, and {@link #next} encodes them on demand. Not thread-safe.
  */
 public final class MessageJsonEncoder {
-    /** A multiple of three, so that consecutive pieces of Base64 can be concatenated. */
+    /**
+     * Number of bytes to encode at a time. Must be a multiple of three, so that the Base64 pieces can be concatenated
+     * without padding.
+     */
     private static final int BASE64_INPUT_BYTES = 24 << 10;
 
     private static final int PIECE_BYTES = 32 << 10;
@@ -143,7 +146,10 @@ public final class MessageJsonEncoder {
         return values.stream().map(value -> parts(",", valueOf(value))).iterator();
     }
 
-    /** Covers the types in raft.proto, whose integers are all unsigned 64-bit values. */
+    /**
+     * Converts a field value to its JSON form. Supports only the types used in raft.proto, where all integers are
+     * unsigned 64-bit values.
+     */
     private static Object valueOf(Object value) {
         if (value instanceof MessageOrBuilder message) {
             return parts("{", fieldsOf(message), "}");

@@ -8,9 +8,10 @@ import java.util.Optional;
 /**
  * The JSON form of {@link SnapshotProgress}.
  *
- * @param direction {@code to} or {@code from} the peer
- * @param term a decimal string, like {@code index}, because JSON numbers cannot represent all 64-bit values
- * @param remainingSeconds the estimated remaining time; relative, because the client's clock may differ
+ * @param direction {@code to} for an outgoing snapshot, or {@code from} for an incoming one
+ * @param term the term as a decimal string, because JSON numbers cannot represent all 64-bit values
+ * @param index the index as a decimal string
+ * @param remainingSeconds the estimated remaining time. A duration is used because the client's clock may differ
  */
 public record SnapshotDocument(
         String direction,

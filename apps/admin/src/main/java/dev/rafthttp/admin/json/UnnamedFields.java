@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * written as a number, as in {@code "type": 99}.
  */
 final class UnnamedFields {
-    /** Does not collide with any field in raft.proto. */
+    /** The JSON key for unknown fields. No field in raft.proto has this name. */
     static final String NAME = "unknownFields";
 
     private final IdentityHashMap<JsonObject, UnknownFieldSet> byObject = new IdentityHashMap<>();
@@ -29,8 +29,8 @@ final class UnnamedFields {
     private UnnamedFields() {}
 
     /**
-     * Returns the number of an unknown enum value if it is the field's only value. Proto2 stores it in the unknown
-     * fields.
+     * Returns the numeric value of an enum field that is set to a single unknown constant, or null otherwise. Proto2
+     * stores such values in the unknown fields.
      */
     static @Nullable Integer enumNumber(MessageOrBuilder message, FieldDescriptor field) {
         UnknownFieldSet.Field values = message.getUnknownFields().getField(field.getNumber());

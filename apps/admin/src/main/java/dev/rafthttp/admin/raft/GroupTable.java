@@ -17,7 +17,7 @@ final class GroupTable {
     /** Limits the table to a sixteenth of the heap, at about 1 KiB per group. Additional groups are not observed. */
     static final int MAX_GROUPS = (int) Math.min(20_000, MemoryBudget.HEAP_BYTES >> 14);
 
-    /** Randomized so that a peer cannot craft colliding IDs. */
+    /** The hash multiplier, which is random so that a peer cannot craft colliding group IDs. */
     private final long multiplier = ThreadLocalRandom.current().nextLong() | 1;
 
     /** The length is a power of two, and the load factor is at most 0.5. */

@@ -22,13 +22,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the links of the local transports and infers which members are unreachable. A relay closes both halves of a
- * stream together, so a stopped member also takes down links to healthy members. Those members are not reported.
+ * stream together, so a stopped member also takes down its links to healthy members. The healthy members are not
+ * reported as unreachable in that case.
  *
  * <p>Thread-safe. No other lock is acquired while holding this object's lock.
  */
 final class Links {
 
-    /** Longer than the interval at which a disconnected member redials its streams. */
+    /**
+     * How long a member is considered running after its last stream request. Must exceed the interval at which a
+     * disconnected member redials its streams.
+     */
     private static final long LIVENESS_TIMEOUT = TimeUnit.SECONDS.toNanos(3);
 
     private final Optional<MemberId> self;
@@ -89,7 +93,7 @@ final class Links {
                 unreachable.add(member);
             }
         });
-        // While its local member is down, a relay has no streams and cannot judge the other members.
+        // While its local member is down, a relay has no streams and cannot tell whether other members are reachable.
         self.filter(unreachable::contains).ifPresent(member -> unreachable.retainAll(Set.of(member)));
 
         Map<MemberId, Outages.Loss> losses = new HashMap<>();
@@ -145,7 +149,7 @@ final class Links {
 
         @Override
         public void started(Supplier<PeerStatus> status) {
-            // Remotes are not cluster members.
+            // Ignore remotes, because they are not known to be cluster members.
             if (!status.get().remote()) {
                 synchronized (Links.this) {
                     links.add(this);

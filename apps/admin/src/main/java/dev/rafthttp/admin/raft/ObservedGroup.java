@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ObservedGroup {
 
-    /** Far above any realistic Raft group size. */
+    /** Maximum number of members tracked per group, far above any realistic group size. */
     static final int MAX_MEMBERS = 64;
 
     /** A typical election timeout. A leader seen within this time is considered current, even during a campaign. */
@@ -99,7 +99,7 @@ final class ObservedGroup {
 
     /** Returns whether a message reveals Raft state. Forwarded requests do not, because they carry no term. */
     static boolean isInformative(Message message) {
-        // Values of 2^63 and above, which are negative here, never occur in practice.
+        // Ignore values of 2^63 and above, which are negative as Java longs. They never occur in practice.
         return message.getTerm() > 0
                 && (message.getCommit() | message.getIndex()) >= 0
                 && switch (message.getType()) {
@@ -280,7 +280,7 @@ final class ObservedGroup {
         List<Follower> shown = new ArrayList<>(followers.length);
         for (Progress follower : followers) {
             boolean isAddressed = leaderSeenAt - follower.addressedAt() < STALE;
-            // Outside group 0, replicas are added and removed without cluster membership changes.
+            // In groups other than 0, a replica can be removed without a change in the cluster membership.
             boolean hasLeft =
                     !links.members().contains(follower.member()) || (id != 0 && (!isAddressed || state == State.QUIET));
             if (follower.isVisible() && !hasLeft) {

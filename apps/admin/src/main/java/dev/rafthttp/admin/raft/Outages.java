@@ -26,7 +26,7 @@ final class Outages {
     /** A new failure within this time extends the member's previous outage. */
     private static final long SAME_OUTAGE = TimeUnit.SECONDS.toNanos(5);
 
-    /** Ordered newest first. */
+    /** Outages that have ended, newest first. */
     private final Deque<Outage> past = new ArrayDeque<>();
 
     private final Map<MemberId, Outage> open = new HashMap<>();
@@ -114,9 +114,9 @@ final class Outages {
 
     private void end(Outage outage, Set<MemberId> unreachable, long now) {
         open.remove(outage.member);
-        // The links failed because the members at their other ends went down.
+        // If all members that could not reach this member are now unreachable themselves, this member was not at fault.
         boolean isFalsePositive = now - outage.startedAt < SETTLING && unreachable.containsAll(outage.from);
-        // Waiting for the initial connection is not recorded in the history.
+        // Do not record an outage if the member has never been connected.
         if (outage.wasUp && outage.isShown(now) && !isFalsePositive) {
             outage.ended = Instant.now();
             outage.endedAt = now;
@@ -127,7 +127,7 @@ final class Outages {
         }
     }
 
-    /** Ordered newest first. */
+    /** Returns the open and recent outages, newest first. */
     List<RaftStatus.Outage> status(long now) {
         return Stream.concat(open.values().stream(), past.stream())
                 .filter(outage -> outage.isShown(now))

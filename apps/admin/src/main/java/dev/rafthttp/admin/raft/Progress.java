@@ -10,7 +10,10 @@ import java.util.concurrent.TimeUnit;
  */
 final class Progress {
 
-    /** Twice a typical election timeout, to tolerate a single slow fsync. */
+    /**
+     * How long a follower may take to respond before it is considered unresponsive. This is twice a typical election
+     * timeout, to tolerate a single slow fsync.
+     */
     private static final long RESPONSE_TIMEOUT = TimeUnit.SECONDS.toNanos(2);
 
     /**
@@ -67,8 +70,9 @@ final class Progress {
     }
 
     /**
-     * Records a MsgHeartbeatResp. WIRE: a heartbeat's commit index is capped at the follower's match index, so it
-     * reveals the match index in an idle group. MicroRaft has no such cap, but its followers respond with MsgAppResp.
+     * Records a MsgHeartbeatResp. WIRE: the leader caps a heartbeat's commit index at the follower's match index, so
+     * heartbeats reveal the match index of an idle group. MicroRaft does not cap the commit index, but its followers
+     * respond to heartbeats with MsgAppResp instead.
      */
     void heartbeatConfirmed() {
         matched(heartbeatCommit);

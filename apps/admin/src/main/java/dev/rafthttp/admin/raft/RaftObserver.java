@@ -34,7 +34,10 @@ public final class RaftObserver {
     /** Maximum length of the group lists in the status. */
     private static final int TOP = 10;
 
-    /** Shorter lags are normal whenever other followers acknowledge first. */
+    /**
+     * Minimum lag for a follower to be listed in the group summary. Shorter lags are normal, because the leader commits
+     * as soon as a majority has acknowledged.
+     */
     private static final double NOTABLE_LAG_SECONDS = 1;
 
     private final LongSupplier clock;
@@ -71,7 +74,7 @@ public final class RaftObserver {
             uninterpreted.increment();
             return;
         }
-        // Reading first avoids a contended write for each message.
+        // Check the flag before setting it, to avoid a contended volatile write for every message.
         if (!hasInterpreted) {
             hasInterpreted = true;
         }

@@ -97,7 +97,9 @@ public final class Directories implements AutoCloseable {
         }
     }
 
-    /** Deletes a directory if it contains at most the lock file. Another process may have created files in it. */
+    /**
+     * Deletes a directory unless it contains files other than the lock file, which another process may have created.
+     */
     private void removeIfUnused(Path directory) {
         try {
             Path real = directory.toRealPath();

@@ -117,7 +117,8 @@ public final class DirectoryLock implements AutoCloseable {
             try {
                 channel.close();
             } finally {
-                // Remove last, so that the OS lock is already released for the next holder in this process.
+                // Remove the entry only after closing the channel, so that another thread cannot try to acquire the OS
+                // lock while it is still held.
                 HELD.remove(directory);
             }
         }

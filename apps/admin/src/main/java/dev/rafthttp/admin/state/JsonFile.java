@@ -21,7 +21,7 @@ import java.util.function.Function;
 
 /** A file that contains one JSON object and is replaced atomically. Not thread-safe. */
 public final class JsonFile {
-    /** Enough for thousands of members, or tens of thousands of removed IDs. */
+    /** Maximum file size, enough for thousands of members or tens of thousands of removed IDs. */
     private static final int MAX_BYTES = 1 << 20;
 
     private final Path file;
@@ -41,7 +41,7 @@ public final class JsonFile {
             if (!Files.exists(file)) {
                 return Optional.empty();
             }
-            // Opening a FIFO would block until it has a writer.
+            // Check the file type first, because opening a FIFO would block until it has a writer.
             if (!Files.readAttributes(file, BasicFileAttributes.class).isRegularFile()) {
                 throw new IOException("not a regular file");
             }

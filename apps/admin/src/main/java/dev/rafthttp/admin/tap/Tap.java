@@ -23,13 +23,16 @@ import org.eclipse.jetty.util.thread.SerializedExecutor;
 /**
  * Serves {@code GET /v1/tap}, which streams the messages selected by a {@link TapFilter} as lines of text or JSON.
  *
- * <p>The overhead is negligible without readers. Each reader has a bounded queue, and server threads format the
- * messages. A slow reader misses messages and receives the number missed.
+ * <p>The overhead is negligible when there are no readers. Each reader has a bounded queue, and server threads format
+ * the messages. If a reader is too slow, messages are dropped and the reader is told how many it missed.
  */
 public final class Tap {
     public static final String PATH = "/v1/tap";
 
-    /** Batching delay. One write per message and reader would dominate the cost of forwarding the message. */
+    /**
+     * How long to collect messages before writing them. Writing each message separately to every reader would cost more
+     * than forwarding the message.
+     */
     private static final long BATCH_DELAY_MILLIS = 5;
 
     private static final String TEXT = "text/plain";

@@ -17,7 +17,10 @@ import org.jspecify.annotations.Nullable;
  * that do not fit are counted and dropped. Any thread may add messages; the thread that writes the response drains them.
  */
 final class TapQueue implements PagedResponse.Pages, MemoryBudget.Reclaimable {
-    /** Holds about 10 ms of traffic at full speed, which is enough to show the order of events. */
+    /**
+     * Maximum number of queued messages. This is about 10 ms of traffic at full speed, which is enough to show the
+     * order of events.
+     */
     private static final int MAX_MESSAGES = 4096;
 
     /**
@@ -141,7 +144,10 @@ final class TapQueue implements PagedResponse.Pages, MemoryBudget.Reclaimable {
         line = null;
     }
 
-    /** Always reports a long stall, so that the tap gives way to peers. */
+    /**
+     * Always reports the reader as stalled for a long time, so that the memory budget reclaims tap messages before
+     * messages to peers.
+     */
     @Override
     public synchronized MemoryBudget.Usage usage() {
         return new MemoryBudget.Usage(queuedBytes, lineBytes, TimeUnit.HOURS.toMillis(1));

@@ -18,7 +18,7 @@ const SAMPLE_MILLIS = 5000;
 /** An event ID from a nonexistent run, which makes the server replay all retained events. */
 const ALL_EVENTS = "0000000000000000-0-0";
 
-/** A recovering member may need snapshots for thousands of groups. */
+/** Maximum number of snapshots to list. A recovering member may need snapshots for thousands of groups. */
 const MAX_SNAPSHOT_ROWS = 12;
 
 const history = new History();
@@ -50,7 +50,7 @@ function showVerdict() {
   const [state, words] = worst ? [worst.severity === "critical" ? "bad" : "warn", worst.message] : healthy(cluster);
   mark($("verdict"), "data-state", state);
   write($("headline"), words);
-  // Announce the headline to screen readers only if more than its durations and counts changed.
+  // Do not announce the headline to screen readers again if only its durations and counts have changed.
   const announcement = words.replace(/[\d.,]+ (m?s|min|h|entr\w+)\b/g, "");
   mark($("headline"), "aria-live", announcement === lastAnnouncement ? "off" : "polite");
   lastAnnouncement = announcement;
@@ -97,7 +97,8 @@ function laneColumns(link) {
     { title: "Lane", show: text(([name]) => name) },
     { title: "State", show: stated(laneState) },
     number("Sent", (lane) => count(lane.sent)),
-    // etcd's streams have no acknowledgments. Its POSTs have responses, but a relay does not count them.
+    // Streams in etcd's dialect have no acknowledgments. POST requests are acknowledged by their responses, but a relay
+    // does not count those.
     number("Acknowledged", (lane, name) => (lane.delivered !== null && (link.dialect === "push" || name === "pipeline") ? count(lane.delivered) : "–")),
     number("Queued", (lane) => count(lane.queuedMessages)),
     number("Round trip", roundTrip),
@@ -123,7 +124,7 @@ function selected() {
   return link;
 }
 
-// The legends omit values, which would conflict with the fresher ones in the summary above.
+// These legends show no values, because the summary above the charts shows more recent ones.
 const raftCharts = { commits: new Chart("Committed", "entries/s", false), lag: new Chart("Lag", "entries", false) };
 $("raft-charts").append(raftCharts.commits.element, raftCharts.lag.element);
 

@@ -23,7 +23,7 @@ const SUBJECTS = {
   "duplicate-member": (e) => ["duplicate", e.from],
 };
 
-/** Ordered newest first. */
+/** Recent events, newest first. */
 const recent = [];
 
 export function forgetEvents() {

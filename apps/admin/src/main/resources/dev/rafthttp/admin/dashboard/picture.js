@@ -5,7 +5,7 @@ import { rate } from "./words.js";
 
 const WIDTH = 360;
 
-/** Larger clusters leave no room for rate labels. */
+/** Arrows are labeled with their rates only up to this cluster size. Larger diagrams have no room for labels. */
 const MAX_LABELED_MEMBERS = 3;
 
 /** Distance from a member's center to its arrows. */

@@ -4,7 +4,7 @@ import { lines } from "./api.js";
 import { children, element, mark, write } from "./dom.js";
 import { count } from "./words.js";
 
-/** Older lines are discarded. */
+/** Maximum number of lines to show. Older lines are discarded. */
 const MAX_LINES = 200;
 
 const TYPES = [

@@ -37,7 +37,10 @@ export function span(seconds) {
   return seconds < 10 ? duration(seconds * 1e9) : roughly(Math.round(seconds));
 }
 
-/** Strips Java exception names from an error. An exception without a message is spelled out as words. */
+/**
+ * Strips Java exception names from an error text. If an exception has no message, its class name is converted to plain
+ * words instead.
+ */
 export function withoutExceptions(text) {
   const words = (name) => name.replace(/(?<=[a-z])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z])/g, " ").toLowerCase();
   return text.replace(/\b(?:[a-z]\w*\.)*(?:\w+\$)?([A-Z]\w*?)?(?:Exception|(?<=\w)Error)\b(: )?/g, (_, name = "Failure", message) =>
@@ -103,7 +106,7 @@ export function progress(snapshot) {
   return parts.join(", ");
 }
 
-/** Sidecar events identify the peer; relay events identify both ends. */
+/** Describes the link that an event refers to. Sidecar events name only the peer; relay events name both ends. */
 function way(e, name) {
   return e.peer ? `The link to ${name(e.peer)}` : `The link from ${name(e.from)} to ${name(e.to)}`;
 }

@@ -57,7 +57,7 @@ class PagedResponseTest {
         }
     }
 
-    /** Without this limit, a reader with continuous traffic would monopolize the page executor. */
+    /** If one signal fetched several pages, a reader with continuous traffic could monopolize the page executor. */
     @Test
     void shouldFetchOnePagePerSignal() throws Exception {
         ApiServer server = new ApiServer(url, new Paging(), Duration.ofMillis(100));

@@ -81,7 +81,7 @@ class DirectoryLockTest {
         }
     }
 
-    /** A thread that locks the directory right after its release must find the OS lock free as well. */
+    /** Verifies that close() releases the OS lock before another thread can acquire the directory. */
     @Test
     void shouldAcquireLockWhenRacingWithClose() throws Exception {
         ExecutorService closing = Executors.newSingleThreadExecutor();
@@ -125,7 +125,7 @@ class DirectoryLockTest {
                     .isThrownBy(() -> DirectoryLock.acquire(tempDir, "the next"))
                     .withMessage(tempDir.toRealPath() + " is in use by the holder, process " + holder.pid());
         }
-        // Killing the holder released the lock.
+        // The holder process has been killed, which releases its lock.
         DirectoryLock.acquire(tempDir, "the next").close();
     }
 

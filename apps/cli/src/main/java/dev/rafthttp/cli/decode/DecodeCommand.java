@@ -199,8 +199,7 @@ public final class DecodeCommand implements Callable<Integer> {
         }
         List<String> tokens = new ArrayList<>(selected);
         if (body.extensions().contains(GROUPS)) {
-            // The request header is sufficient: this extension only adds frame types and leaves existing ones
-            // unchanged.
+            // The groups extension only adds frame types, so it is safe to enable it whenever the request offered it.
             tokens.add(GROUPS);
         }
         StreamType type = MSGAPP.equals(stream) ? StreamType.MSGAPP : StreamType.MESSAGE;

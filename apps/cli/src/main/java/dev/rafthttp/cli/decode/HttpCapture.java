@@ -30,7 +30,7 @@ final class HttpCapture {
     private final ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES).limit(0);
     private final boolean response;
 
-    /** Null if the capture is a raw body. */
+    /** The HTTP parser, or null if the capture is a raw body. */
     private final @Nullable HttpParser parser;
 
     private final HttpFields.Mutable headers = HttpFields.build();

@@ -50,7 +50,7 @@ final class ConfigFile {
 
     private static ConfigFile read(String name) {
         try {
-            // Opening a FIFO would block until it has a writer.
+            // Check the file type first, because opening a FIFO would block until it has a writer.
             if (!Files.readAttributes(Path.of(name), BasicFileAttributes.class).isRegularFile()) {
                 throw OptionException.because(OPTION, name, "not a regular file");
             }

@@ -101,7 +101,10 @@ public final class Converters {
         }
     }
 
-    /** Describes a read failure. The two most common exceptions have only the file name as their message. */
+    /**
+     * Describes a read failure. NoSuchFileException and AccessDeniedException need their own text, because their
+     * message is only the file name.
+     */
     static String reason(IOException failure) {
         if (failure instanceof NoSuchFileException) {
             return "no such file";

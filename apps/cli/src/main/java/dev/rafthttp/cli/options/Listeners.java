@@ -21,7 +21,10 @@ public final class Listeners {
         options.put(url, option);
     }
 
-    /** Prefixes a bind failure with the responsible option. Failures for discovered URLs are returned unchanged. */
+    /**
+     * Prefixes a bind failure with the option that specified the URL. Returns the failure unchanged if the URL did not
+     * come from an option.
+     */
     CannotRunException attribute(CannotListenException failure) {
         return failure.urls().stream()
                 .filter(options::containsKey)

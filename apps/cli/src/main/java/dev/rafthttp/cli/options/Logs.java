@@ -37,7 +37,7 @@ public final class Logs {
     /** Capacity of the async log queue. Lines are dropped when it is full, so that logging never blocks. */
     private static final int QUEUE_LINES = 4096;
 
-    /** Ample time to flush a full queue, unless standard error is blocked. */
+    /** Timeout for flushing the queue at exit. This is enough for a full queue unless standard error is blocked. */
     private static final int FLUSH_MILLIS = 2000;
 
     /** The values of {@code --log-format}. */

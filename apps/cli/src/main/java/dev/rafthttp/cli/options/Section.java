@@ -7,8 +7,8 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * The help heading for a mixin's options. Used instead of picocli's argument groups, which are reinstantiated when one
- * of their options is parsed and lose values set from the environment.
+ * The help heading for a mixin's options. This replaces picocli's argument groups, because picocli recreates a group
+ * when it parses one of the group's options, which discards values set from the environment.
  */
 @Inherited
 @Retention(RetentionPolicy.RUNTIME)

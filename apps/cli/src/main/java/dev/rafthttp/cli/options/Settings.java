@@ -21,7 +21,10 @@ import picocli.CommandLine.Model.OptionSpec;
 final class Settings implements IDefaultValueProvider {
     private static final String PREFIX = "RAFTHTTP_";
 
-    /** Variables that are not options. They are read by the launcher and the benchmark's logback.xml, respectively. */
+    /**
+     * Environment variables that do not correspond to an option. The launcher reads the first, and the benchmark's
+     * logback.xml reads the second.
+     */
     private static final Set<String> OTHER_VARIABLES = Set.of("RAFTHTTP_JAVA_OPTS", "RAFTHTTP_LOG_LEVEL");
 
     private final Map<String, String> environment;

@@ -196,7 +196,7 @@ final class RelayArguments {
                 .orElse(local.orElse("cluster"));
         Storage storage =
                 directories.storage(Directories.defaultPath(owner, "relay"), state -> state.resolve("snapshots"));
-        // Checksums apply only to snapshot uploads, which must be stored on disk.
+        // A relay uses checksums only for snapshot uploads, and uploads need space in the snapshot directory.
         OptionException.excludes(
                 TransportOptions.CHECKSUMS + " on",
                 transport.checksums == Checksums.ON,

@@ -82,8 +82,9 @@ public final class SimulatedPeer {
             return response.setIndex(log.committed()).build();
         }
         if (!log.matches(m.getIndex(), m.getLogTerm())) {
-            // WIRE: etcd's Raft expects the rejected index, with the follower's last index as the hint. In response to
-            // a heartbeat, MicroRaft expects the follower's next index, with the rejected index as the hint.
+            // WIRE: the two Raft libraries expect different rejections. etcd expects the rejected index in index, and
+            // the follower's last index in rejectHint. MicroRaft, whose heartbeats also reach this method, expects the
+            // follower's next index in index, and the rejected index in rejectHint.
             boolean isHeartbeat = m.getType() == MessageType.MsgHeartbeat;
             return response.setReject(true)
                     .setIndex(isHeartbeat ? log.lastIndex() + 1 : m.getIndex())
@@ -159,8 +160,8 @@ public final class SimulatedPeer {
     }
 
     /**
-     * Like {@link #resetLog}, but never moves the log backward. Lets the peer join a cluster without replicating its
-     * log.
+     * Like {@link #resetLog}, but never moves the log backward. This lets the peer join a cluster without receiving the
+     * cluster's log entries.
      */
     public synchronized void catchUp(long lastIndex, long lastTerm) {
         if (log.isUpToDate(lastIndex, lastTerm)) {
@@ -183,7 +184,8 @@ public final class SimulatedPeer {
     }
 
     /**
-     * Returns a MsgApp with {@code count} empty entries following index {@code after}, which need not be acknowledged.
+     * Returns a MsgApp with {@code count} empty entries that follow index {@code after}. The follower need not have
+     * acknowledged that index yet.
      */
     public synchronized Message append(long to, long after, int count) {
         Message.Builder append = fromLeader(MessageType.MsgApp, to, after);

@@ -95,7 +95,7 @@ final class NodeRequests extends Awaited {
         };
     }
 
-    /** Inserts an invalid frame at the start of the response, which is the only known frame boundary. */
+    /** Inserts an invalid frame at the start of the response, the only position known to be a frame boundary. */
     private Response withInvalidFrame(Request request, Response response) {
         return new Response.Wrapper(request, response) {
             @Override

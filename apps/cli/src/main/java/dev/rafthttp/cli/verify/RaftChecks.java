@@ -88,7 +88,7 @@ final class RaftChecks {
         if (!cluster.await(fixture.timeout(), () -> fixture.delivered() > before)) {
             return Optional.of("The node did not read any messages.");
         }
-        // The proposal may still be in the node's socket buffer.
+        // Wait a little longer, because the proposal may still be in the node's socket buffer.
         cluster.observe();
         return Optional.empty();
     }
@@ -122,7 +122,7 @@ final class RaftChecks {
                 return Verdict.skipped(NO_RESPONSE);
             }
             long last = cluster.lastIndex();
-            // A new leader appends an entry at the start of its term.
+            // Wait for the entry that a new leader appends at the start of its term.
             if (!cluster.follow(Follower.GOOD, fixture.timeout())
                     || !awaitEntryAfter(cluster, last, fixture.timeout())) {
                 return Verdict.skipped(NO_LEADER);

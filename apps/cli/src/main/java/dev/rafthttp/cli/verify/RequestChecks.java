@@ -11,10 +11,16 @@ import java.util.stream.Stream;
 
 /** Checks for rules that are observable in the node's API requests. */
 final class RequestChecks {
-    /** Must exceed both the client's reconnect backoff and the leader's heartbeat interval. */
+    /**
+     * How long the node must be silent to count as stopped. Must exceed both the client's reconnect backoff and the
+     * leader's heartbeat interval.
+     */
     private static final Duration SILENCE_THRESHOLD = Duration.ofSeconds(3);
 
-    /** Enough failures that the leader sends heartbeats before the peer update succeeds. */
+    /**
+     * Number of peer updates to fail. The retries take long enough that the leader sends heartbeats before an update
+     * succeeds.
+     */
     private static final int FAILED_PEER_UPDATES = 3;
 
     private RequestChecks() {}
@@ -119,7 +125,7 @@ final class RequestChecks {
 
     static Verdict removal(NodeFixture fixture) throws InterruptedException {
         SimulatedCluster cluster = fixture.cluster();
-        // A leader sends heartbeats continuously, so silence shows that it has stopped.
+        // Make the node the leader. A leader sends heartbeats continuously, so silence proves that it has stopped.
         boolean isLeading =
                 cluster.lead(fixture.timeout()) && cluster.follow(SimulatedCluster.Follower.GOOD, fixture.timeout());
         long start = System.nanoTime();
@@ -127,7 +133,8 @@ final class RequestChecks {
             return Verdict.skipped("The node was already silent before its removal.");
         }
         cluster.first().removeNode();
-        // Waits for the node to disconnect. A node that stays connected passes if it is silent at the timeout.
+        // Wait for the node to disconnect. A node that stays connected still passes if it has stopped sending by the
+        // time the timeout expires.
         boolean stopped =
                 cluster.await(fixture.timeout(), () -> !fixture.requests().isOpen() && isSilent(fixture));
         return stopped || isSilent(fixture)

@@ -28,13 +28,13 @@ import java.util.concurrent.TimeUnit;
  * <p>Thread-safe. All mutable state is guarded by {@code this}.
  */
 final class SimulatedCluster extends Awaited implements PeerTransport.MessageHandler, AutoCloseable {
-    /** Well below any reasonable election timeout. */
+    /** Heartbeat interval of the simulated leader, well below any reasonable election timeout. */
     private static final long HEARTBEAT_MILLIS = 100;
 
     /** Time to wait for an append response before resending. */
     private static final Duration RESEND_TIMEOUT = Duration.ofSeconds(1);
 
-    /** Long enough to span several of the node's heartbeat intervals. */
+    /** How long to watch the node's messages. This spans several of the node's heartbeat intervals. */
     private static final Duration OBSERVATION_PERIOD = Duration.ofSeconds(1);
 
     private final long node;
@@ -115,7 +115,8 @@ final class SimulatedCluster extends Awaited implements PeerTransport.MessageHan
             isUnresponsive = !(await(limit, () -> first.responses() > 0) && append(1, 1, 1, limit));
         } while (isUnresponsive && System.nanoTime() - deadline < 0);
         if (!isUnresponsive) {
-            // For up to a second after the node attaches, messages use the pipeline and may be reordered.
+            // Wait for the streams. For up to a second after the node attaches, messages use the pipeline and may be
+            // reordered.
             await(limit, () -> peers.keySet().stream().allMatch(PeerTransport::isStreaming));
         }
         return !isUnresponsive;
@@ -168,7 +169,10 @@ final class SimulatedCluster extends Awaited implements PeerTransport.MessageHan
         heartbeat();
     }
 
-    /** Advances every peer's log to the most recent one among them. The node is known to have those entries. */
+    /**
+     * Advances every peer's log to match the most up-to-date peer. This is safe because the node already has those
+     * entries.
+     */
     private void shareLog() {
         for (SimulatedPeer source : peers.values()) {
             peers.values().forEach(each -> each.catchUp(source.lastIndex(), source.lastTerm()));

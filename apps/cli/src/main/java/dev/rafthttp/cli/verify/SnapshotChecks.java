@@ -10,11 +10,12 @@ import java.util.concurrent.CompletableFuture;
 
 /** Checks the rules for receiving and sending snapshots. */
 final class SnapshotChecks {
-    /** Larger than a client's typical queue limit. */
+    /** Size of the test snapshot, chosen to exceed a typical client's queue limit. */
     private static final int LARGE_MIB = 80;
 
     /**
-     * Used instead of the node's timeout, because the transfer is dominated by checksums and disk I/O in the sidecar.
+     * Timeout for the snapshot transfer. The per-step timeout does not apply, because the sidecar spends most of this
+     * time on checksums and disk I/O.
      */
     private static final Duration TRANSFER_TIMEOUT = Duration.ofMinutes(2);
 
@@ -101,7 +102,8 @@ final class SnapshotChecks {
         }
         cluster.become(Follower.EMPTY);
         fixture.restart();
-        // Release the first snapshot. Otherwise a retry with the same data would block behind it and not be observed.
+        // Complete the pending snapshot transfer. Otherwise a retry with the same data would wait for that transfer,
+        // and the check would not see the retry.
         cluster.releaseSnapshots();
         return cluster.await(fixture.timeout(), () -> !cluster.toFirst().isEmpty())
                 ? Verdict.passed("The node resumed replication after both a delivered and a lost snapshot.")

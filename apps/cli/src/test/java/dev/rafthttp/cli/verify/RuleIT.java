@@ -36,7 +36,7 @@ class RuleIT {
     private static final Duration NODE_START_TIMEOUT = Duration.ofMinutes(3);
     private static final int ENTRIES = 1_200;
 
-    /** The checks mostly wait, so several nodes can run on two cores. */
+    /** Number of nodes to check in parallel. The checks spend most of their time waiting, so two cores are enough. */
     private static final int CONCURRENT_NODES = 7;
 
     /** Contains the node logs, which are kept if the test fails. */

@@ -48,16 +48,21 @@ import org.slf4j.LoggerFactory;
 public final class CallbackPoster implements NodeLink {
     private static final Logger LOG = LoggerFactory.getLogger(CallbackPoster.class);
 
-    /** Matches the typical heartbeat interval, so that a restarted node is attached before its election timeout. */
+    /**
+     * Probe interval while the node is down. It matches a typical heartbeat interval, so that a restarted node is
+     * attached before its election timeout expires.
+     */
     private static final long PROBE_INTERVAL_MILLIS = 100;
 
-    /** An idle node is probed too, so that peers detect its failure as quickly as that of any other member. */
+    /**
+     * Probe interval while no messages are being posted. Probing an idle node lets peers detect its failure promptly.
+     */
     private static final long IDLE_PROBE_INTERVAL_MILLIS = 1_000;
 
     /** Total timeout of an exchange. An idle timeout would not catch a response that trickles in. */
     private static final long TIMEOUT_MILLIS = 30_000;
 
-    /** By default, Jetty buffers response headers without limit. */
+    /** Size limit for response headers. By default, Jetty buffers them without limit. */
     private static final int MAX_HEADER_BYTES = 8 << 10;
 
     private final URI url;
@@ -74,8 +79,8 @@ public final class CallbackPoster implements NodeLink {
 
     private volatile boolean closed;
 
-    // Accessed only by the thread that owns the post.
-    /** Null while no node is attached. */
+    // The following fields are accessed only by the thread that set the posting flag.
+    /** The attached node's inbox, or null while no node is attached. */
     private @Nullable NodeInbox inbox;
 
     /** Whether the current outage has been logged. */
@@ -244,7 +249,7 @@ public final class CallbackPoster implements NodeLink {
             probe();
             return;
         }
-        // Only the idle timeout applies, because the snapshot size is unbounded.
+        // Disable the total timeout, because a snapshot can be arbitrarily large. The idle timeout still applies.
         post(new SnapshotContent(encoder), 0, result -> {
             if (isAccepted(result)) {
                 snapshot.succeed();
@@ -310,7 +315,10 @@ public final class CallbackPoster implements NodeLink {
         return result.getResponse() == null ? 0 : result.getResponse().getStatus();
     }
 
-    /** A 2xx status confirms delivery, even if the rest of the response is lost. */
+    /**
+     * Returns whether the node accepted the request. A 2xx status is sufficient, even if the rest of the response is
+     * lost.
+     */
     private static boolean isAccepted(Result result) {
         return HttpStatus.isSuccess(status(result));
     }

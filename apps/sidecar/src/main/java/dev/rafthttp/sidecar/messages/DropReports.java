@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Reports dropped messages to the node's Raft, coalesced into few events of limited size. Thread-safe. */
+/**
+ * Notifies the node's Raft of dropped messages. Drops are coalesced into a small number of size-limited events.
+ * Thread-safe.
+ */
 public final class DropReports {
     /**
      * Coalescing interval, about one Raft tick. It is short because a leader keeps sending entries after a gap until
@@ -18,7 +21,7 @@ public final class DropReports {
      */
     private static final long INTERVAL_MILLIS = 100;
 
-    /** Keeps an event below 6 KB, and all retained events below 6 MB. */
+    /** Maximum number of groups per event. This keeps each event below 6 KB, and all retained events below 6 MB. */
     static final int MAX_GROUPS = 256;
 
     private final Coalescer<DropReason, Map<MemberId, Set<Long>>> drops;
@@ -48,7 +51,10 @@ public final class DropReports {
         }
     }
 
-    /** Reports a dropped message to its group. For an ungrouped message, reports the peer as unreachable. */
+    /**
+     * Notifies a group that one of its messages was dropped. If the message has no group, reports the peer as
+     * unreachable instead.
+     */
     public void add(MemberId peer, long group, DropReason reason) {
         Map<MemberId, Set<Long>> drop = new HashMap<>();
         drop.put(peer, new LinkedHashSet<>(List.of(group)));

@@ -35,7 +35,7 @@ public interface LargeSnapshot extends AutoCloseable {
     Message parse() throws IOException;
 
     /**
-     * Sends the parsed and validated message with its data. Raft receives exactly one report.
+     * Sends the parsed and validated message with its data. Raft is notified of the result exactly once.
      *
      * @return false if the snapshot was dropped immediately
      */

@@ -30,7 +30,10 @@ public final class NodeEvents {
     private static final String SNAPSHOT_PROGRESS = "snapshot-progress";
     private static final String MESSAGE_DROPPED = "message-dropped";
 
-    /** Each completed snapshot emits two events, and all pending snapshots (512 by default) may fail at once. */
+    /**
+     * Buffer capacity for snapshot results. Each completed snapshot emits two events, and all pending snapshots (512 by
+     * default) may fail at once.
+     */
     private static final int SNAPSHOT_END_EVENTS = 4096;
 
     private final MemberId member;
@@ -73,7 +76,7 @@ public final class NodeEvents {
 
     /** Reports an unreachable peer. Called once per outage, and at most once per second while messages are dropped. */
     public void unreachable(MemberId peer) {
-        // The transport logs the cause.
+        // Log at debug level, because the transport already logs the cause.
         LOG.debug("peer {} is unreachable", names.displayName(peer));
         outages.add("unreachable", peer.toString(), new Peer(peer));
     }
@@ -101,8 +104,8 @@ public final class NodeEvents {
     }
 
     /**
-     * Reports groups whose messages to a peer were dropped. Raft also detects the gap on its own, so this event never
-     * counts as missed.
+     * Publishes the groups whose messages to a peer were dropped. Raft also detects the gap on its own, so evicting
+     * this event is not reported as a missed event.
      */
     void groupsDropped(MemberId peer, DropReason reason, List<Long> groups) {
         drops.add(

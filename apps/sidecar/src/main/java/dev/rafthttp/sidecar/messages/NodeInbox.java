@@ -18,16 +18,16 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Queues received messages for one node process. Thread-safe; one consumer at a time dequeues.
+ * Queues received messages for one node process. Thread-safe, but only one consumer may dequeue at a time.
  *
- * <p>What happens when the node is slow depends on the message:
+ * <p>When the node is slow, the behavior depends on the message:
  *
  * <ul>
- *   <li>A group's message is dropped if it does not fit, because its stream is shared and must not pause.
- *   <li>A proposal applies backpressure, but its stream does not pause, so it is dropped under memory pressure.
- *   <li>Any other message pauses its stream or post, and is never dropped.
- *   <li>A snapshot waits in a separate queue, which needs no bound because each keeps its request open. It goes to the
- *       snapshot consumer if there is one, and otherwise to the main consumer.
+ *   <li>A group message is dropped if it does not fit, because its stream is shared and must not pause.
+ *   <li>A proposal applies backpressure. Its stream keeps running, so proposals are dropped under memory pressure.
+ *   <li>Any other message pauses its stream or request, and is never dropped.
+ *   <li>A snapshot waits in a separate queue. That queue needs no limit, because each snapshot keeps its request open.
+ *       Snapshots go to the snapshot consumer if there is one, and otherwise to the main consumer.
  * </ul>
  */
 public final class NodeInbox {
@@ -40,7 +40,7 @@ public final class NodeInbox {
     private final Consumer<Envelope> onLoss;
     private final MessageQueue messages;
 
-    // Written under the lock, which is not held while a consumer is called or a stage is completed.
+    // Modified while holding the lock. The lock is released before calling a consumer or completing a stage.
     private final Queue<ReceivedSnapshot> snapshots = new ConcurrentLinkedQueue<>();
     private volatile boolean closed;
     private volatile Listener consumer = Listener.NONE;
@@ -188,10 +188,10 @@ public final class NodeInbox {
     }
 
     /**
-     * Dequeues about as many messages as fit in one write, or a single larger one. The consumer releases the batch when
-     * it has been written or has failed.
+     * Dequeues a batch of messages that fits in about one write. A larger message is returned in a batch of its own.
+     * The consumer must release the batch once the write has succeeded or failed.
      *
-     * @return null if the inbox is empty
+     * @return the batch, or null if the inbox is empty
      */
     MessageQueue.@Nullable Batch poll() {
         MessageQueue.Batch batch = messages.poll(FrameBuffer.BATCH_BYTES, true, null);

@@ -22,11 +22,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes the messages of an inbox to the response of {@code GET /v1/messages}, or only its snapshots to the response of
- * {@code GET /v1/messages/snapshots}.
+ * Streams messages from an inbox to the node. Serves {@code GET /v1/messages}, and also {@code GET
+ * /v1/messages/snapshots}, which carries only snapshots.
  *
- * <p>An event loop that receives messages writes them itself, once it has read all its connections. Large messages,
- * snapshots and long backlogs are left to the executor. {@link IteratingCallback} serializes all steps.
+ * <p>When an event loop receives messages, it writes them to the node directly after it has read from all its
+ * connections. Large messages, snapshots and long backlogs are written by the executor instead. {@link
+ * IteratingCallback} ensures that only one thread writes at a time.
  */
 final class NodeReader extends IteratingCallback implements NodeInbox.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(NodeReader.class);
@@ -110,7 +111,9 @@ final class NodeReader extends IteratingCallback implements NodeInbox.Listener {
         }
     }
 
-    /** Ends the response. If a write is in progress, closes the connection, because the client may never read it. */
+    /**
+     * Ends the response. If a write is in progress, also closes the connection, because the write may never complete.
+     */
     @Override
     public void end() {
         closed = true;
@@ -162,7 +165,7 @@ final class NodeReader extends IteratingCallback implements NodeInbox.Listener {
             ReceivedSnapshot snapshot = inbox.hasSnapshotFor(this) ? inbox.takeSnapshot(this) : null;
             MessageQueue.Batch batch = snapshot != null || snapshotsOnly ? null : inbox.poll();
             if (snapshot != null) {
-                // Force a handoff, because a snapshot is read from disk.
+                // Force a handoff to the executor, because reading a snapshot blocks on disk I/O.
                 turnBytes += TURN_BYTES + 1;
                 transfer = new SnapshotTransfer(snapshot);
             } else if (batch != null) {

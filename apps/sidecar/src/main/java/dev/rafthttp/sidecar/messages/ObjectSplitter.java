@@ -18,10 +18,10 @@ final class ObjectSplitter {
     /** Heap overhead per JSON value: a Gson tree node, its map or list slot, and a Raft entry. */
     private static final int VALUE_BYTES = 128;
 
-    /** Copies of the text that exist while Gson and protobuf parse it. */
+    /** Number of copies of the JSON text that exist in memory while Gson and protobuf parse it. */
     private static final int TEXT_COPIES = 6;
 
-    /** Enough for the top-level scalar fields of any message. */
+    /** Maximum length of the outline, enough for the top-level scalar fields of any message. */
     private static final int OUTLINE_CHARS = 4 << 10;
 
     private final int maxBytes;

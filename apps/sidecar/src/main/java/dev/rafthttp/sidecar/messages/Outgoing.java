@@ -183,7 +183,7 @@ public final class Outgoing {
         unflushed.clear();
     }
 
-    /** Returns the accounting for messages dropped before they reached the transport. */
+    /** Returns the tracker for messages that were dropped before they reached the transport. */
     public UnsentMessages unsent() {
         return unsent;
     }

@@ -164,7 +164,7 @@ final class PostedMessages {
         outgoing.unsent().add(reason, message, error);
     }
 
-    /** Forwards the node's report that it has dropped received messages of a group. */
+    /** Notifies the sending member that the node has dropped received messages for a group. */
     void overflow(long group, MemberId sender) {
         outgoing.overflow(group, sender);
     }
@@ -205,7 +205,10 @@ final class PostedMessages {
         }
     }
 
-    /** Responds at the end of the body. The status is an error if nothing was accepted and a message was unreadable. */
+    /**
+     * Sends the response after the whole body has been read. Responds with an error if no message was accepted and at
+     * least one could not be decoded.
+     */
     void respond() {
         if (accepted == 0 && firstUnreadable != null) {
             reject(firstUnreadable.status, firstUnreadable.error);

@@ -71,7 +71,7 @@ public final class Readers implements NodeLink {
             Request request,
             Response response,
             Callback callback) {
-        // Close the connection after the response, which also signals to a reader that it was replaced.
+        // Close the connection after the response. This also tells a reader when another reader has replaced it.
         response.getHeaders().put(HttpHeader.CONNECTION, "close");
         request.addIdleTimeoutListener(ignored -> false);
         Consumer<NodeReader> onClose = reader -> {

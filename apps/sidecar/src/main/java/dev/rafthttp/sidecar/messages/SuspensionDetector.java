@@ -8,16 +8,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects that this process was suspended for several seconds, for example by SIGSTOP or a VM freeze. Its sockets may
- * then hold stale messages. Raft ignores most of them, but would commit a stale proposal after newer writes. The
- * sidecar therefore closes the node's connections.
+ * Detects that this process was suspended for several seconds, for example by SIGSTOP or a VM freeze. After a
+ * suspension, the sockets may contain stale messages. Raft ignores most stale messages, but it would commit a stale
+ * proposal after newer writes. The sidecar therefore closes the node's connections.
  *
- * <p>Thread-safe. Readers call {@link #epoch} before using their input, because they may resume before the timer does.
+ * <p>Thread-safe. Threads that read from a socket must call {@link #epoch} before using the data, because they may
+ * resume before the timer thread does.
  */
 public final class SuspensionDetector {
     private static final Logger LOG = LoggerFactory.getLogger(SuspensionDetector.class);
 
-    /** Leaves a margin below the 5 s after which peers close a silent stream. */
+    /**
+     * Minimum pause that counts as a suspension. It is slightly shorter than the 5 s after which peers close a silent
+     * stream.
+     */
     private static final long THRESHOLD_NANOS = TimeUnit.SECONDS.toNanos(4);
 
     private static final long TICK_MILLIS = 250;

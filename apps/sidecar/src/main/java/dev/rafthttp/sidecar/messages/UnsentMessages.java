@@ -30,7 +30,7 @@ public final class UnsentMessages {
     private final Coalescer<DropReason, Drop> explanations;
     private final Map<DropReason, LongAdder> counts = new ConcurrentHashMap<>();
 
-    /** One limiter per reason, so that one kind of error does not suppress another. */
+    /** One rate-limited logger per reason, so that one kind of error does not suppress another. */
     private final Map<DropReason, RateLimitedLogger> logs = new ConcurrentHashMap<>();
 
     private record Drop(String type, long from, long to, long group, String error) {}

@@ -192,7 +192,10 @@ public final class Peers {
         }
     }
 
-    /** Rejects an etcd peer if checksums are required. The transport would do so only after the change is persisted. */
+    /**
+     * Rejects a peer with the etcd dialect if checksums are required. The transport performs the same check, but only
+     * after the change has been persisted.
+     */
     private NodePeer checkDialect(NodePeer peer) {
         if (checksums == Checksums.ON && peer.dialect() == Dialect.ETCD) {
             throw RejectedRequestException.conflict("cannot add peer " + peer.id()

@@ -37,7 +37,8 @@ public final class IncomingSnapshots implements InlineSnapshotReceiver {
     }
 
     /**
-     * Delivers the snapshot directly to the node. The {@code raft} callback cannot indicate that the data is in a file.
+     * Delivers the snapshot directly to the node. The {@code raft} callback is bypassed, because it cannot indicate
+     * that the data is in a file.
      */
     @Override
     public CompletionStage<Void> receive(Envelope snapshot, Path data, Function<Envelope, CompletionStage<Void>> raft)

@@ -258,7 +258,10 @@ public final class OutgoingSnapshots implements LargeSnapshot.Factory {
         return pending.size();
     }
 
-    /** Fails all pending snapshots. Call before closing the transport, whose own reports would arrive too late. */
+    /**
+     * Fails all pending snapshots. Call this before closing the transport, because the transport would report the
+     * failures too late for the node to receive them.
+     */
     public void abortAll() {
         String reason = "the shutdown grace period (--shutdown-grace) expired";
         Map<SnapshotEvents.Sending, Pending> all;

@@ -37,7 +37,8 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
     private static final Logger LOG = LoggerFactory.getLogger(ReceivedSnapshots.class);
 
     /**
-     * Minimum file age for eviction. A running node has opened the file by then, and open downloads survive deletion.
+     * Minimum age at which a file may be evicted. A running node has started its download by then, and deleting the
+     * file does not interrupt a download.
      */
     private static final Duration MIN_AGE = Duration.ofMinutes(5);
 
@@ -70,7 +71,8 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
     public CompletionStage<Void> receive(Envelope snapshot, Path data, Function<Envelope, CompletionStage<Void>> raft)
             throws IOException {
         FileSnapshotStore.Key key = FileSnapshotStore.Key.of(snapshot);
-        // Retain first, so that the file survives if the node concurrently deletes the earlier snapshot.
+        // Add the reference before storing the file, so that the file survives if the node concurrently deletes an
+        // earlier snapshot with the same key.
         retain(key, snapshot.peer());
         try {
             CompletionStage<Void> delivered = store.receive(snapshot, data, raft);
@@ -121,7 +123,10 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
         }
     }
 
-    /** Rejects a member whose stored snapshots exceed the free space, to leave room for the next leader's snapshot. */
+    /**
+     * Rejects a new snapshot if the sender's stored snapshots already use more space than remains free. This leaves
+     * room for a snapshot from the next leader.
+     */
     @Override
     public synchronized void admit(MemberId sender, long partialBytes) throws IOException {
         while (true) {

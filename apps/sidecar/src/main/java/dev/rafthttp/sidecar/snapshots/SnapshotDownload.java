@@ -62,7 +62,8 @@ final class SnapshotDownload {
             Version before = Version.of(path);
             FileChannel file = FileChannel.open(path);
             try {
-                // A path never reverts to an earlier file, so an unchanged version proves that this file was opened.
+                // If the version is the same before and after opening, the channel refers to that version. A replaced
+                // file never reappears at the same path.
                 if (before.equals(Version.of(path))) {
                     return new SnapshotDownload(file, before);
                 }

@@ -22,7 +22,10 @@ public final class SourceDirectory {
     /** Excludes path separators, so that a name cannot escape the directory through a symbolic link. */
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9_.-]{0,254}");
 
-    /** The directory lock file. It must not be opened, because closing it would release the sidecar's lock. */
+    /**
+     * The name of the directory lock file. This file must never be opened here, because closing any descriptor for it
+     * would release the sidecar's POSIX lock.
+     */
     private static final String LOCK = "rafthttp.lock";
 
     private final Optional<Path> directory;

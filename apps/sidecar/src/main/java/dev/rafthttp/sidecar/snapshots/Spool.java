@@ -15,12 +15,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Copies posted snapshot data to a file at the node's speed, while the transport reads the file at the peer's speed.
- * Data that does not fit on disk is read directly from the request body. Copying starts on the transport's first
- * demand, so nothing is written for a peer that is down or rejects the snapshot.
+ * Buffers posted snapshot data in a file, so that the node can upload at full speed while the transport reads at the
+ * peer's speed. Data that does not fit on disk is read directly from the request body. Copying starts when the
+ * transport first requests data, so nothing is written for a peer that is down or rejects the snapshot.
  *
- * <p>One thread at a time copies, and one reads. The state is guarded by this object's lock, which is not held while
- * data is transferred.
+ * <p>At most one thread copies and one thread reads at any time. The state is guarded by this object's lock, which is
+ * not held while data is transferred.
  */
 final class Spool implements SnapshotSource {
     private static final Logger LOG = LoggerFactory.getLogger(Spool.class);

@@ -20,7 +20,8 @@ final class SpoolSpace {
 
     /** Opens an unlinked file, which disappears when its channel is closed or the process exits. */
     FileChannel open() throws IOException {
-        // If the process is killed between these two calls, the transport cleans up the file by its name pattern.
+        // If the process is killed before the file is opened, the transport later recognizes the file by its name and
+        // deletes it.
         Path file = Files.createTempFile(store.directory(), "upload-spool-", ".tmp");
         return FileChannel.open(
                 file,

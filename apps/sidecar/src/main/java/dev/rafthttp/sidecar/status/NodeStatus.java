@@ -93,7 +93,10 @@ public final class NodeStatus implements AdminApi.Subject {
         return transport.threads();
     }
 
-    /** Checks only the node, because the sidecar binds its peer port before it starts the API. */
+    /**
+     * Reports not ready while no node is attached. The peer port needs no check, because the sidecar binds it before
+     * starting the API.
+     */
     @Override
     public Optional<String> notReady() {
         return attachment.isAttached()

@@ -53,7 +53,7 @@ class CallbackLimitTest {
         node.stop();
     }
 
-    /** Delivers a backlog of messages with these sizes. The node responds only once all are queued. */
+    /** Delivers a backlog of messages with the given sizes. The node does not respond until all messages are queued. */
     private void deliver(ToIntBiFunction<Integer, List<Long>> status, IntStream sizes) throws Exception {
         node.setHandler(new Handler.Abstract() {
             @Override

@@ -137,7 +137,7 @@ class SnapshotsApiIT {
                 .containsExactly("7-1200 100", "18446744073709551615-5 3");
     }
 
-    /** Reading the sparse region before the range would exceed the test timeout. */
+    /** The range starts at 1 TiB in a sparse file, so the test times out if the server reads the preceding bytes. */
     @Test
     void shouldSeekToRangeStart() throws Exception {
         long offset = 1L << 40;
