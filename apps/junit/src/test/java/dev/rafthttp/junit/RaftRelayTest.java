@@ -169,7 +169,7 @@ class RaftRelayTest {
     }
 
     @Test
-    void shouldFailTestOnceWhenMemberVotesTwice() throws InterruptedException {
+    void shouldFailOnlyCurrentTestWhenMemberVotesTwice() throws InterruptedException {
         term++;
         try (PeriodicSender votes = new PeriodicSender()) {
             votes.send(A, "a", "b", MsgVote, MsgVoteResp);

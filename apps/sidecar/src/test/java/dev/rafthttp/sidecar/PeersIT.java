@@ -99,7 +99,7 @@ class PeersIT extends SidecarFixture {
     }
 
     @Test
-    void shouldNotifyRemovedMemberThatIsNotPeer() throws Exception {
+    void shouldNotifyNonPeerMemberOfRemoval() throws Exception {
         a();
         delete(one("b"));
         put(peers, "{\"peers\":{},\"removed\":[]}");

@@ -227,7 +227,7 @@ class SidecarGroupsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldStoreSnapshotsPerGroupWhenTermAndIndexMatch() throws Exception {
+    void shouldStoreSnapshotsSeparatelyForEachGroup() throws Exception {
         BufferedReader events = events(nodeA);
         DataInputStream atB = attachB();
         URI snapshots = nodeA.resolve("/v1/snapshots");
@@ -309,7 +309,7 @@ class SidecarGroupsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldCountGroupsInStatusWithoutGroupLabelsInMetrics() throws Exception {
+    void shouldCountGroupsInStatusButNotLabelMetricsByGroup() throws Exception {
         attachB();
         post(frame(7002, HEARTBEAT.toBuilder().setType(MessageType.MsgProp).build()));
 

@@ -140,7 +140,7 @@ class StalledNodeIT extends SidecarFixture {
     }
 
     @Test
-    void shouldDeliverVoteAheadOfFloodForwardedByAnotherPeer() throws Exception {
+    void shouldNotDelayVoteWhenAnotherPeerFloodsInbox() throws Exception {
         DataInputStream reader = startWithStalledNode();
         flood(0, Lane.MESSAGE, Sidecars.frame(message(1, MessageType.MsgReadIndex)));
         awaitCount("backpressured", 1);

@@ -117,7 +117,7 @@ class ApiTlsTest {
     }
 
     @Test
-    void shouldServeRunningClientAfterTokenAndCaRotation() throws Exception {
+    void shouldKeepServingClientAfterTokenAndCaRotation() throws Exception {
         TokenFile token = TokenFile.read(directory.resolve("token"));
         TestCa next = new TestCa("next");
         try (SidecarHttp http = new SidecarHttp(url, Optional.of(token), Optional.of(trusted(ca)))) {

@@ -142,7 +142,7 @@ class MessageJsonTest {
     }
 
     @Test
-    void shouldReportCauseWithoutParserDetails() {
+    void shouldOmitParserInternalsFromErrorMessage() {
         assertThatThrownBy(() -> parse("{\"type\":\"MsgApp\",}"))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("malformed JSON")

@@ -44,7 +44,7 @@ class RaftObserverTest extends ObserverFixture {
     }
 
     @Test
-    void shouldReportUnknownStateWithoutInformativeMessages() {
+    void shouldReportUnknownStateWhenMessagesRevealNoRaftState() {
         send(B, A, message(MsgProp, 0));
         send(A, B, message(MsgHeartbeat, -1));
 

@@ -65,7 +65,7 @@ class RelayArgumentsTest {
     }
 
     @Test
-    void shouldRouteAllMembersToTargetsWithoutLocalMember() {
+    void shouldRouteAllMembersToTargetsWhenNoLocalMemberIsSet() {
         RelayOptions options = parse("$LAB --shutdown-grace=1.5s"
                 + " --targets=a=http://127.0.0.1:21380,b=http://127.0.0.1:21381,c=http://nowhere.invalid:11381");
 
@@ -146,7 +146,7 @@ class RelayArgumentsTest {
     }
 
     @Test
-    void shouldUseOutboundTlsOnlyWhenListeningOnHttp() {
+    void shouldUseTlsOnlyForDialingWhenListeningOnHttp() {
         assertThat(parse("$LAB $LOCAL $CA --uplinks=a=https://a:443,c=https://c:443 --peer-proxy-url=http://proxy:3128")
                         .topology())
                 .returns("http", Topology::scheme)

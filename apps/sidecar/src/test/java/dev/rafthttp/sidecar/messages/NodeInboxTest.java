@@ -107,7 +107,7 @@ class NodeInboxTest {
     }
 
     @Test
-    void shouldDeliverMessageAheadOfFloodFromAnotherPeer() {
+    void shouldNotDelayMessageWhenAnotherPeerFloodsInbox() {
         flood.fill(1000);
         other.send(10);
 

@@ -100,7 +100,7 @@ class ObjectSplitterTest implements ObjectSplitter.Handler {
     }
 
     @Test
-    void shouldRejectObjectWhileAnotherBodyHoldsQuota() {
+    void shouldRejectObjectWhenAnotherRequestHasExhaustedQuota() {
         ByteBuffer unfinished = StandardCharsets.UTF_8.encode("{\"context\":\"" + "A".repeat(400_000));
         ObjectSplitter first = large();
         first.split(unfinished.duplicate());

@@ -137,7 +137,7 @@ class ReadersTest {
     }
 
     @Test
-    void shouldBatchEventLoopMessagesIntoOneWriteWithoutHandoff() throws Exception {
+    void shouldWriteMessagesInOneBatchOnEventLoop() throws Exception {
         Envelope envelope = new Envelope(new MemberId(1), 0, message(1));
         read(new ByteArrayEndPoint());
         writes.clear();
@@ -151,7 +151,7 @@ class ReadersTest {
     }
 
     @Test
-    void shouldQueueMessagesExceedingEventLoopWriteLimit() throws Exception {
+    void shouldQueueMessagesWhenEventLoopWriteLimitIsExceeded() throws Exception {
         Envelope envelope = new Envelope(
                 new MemberId(1),
                 0,
@@ -171,7 +171,7 @@ class ReadersTest {
 
     /** The second reader replaces the first. The third reader connects from the first reader's completion callback. */
     @Test
-    void shouldSignalReaderConnectingDuringReplacement() throws Exception {
+    void shouldDeliverMessagesWhenReaderConnectsDuringReplacement() throws Exception {
         ByteArrayEndPoint last = new ByteArrayEndPoint();
         read(new ByteArrayEndPoint(), Callback.from(() -> read(last)));
 
@@ -205,7 +205,7 @@ class ReadersTest {
 
     /** The new reader connects from the completion callback of a disconnected reader that is already detached. */
     @Test
-    void shouldSignalReaderConnectingWhileOldReaderCompletes() throws Exception {
+    void shouldDeliverMessagesWhenReaderConnectsWhileOldReaderCloses() throws Exception {
         ByteArrayEndPoint older = new ByteArrayEndPoint();
         read(older, Callback.from(() -> read(new ByteArrayEndPoint())));
 

@@ -57,7 +57,7 @@ class SendFailuresTest {
     }
 
     @Test
-    void shouldShowFailingSnapshotOfOneGroupWhileOthersSucceed() {
+    void shouldReportFailingSnapshotEvenIfOtherGroupsSucceed() {
         peer.snapshotReported(7, Optional.of("disk full"));
         peer.snapshotReported(8, Optional.empty());
         peer.snapshotReported(7, Optional.of("disk full"));
