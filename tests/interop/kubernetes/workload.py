@@ -344,7 +344,7 @@ thread(repeat, 3, churn)
 while not os.path.exists(f"{DIR}/end"):
     time.sleep(.5)
 STOPPED.set()
-# Read the acknowledged probes first, so that an in-flight probe is not counted as lost.
+# Read the acknowledged probes before listing the stored ones, so that an in-flight probe is not counted as lost.
 acked = open(f"{DIR}/acked").read().split()
 stored = {o["metadata"]["name"] for o in call("GET", "/api/v1/namespaces/default/configmaps")["items"]}
 with open(f"{DIR}/summary.json", "w") as summary:

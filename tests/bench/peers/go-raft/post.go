@@ -39,7 +39,7 @@ func (p *posts) Send(messages []*raftpb.Message) {
 		select {
 		case p.queues[m.GetTo()] <- m:
 		default:
-			// Send runs on the node's loop, so reporting synchronously could deadlock.
+			// Send is called from the node's event loop, so calling back into the node synchronously could deadlock.
 			go func() {
 				p.node.ReportUnreachable(m.GetTo())
 				p.reportSnapshot(m, false)
@@ -85,7 +85,7 @@ func (p *posts) Handler() http.Handler {
 			return
 		}
 		if m.GetType() == raftpb.MsgProp {
-			// Step may block a proposal until a leader is elected, so it must not delay other messages.
+			// Step can block on a proposal until a leader is elected. Use a goroutine to avoid delaying other messages.
 			go p.node.Step(context.Background(), m)
 			return
 		}

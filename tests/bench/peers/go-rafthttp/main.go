@@ -195,7 +195,7 @@ func (a *arrivals) await(target uint64) {
 }
 
 // pace sends messages at a fixed rate while more returns true, and returns the sorted latencies. The load is open-loop.
-// Time spent in a blocking send is added to later messages to correct for coordinated omission.
+// To correct for coordinated omission, time spent blocked in a send is added to the latency of later messages.
 func (b *bench) pace(rate int, newMessage func(int64) message, more func() bool) []int64 {
 	interval := time.Second / time.Duration(rate)
 	b.to.latencies = b.to.latencies[:0]

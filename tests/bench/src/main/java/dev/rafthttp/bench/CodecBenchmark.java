@@ -120,7 +120,7 @@ public class CodecBenchmark {
                 written += drop();
             }
         }
-        // Like the transport, clear only nonempty batches. Clearing an empty one would count as a small batch.
+        // Do not clear an empty batch. The transport never does, and the buffer would count it as a small batch.
         return batch.size() > 0 ? written + drop() : written;
     }
 

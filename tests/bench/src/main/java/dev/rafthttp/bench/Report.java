@@ -43,7 +43,7 @@ final class Report implements Callable<Integer> {
     private static final List<String> PEERS = List.of("go", "go-3.4", "grpc", "tcp", "no-compression");
     private static final List<String> LARGE_HEAP = List.of("-Xmx2g", "-XX:+UseParallelGC");
 
-    /** A JVM grows to its heap limit, so memory is measured with a heap sized for the load. */
+    /** JVM options for the memory benchmark. The heap is small because a JVM tends to grow to its heap limit. */
     private static final List<String> SMALL_HEAP = List.of("-Xmx64m", "-XX:+UseSerialGC");
 
     private static final int WRITERS = 64;

@@ -38,7 +38,7 @@ class CommandsIT {
     }
 
     @ParameterizedTest
-    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "SIDECAR") // Sidecars would trigger a nested build.
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "SIDECAR") // Sidecars need a nested Maven build.
     void shouldPrintThroughputResult(Carrier carrier) {
         int status = run(("throughput --runs 1 --warm-up 0 --count 300 --window 16 --entries 2 --transport " + carrier)
                 .split(" "));
@@ -61,7 +61,7 @@ class CommandsIT {
     }
 
     @ParameterizedTest
-    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "SIDECAR") // Sidecars would trigger a nested build.
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "SIDECAR") // Sidecars need a nested Maven build.
     void shouldPrintLatencyAndRatesInMixedMode(Carrier carrier) {
         int status = run(("mixed --runs 1 --warm-up 0 --size 100000 --count 300 --transport " + carrier).split(" "));
 
@@ -72,7 +72,7 @@ class CommandsIT {
 
     @ParameterizedTest
     @EnabledOnOs(OS.LINUX) // Context switch counts require Linux.
-    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "SIDECAR") // Sidecars would trigger a nested build.
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "SIDECAR") // Sidecars need a nested Maven build.
     void shouldPrintLatencyAndCpuInPacedMode(Carrier carrier) {
         int status = run(("paced --runs 1 --warm-up 0 --seconds 1 --rate 200 --transport " + carrier).split(" "));
 

@@ -19,7 +19,7 @@ import java.util.Map;
  * downloaded. Confined to one thread, on which Playwright also calls the listeners.
  */
 final class Chromium implements AutoCloseable {
-    /** Generous, to tolerate a loaded machine. */
+    /** The timeout for browser operations. It is generous to tolerate a loaded machine. */
     static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private final Playwright playwright;
@@ -52,7 +52,7 @@ final class Chromium implements AutoCloseable {
         page.onRequest(request -> requests.add(URI.create(request.url())));
         page.onPageError(problems::add);
         page.onConsoleMessage(message -> {
-            // Several tests make requests fail on purpose.
+            // Ignore failed requests, which several tests cause on purpose.
             if (!message.text().startsWith("Failed to load resource")) {
                 problems.add(message.text());
             }
@@ -89,7 +89,7 @@ final class Chromium implements AutoCloseable {
 
     /** Returns uncaught exceptions and console messages, such as Content-Security-Policy violations. */
     List<String> problems() {
-        // Playwright delivers pending events only during a call.
+        // Make a dummy call, because Playwright delivers pending events only during an API call.
         page.title();
         return List.copyOf(problems);
     }

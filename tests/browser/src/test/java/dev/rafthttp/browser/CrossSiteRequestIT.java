@@ -37,7 +37,7 @@ class CrossSiteRequestIT {
         @Override
         public boolean handle(Request request, Response response, Callback callback) {
             reached.add(request.getMethod() + " " + Request.getPathInContext(request));
-            // With 204, the iframe would not navigate and its load event would never fire.
+            // Respond with 200. After a 204, the iframe would not navigate or fire its load event.
             response.setStatus(200);
             response.write(true, BufferUtil.EMPTY_BUFFER, callback);
             return true;
@@ -107,7 +107,7 @@ class CrossSiteRequestIT {
         }
     }
 
-    /** Control for the previous test: without the guard, the requests reach the API. */
+    /** Verifies that the requests reach an unprotected API, so that the previous test cannot pass by accident. */
     @Test
     void shouldReceiveCrossSiteRequestsWithoutGuard() throws Exception {
         try (ApiServer server = new ApiServer(url, api, Duration.ofSeconds(1))) {

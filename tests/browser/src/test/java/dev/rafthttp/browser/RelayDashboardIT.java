@@ -137,7 +137,7 @@ class RelayDashboardIT {
 
         members.get(Relays.C).close();
 
-        // Send heartbeats from member a, as a leader would, so that its link to member c fails first.
+        // Send heartbeats from member a, as a leader would, so that the link from a to c is the first to fail.
         await().pollInSameThread().atMost(Chromium.TIMEOUT).untilAsserted(() -> {
             members.get(Relays.A).send(heartbeatToC());
             assertThat(visible("#headline").innerText()).contains("member-c is unreachable");

@@ -293,7 +293,7 @@ class SidecarDashboardIT extends SidecarFixture {
 
         assertThat(visible(HEADLINE)).containsText("bert is unreachable");
         assertThat(page.evaluate("localStorage.length + document.cookie")).isEqualTo("0");
-        // Only the wrong token is rejected, because the dashboard prompts before its first request.
+        // Expect a single 401, for the wrong token. The dashboard prompts for a token before its first request.
         assertThat(http.send(
                                 HttpRequest.newBuilder(nodeA.resolve("/metrics"))
                                         .header("Authorization", "Bearer s3cret")

@@ -15,8 +15,8 @@ import org.awaitility.core.ConditionFactory;
 import org.awaitility.core.ConditionTimeoutException;
 
 /**
- * A cluster that starts with three members, defined by a compose file. Closing it deletes the containers and their
- * data. Not thread-safe, but the members' store clients are.
+ * A cluster that is defined by a compose file and starts with three members. Closing it deletes the containers and
+ * their data. This class is not thread-safe, but the members' store clients are.
  */
 final class Cluster implements AutoCloseable {
     private static final List<String> NAMES = List.of("a", "b", "c");
@@ -82,7 +82,7 @@ final class Cluster implements AutoCloseable {
         compose.join(kind.node(JOINER));
         Member joiner = member(JOINER, SIZE);
         members.add(joiner);
-        // With one member down, the new configuration has no quorum until the new member is up.
+        // Wait for the new member first. If another member is down, the new configuration needs it for a quorum.
         await("start of member " + joiner, START_TIMEOUT)
                 .until(() -> joiner.store().term() >= 0);
         await("addition of member " + joiner, START_TIMEOUT)
@@ -113,7 +113,10 @@ final class Cluster implements AutoCloseable {
         throw new IllegalStateException(kind.label() + " does not support membership changes");
     }
 
-    /** Returns a description of each unexpected container exit. Injected kills and exits after removal are expected. */
+    /**
+     * Describes each container that exited unexpectedly. Ignores containers that the test killed and members that shut
+     * down because they were removed.
+     */
     List<String> crashes() {
         List<String> crashes = new ArrayList<>();
         for (Member member : Stream.concat(members.stream(), removed.stream()).toList()) {

@@ -21,8 +21,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Runs each outage on several stores in parallel, one thread per store. A cluster is reused until a scenario fails or
- * changes it.
+ * Runs each outage scenario against several stores in parallel, with one thread per store. A cluster is reused until a
+ * scenario fails or changes its membership or data size.
  */
 final class Differential {
     static final List<Kind> KINDS = List.of(Kind.CONTROL, Kind.KV_GO, Kind.KV_SHARDED, Kind.KV_RUST, Kind.KV);
@@ -30,10 +30,10 @@ final class Differential {
     /** Maximum attempts for an inconclusive scenario. Retries run while the other clusters are idle. */
     private static final int ATTEMPTS = 3;
 
-    /** Allows for writing a large value on a busy machine. */
+    /** The request timeout, which is long enough to write a large value on a busy machine. */
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(3);
 
-    /** Disables the C2 compiler, which would saturate two cores for minutes across twelve sidecars. */
+    /** Disables the C2 compiler. With twelve sidecars running, it would saturate two cores for several minutes. */
     private static final String SIDECAR_OPTIONS =
             "SIDECAR_JAVA_OPTS=-XX:TieredStopAtLevel=1 -Xmx" + OutageRun.SIDECAR_HEAP_MIB + "m";
 
@@ -64,7 +64,7 @@ final class Differential {
                         .filter(kind -> kind.hasMembershipChanges() || !outage.changesMembers())
                         .toList();
                 if (outage.activity() == Outage.Activity.LARGE_STORE) {
-                    // Run sequentially because each cluster needs several GiB of memory.
+                    // Test one cluster at a time because each needs several GiB of memory.
                     for (Kind kind : capable) {
                         runSideBySide(outage, List.of(kind), matrix);
                     }

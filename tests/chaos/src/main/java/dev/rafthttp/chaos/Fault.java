@@ -39,7 +39,7 @@ enum Fault {
             (cluster, member) -> cluster.docker().isolate(cluster.peers(), member.sidecar()),
             (cluster, member) -> cluster.docker().rejoin(cluster.peers(), member.sidecar())),
 
-    /** Restarts the sidecar and then the node, as in an upgrade. Needs no healing. */
+    /** Restarts the sidecar and then the node, as in an upgrade. The member recovers without a call to heal. */
     RESTART(
             (cluster, member) -> {
                 cluster.docker().restart(member.sidecar());
@@ -47,7 +47,7 @@ enum Fault {
             },
             (cluster, member) -> {});
 
-    @SuppressWarnings("ImmutableEnumChecker") // Stateless lambdas.
+    @SuppressWarnings("ImmutableEnumChecker") // The lambdas are stateless.
     private final Action injection;
 
     @SuppressWarnings("ImmutableEnumChecker")

@@ -12,9 +12,9 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
-/** Records writes and checks final values against them. Thread-safe. */
+/** Records all writes and checks that the final value of each key is consistent with them. Thread-safe. */
 final class History {
-    /** How long an abandoned write may still take effect after the client gives up. */
+    /** How long a write may still take effect after the client has abandoned it. */
     static final Duration GRACE = Duration.ofSeconds(5);
 
     static final int SMALL_BYTES = 16;

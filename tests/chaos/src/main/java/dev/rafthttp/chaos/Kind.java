@@ -39,8 +39,8 @@ enum Kind {
     },
 
     /**
-     * Nodes from {@code examples/go-raft} on etcd's transport. There is no sidecar, so sidecar faults also target the
-     * node.
+     * Nodes from {@code examples/go-raft} that use etcd's transport. They have no sidecar, so sidecar faults are
+     * applied to the node instead.
      */
     CONTROL("deploy/compose/control.yml", "node", "node") {
         @Override

@@ -38,7 +38,8 @@ final class Matrix {
     }
 
     /**
-     * Returns whether all scenarios passed on all clusters. A failure on the control cluster invalidates the scenario.
+     * Returns whether all scenarios passed on all clusters. This includes the control cluster, where a failure means
+     * that the scenario itself is flawed.
      */
     synchronized boolean isSuccessful() {
         return cells.values().stream().allMatch(verdicts -> last(verdicts).passed());

@@ -38,7 +38,7 @@ record Outage(String label, boolean targetsLeader, Fault fault, Activity activit
         REMOVE_MEMBER,
         /** A few keys are overwritten with 100 MiB of large values. */
         LARGE_VALUES,
-        /** The store outgrows a sidecar's heap and compacts its log, so the member needs a snapshot. */
+        /** The store grows larger than a sidecar's heap and compacts its log, so the failed member needs a snapshot. */
         LARGE_STORE
     }
 

@@ -15,7 +15,7 @@ import java.util.function.LongFunction;
 
 /** Runs one outage on a healthy cluster and verifies the result. Single-use and not thread-safe. */
 final class OutageRun {
-    /** Must be smaller than {@link #LARGE_STORE_MIB}. */
+    /** The sidecar heap size. Must be smaller than {@link #LARGE_STORE_MIB}, so that a snapshot cannot fit in it. */
     static final int SIDECAR_HEAP_MIB = 128;
 
     private static final int LARGE_STORE_MIB = 144;
@@ -26,15 +26,18 @@ final class OutageRun {
 
     private static final Duration OUTAGE = Duration.ofSeconds(30);
 
-    /** Exceeds every store's election timeout, so that disruptive elections and late writes have time to appear. */
+    /**
+     * How long to observe the cluster after it recovers. This is longer than every store's election timeout, so that
+     * unwanted elections and late writes have time to occur.
+     */
     private static final Duration SETTLE = Duration.ofSeconds(4);
 
     /** Delay between a client's writes, long enough for five clusters to share two cores. */
     private static final Duration PAUSE = Duration.ofSeconds(1);
 
     /**
-     * Delay between writes in heavy scenarios. Keeps a waiting cluster below its snapshot threshold, because a snapshot
-     * would stall the leader.
+     * Delay between a client's writes in CPU-intensive scenarios. The long delay keeps a cluster from reaching its
+     * snapshot threshold while it waits for the CPU lock. Taking a snapshot would stall the leader.
      */
     private static final Duration HEAVY_PAUSE = Duration.ofSeconds(3);
 
@@ -104,7 +107,7 @@ final class OutageRun {
             // A follower does not forward proposals while saving a snapshot, which is slow on a busy machine.
             return List.of(survivor);
         }
-        // Requests can sit in the socket buffer of a paused node.
+        // Avoid a stopped node. If it is only paused, requests wait in its socket buffer and are applied late.
         return outage.fault().stopsNode(cluster.kind()) ? List.of(survivor, third) : cluster.members();
     }
 
@@ -137,7 +140,8 @@ final class OutageRun {
 
     private void repair(Member victim, Member survivor) throws InterruptedException {
         if (outage.changesMembers()) {
-            // The recovering member cannot follow a leader that joined while it was down.
+            // Move leadership to an original member. The failed member cannot follow a leader that joined while it was
+            // down.
             cluster.makeLeader(survivor);
         }
         long before = term(survivor);
@@ -169,8 +173,8 @@ final class OutageRun {
             });
             history.violation(key, values.iterator().next()).ifPresent(found::add);
         }
-        // Streams in etcd 3.7 have no read timeout, so they survive a pause or partition and then deliver stale
-        // proposals.
+        // Tolerate late writes with etcd's transport. In etcd 3.7, streams have no read timeout, so they survive a
+        // pause or partition and deliver stale proposals afterwards.
         if (cluster.kind() == Kind.CONTROL && !outage.fault().kills()) {
             toleratedLateWrites =
                     (int) found.stream().filter(History.Violation::isLateWrite).count();

@@ -13,18 +13,18 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 
 /**
- * A workload that detects late writes. Thread-safe.
+ * A workload that detects writes that take effect long after the client has abandoned them. Thread-safe.
  *
- * <p>Each client repeatedly overwrites a few private keys. After abandoning a write, the client switches to a new key,
- * because further writes would mask a late one. After {@link History#GRACE}, the old key receives a final write, called
- * the fence, which must survive.
+ * <p>Each client repeatedly overwrites a few keys of its own. After abandoning a write, the client switches to a new
+ * key, because further writes to the old key would hide the late write. After {@link History#GRACE}, the old key
+ * receives one final write, called the fence. The abandoned write must not overwrite the fence.
  */
 final class Overwrites implements AutoCloseable {
     private static final int CLIENTS_PER_MEMBER = 2;
     private static final int KEYS_PER_CLIENT = 2;
     private static final Duration BURST_INTERVAL = Duration.ofMillis(75);
 
-    /** Longer than the shortest election timeout. */
+    /** How long the burst continues after the fault is injected. This exceeds the shortest election timeout. */
     private static final Duration BURST_AFTER_FAULT = Duration.ofMillis(1_500);
 
     private static final Duration FENCE_RETRY = Duration.ofMillis(500);
@@ -66,8 +66,9 @@ final class Overwrites implements AutoCloseable {
     }
 
     /**
-     * Injects a fault during a burst of concurrent writes. A failed leader receives proposals only until the next
-     * election. Without the burst it might receive none, because the regular clients may be blocked on earlier writes.
+     * Injects a fault during a burst of concurrent writes. Followers forward proposals to a failed leader only until
+     * the next election, and the regular clients may be blocked on earlier writes during that time. The burst ensures
+     * that some proposals are forwarded.
      */
     void burstAround(Runnable fault, List<Member> members) throws InterruptedException {
         AtomicInteger writes = new AtomicInteger();

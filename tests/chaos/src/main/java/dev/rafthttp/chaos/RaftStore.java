@@ -14,7 +14,7 @@ import java.util.Optional;
  * a full dump of the sharded store may be stale.
  */
 record RaftStore(Http http, URI url) implements Store {
-    /** The tests write each key once, so comparing entries is sufficient. */
+    /** A placeholder for the log position. The tests write each key once, so comparing the entries is sufficient. */
     private static final long NO_POSITION = 0;
 
     @Override

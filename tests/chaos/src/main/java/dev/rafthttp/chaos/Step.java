@@ -22,7 +22,7 @@ record Step(Fault fault, Member member) {
     /** Delay between a client's writes, which keeps the clients from saturating the CPU. */
     private static final Duration PAUSE = Duration.ofMillis(50);
 
-    /** Write delay during recovery, which leaves CPU time for the restarting member. */
+    /** Delay between a client's writes during recovery. It is longer, to leave CPU time for the restarting member. */
     private static final Duration SLOW_PAUSE = Duration.ofMillis(200);
 
     /** Number of writes that must succeed before the fault, and again during it. */
@@ -31,7 +31,10 @@ record Step(Fault fault, Member member) {
     /** Minimum fault duration, long enough for the followers to detect a lost leader. */
     private static final Duration MIN_FAULT_DURATION = Duration.ofSeconds(2);
 
-    /** Recovery timeout. Recoveries that exceed {@link Outcome#HEALTHY_WITHIN} are only reported as late. */
+    /**
+     * The time limit for recovery. A recovery within this limit that takes longer than {@link Outcome#HEALTHY_WITHIN}
+     * is reported as late, but does not fail the test.
+     */
     private static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(3);
 
     /**

@@ -23,7 +23,8 @@ interface Store {
     boolean isLeader() throws IOException, InterruptedException;
 
     /**
-     * Returns this member's Raft term. With multiple groups, returns a counter that increases with any group's term.
+     * Returns this member's Raft term. If the store has multiple groups, returns a counter that increases whenever the
+     * term of any group does.
      */
     long term() throws IOException, InterruptedException;
 }

@@ -5,13 +5,13 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The result of one outage on one cluster.
+ * The result of running one outage scenario on one cluster.
  *
- * @param violations findings that cannot be explained by machine load
- * @param toleratedLateWrites the number of late writes tolerated on the control cluster
- * @param suspicions findings that CPU starvation can also cause, such as an election
+ * @param violations failures that cannot be explained by machine load
+ * @param toleratedLateWrites the number of late writes that were tolerated because they occurred on the control cluster
+ * @param suspicions failures that may have been caused by CPU starvation, such as an unexpected election
  * @param healthyAfter the time from the repair until all members accepted and replicated writes
- * @param fences the number of abandoned writes covered by the late-write check
+ * @param fences the number of abandoned writes that were checked for taking effect late
  */
 record Verdict(
         List<String> violations, int toleratedLateWrites, List<String> suspicions, Duration healthyAfter, int fences) {

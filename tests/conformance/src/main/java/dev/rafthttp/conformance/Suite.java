@@ -57,7 +57,7 @@ final class Suite {
         subject.clearDeliveries();
         Optional<Exception> failure = attempt(test);
         if (failure.isPresent() && retry && subject.isAlive()) {
-            // Retry because a 1.5 s stall on a loaded machine makes the suite itself violate the protocol.
+            // Retry once. On a loaded machine, the suite itself can stall for 1.5 s and thereby violate the protocol.
             subject.settle();
             failure = attempt(test);
         }

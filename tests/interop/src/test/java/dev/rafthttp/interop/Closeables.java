@@ -6,7 +6,9 @@ import java.util.List;
 final class Closeables {
     private Closeables() {}
 
-    /** Closes the resources in order. Failures are thrown at the end as suppressed exceptions. */
+    /**
+     * Closes the resources in order. If any fail, throws one exception that has the failures attached as suppressed.
+     */
     static void closeAll(List<? extends AutoCloseable> resources) {
         IllegalStateException failure = null;
         for (AutoCloseable resource : resources) {

@@ -22,18 +22,19 @@ abstract class CoreInterop extends LargeInterop {
         audit.allow("rejecting member (add|promote|remove) request.*unhealthy cluster");
         List<EtcdMember> voters = List.copyOf(cluster.members());
         EtcdMember added = cluster.addLearner("d");
-        // Since 3.7, a member that joins from a large snapshot rejects all messages until it receives a new entry.
+        // Keep writing. Since etcd 3.7, a member that joins from a large snapshot rejects all messages until it
+        // receives a new entry.
         try (WriteLoad load = Puts.start(cluster, voters, written, "joining")) {
             audit.markDisrupted(added);
             awaitPuts(load, 1);
         }
-        // Peers dial the new member before it has learned about them from the log.
+        // The new member rejects dials from its peers until it has read the membership from the log.
         audit.allow("failed to find remote peer in cluster");
         // Peers reject the removed member's messages until it learns of its removal.
         audit.allow(
                 "rejected stream from remote peer because it was removed|rejected Raft message from removed member");
         audit.allow("failed to process Raft message.*cannot process message from removed member");
-        // Messages can arrive after the member stops Raft, or block until the sender cancels the request.
+        // Requests to the removed member can arrive after it has stopped Raft, or block until they are canceled.
         audit.allowFrom(added, "failed to process Raft message.*(raft: stopped|context canceled)");
         // Promotion is attempted before the learner has caught up.
         audit.allow("rejecting promote learner|failed to promote a member.*in sync with leader");

@@ -306,7 +306,7 @@ final class EtcdCluster implements AutoCloseable {
                 .getAsJsonObject("member");
         String id = hex(added.get("ID"));
         topology.add(urls, id, clusterId());
-        // The new member fetches the member list from an arbitrary peer, and exits if the list omits its ID.
+        // The new member fetches the member list from an arbitrary peer and exits if it is not on that list.
         polling("all members to list member " + name)
                 .until(() ->
                         running().stream().allMatch(member -> memberList(member).containsKey(id)));
@@ -373,7 +373,7 @@ final class EtcdCluster implements AutoCloseable {
                         .doesNotThrowAnyException());
     }
 
-    /** Returns the union of the peer URLs that all members list for the given member. */
+    /** Asks every member for the given member's peer URLs and returns the union of the results. */
     Set<String> advertised(EtcdMember member) {
         String id = idOf(member);
         return members().stream()
@@ -406,7 +406,10 @@ final class EtcdCluster implements AutoCloseable {
         return Long.toHexString(Long.parseUnsignedLong(decimal.getAsString()));
     }
 
-    /** Each poll starts a process, so a shorter interval would starve the members of CPU. */
+    /**
+     * Returns a condition that polls every 200 ms. Each poll starts an etcdctl process, so polling more often would
+     * starve the members of CPU.
+     */
     private static ConditionFactory polling(String description) {
         return await(description).atMost(TIMEOUT).pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(200));
     }

@@ -46,7 +46,7 @@ abstract class EtcdInterop extends CoreInterop {
         long granted = System.nanoTime();
         follower.run("put", "--lease=" + lease, "leased", "here");
 
-        // Renew until the remaining TTL exceeds what would be left of the original grant.
+        // Renew the lease until its remaining TTL is longer than it would be without a renewal.
         await("lease TTL to be extended")
                 .atMost(Duration.ofSeconds(55))
                 .pollInterval(Duration.ofMillis(200))

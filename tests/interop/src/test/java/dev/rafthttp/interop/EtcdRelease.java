@@ -49,7 +49,7 @@ record EtcdRelease(String version, String etcd, String etcdctl, String snapshotT
         }
     }
 
-    /** Returns the path of a tool in this version, falling back to the next version that includes it. */
+    /** Returns the path of a tool. If this etcd version lacks the tool, uses the next newer version that has it. */
     private static String tool(String name, String version) {
         List<String> versions = versions();
         return versions.subList(Math.max(0, versions.indexOf(version)), versions.size()).stream()

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 final class Etcdctl {
     private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(5);
 
-    /** Exceeds both {@link #COMMAND_TIMEOUT} and the duration of etcdctl's 60 s performance check. */
+    /** The time limit for the process. It exceeds both {@link #COMMAND_TIMEOUT} and the 60 s performance check. */
     private static final Duration PROCESS_TIMEOUT = Duration.ofSeconds(120);
 
     private final EtcdRelease release;

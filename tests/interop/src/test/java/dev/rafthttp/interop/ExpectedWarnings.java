@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
 
 /** The suspicious etcd log lines that a scenario is expected to cause. */
 final class ExpectedWarnings {
-    /** Messages observed in clusters without a relay when a member was killed, restored or removed. */
+    /** Messages that etcd also logs without a relay when a member is killed, restored or removed. */
     private static final Pattern DISRUPTION_MESSAGES =
             Pattern.compile("^(lost|closed|stopped|established) TCP streaming connection"
                     + "|^peer became inactive|^prober detected unhealthy status"
@@ -25,7 +25,7 @@ final class ExpectedWarnings {
                     + "|^failed to unmarshal snappb.Snapshot|^failed to read a snap file|^renamed to a broken snap file"
                     // Since 3.6, a restarted member replays a URL update that is already in its database.
                     + "|^ignored already updated member"
-                    // Since 3.6, a new member looks up the schema version in its still empty database.
+                    // Since 3.6, a new member tries to read the schema version while its database is still empty.
                     + "|^Failed to detect schema version|^failed to update storage version");
 
     /** IDs of the members that the scenario disrupted, keyed by name. */

@@ -10,8 +10,9 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * A topology whose relays track etcd's membership: either one relay for all members on a single host, or one relay per
- * member. Per-member relays start without {@code --initial-cluster} and only need a new member's uplink URL.
+ * A topology whose relays discover membership changes from etcd. It uses either one relay for all members on a single
+ * host, or one relay per member. Per-member relays start without {@code --initial-cluster}, and only have to be given
+ * the uplink URL of each new member.
  */
 final class FollowingTopology implements Topology {
     private static final String LOOPBACK = "127.0.0.1";

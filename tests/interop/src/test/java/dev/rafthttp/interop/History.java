@@ -128,7 +128,7 @@ final class History implements AutoCloseable {
                 throw new IllegalStateException("timed out waiting for history clients to stop");
             }
             for (Future<?> client : clients) {
-                // shutdown() canceled every client that had not failed.
+                // shutdown() cancels every client that is still scheduled, so any other client has failed.
                 if (!client.isCancelled()) {
                     client.get();
                 }

@@ -15,7 +15,10 @@ import org.junit.jupiter.api.io.TempDirFactory;
 final class InMemoryTempDirFactory implements TempDirFactory {
     private static final Path MEMORY = Path.of("/dev/shm");
 
-    /** Each member preallocates two 64 MB WAL segments, and a test class runs up to seven members. */
+    /**
+     * The free space required. Each member preallocates two 64 MB WAL segments, and a test class runs up to seven
+     * members.
+     */
     private static final long NEEDED_BYTES = 4L << 30;
 
     @Override

@@ -72,7 +72,7 @@ class InsertionIT {
                 .toList();
     }
 
-    /** The plan lists members in name order. */
+    /** Runs each relay command on its member's host. The plan lists the commands in member name order. */
     private void startRelays(EtcdCluster cluster, List<List<String>> commands) {
         for (List<String> words : commands) {
             Host host = cluster.members().get(relays.size()).urls().host();

@@ -47,10 +47,10 @@ import org.junit.jupiter.api.io.TempDir;
 abstract class JavaMemberInterop<M extends FollowerMember> {
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
     private static final String TOKEN = "java-member";
-    /** Logged as warnings by etcd when a stream is attached or replaces a stream whose dial timed out. */
+    /** Matches the warnings that etcd logs when it attaches a stream or replaces one after a dial timeout. */
     private static final Pattern HARMLESS_WARNING = Pattern.compile("^(established|closed) TCP streaming connection");
 
-    /** Logged when a restarted member is dialed before it has recovered its peer list from the log. */
+    /** Matches the warning that a restarted member logs if it is dialed before it has read its peers from the log. */
     private static final Pattern RESTART_WARNING = Pattern.compile("^failed to find remote peer in cluster");
 
     /** TLS files by member name. Empty if TLS is disabled. */
@@ -97,7 +97,8 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
         a = etcd("a", cluster.get("a"), FreeUrls.next(), directory.resolve("a"), bootstrap);
         b = etcd("b", cluster.get("b"), FreeUrls.next(), directory.resolve("b"), bootstrap);
         awaitHealthy(a, b);
-        // Wait for a commit, or the leader may compact its log before probing the Java member's last index.
+        // Wait for the Java member to commit an entry. Otherwise, the leader may compact its log before it has found
+        // out how far that member's log extends.
         await("first committed entry").atMost(TIMEOUT).until(() -> java.committed() > 0);
     }
 
@@ -182,8 +183,8 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
     }
 
     /**
-     * Kills one etcd member, writes through the other, and restarts the first. The writes can commit only if the Java
-     * member votes and acknowledges them.
+     * Kills one etcd member, writes through the surviving one, and then restarts the killed member. The writes can
+     * commit only if the Java member takes part in the election and acknowledges the entries.
      */
     void assertQuorumWithout(EtcdMember killed, EtcdMember survivor, String prefix) {
         killed.process().kill();
@@ -203,7 +204,7 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
                 .untilAsserted(() -> assertThat(hashes()).hasSize(1));
     }
 
-    /** The Java member is never killed, so etcd must not log any warnings about it. */
+    /** Asserts that the Java member had no failures and that etcd logged no warnings about it. */
     void assertNoWarnings() {
         assertThat(warnings()).isEmpty();
         assertThat(java.failures()).isEmpty();
@@ -314,7 +315,10 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
                 });
     }
 
-    /** The leader polls member versions every 5 s and raises the cluster version once all members have responded. */
+    /**
+     * Waits until all members report the given cluster version. The leader polls the members' versions every 5 s and
+     * raises the cluster version once all of them have responded.
+     */
     void awaitClusterVersion(String version) {
         HttpClient http = HttpClient.newHttpClient();
         for (EtcdMember member : members.values()) {

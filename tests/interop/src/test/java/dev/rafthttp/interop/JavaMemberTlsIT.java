@@ -24,8 +24,8 @@ import org.junit.jupiter.api.Test;
 @Tag("etcd")
 class JavaMemberTlsIT extends JavaMemberInterop<EmbeddedFollower> {
     /**
-     * Matches rejected connections and aborted handshakes. Excludes handshake timeouts (10 s since etcd 3.5.33, 3.6.14
-     * and 3.7.1), which a busy machine can cause.
+     * Matches log lines about rejected connections and aborted handshakes. Handshake timeouts are excluded because a
+     * busy machine can cause them. That timeout is 10 s since etcd 3.5.33, 3.6.14 and 3.7.1.
      */
     private static final Pattern REJECTED = Pattern.compile("rejected connection(?!.*i/o timeout)");
 

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /** Scenarios with large values and snapshots. Also checks that the relays account for every message. */
 abstract class LargeInterop extends ClusterScenarios {
-    /** Exceeds the 5,000 entries that a leader retains for slow followers. */
+    /** The number of puts that forces a snapshot. A leader retains only 5,000 entries for slow followers. */
     private static final int PUTS_TO_FORCE_SNAPSHOT = 6_000;
 
     private static final Pattern CLOSED_FOR_RENEWAL = Pattern.compile("so that it redials");
@@ -35,7 +35,7 @@ abstract class LargeInterop extends ClusterScenarios {
         }
     }
 
-    /** Must run before any other snapshot is sent, because etcd then suspends log compaction for 30 s. */
+    /** Must be the first test to send a snapshot, because etcd suspends log compaction for 30 s after sending one. */
     @Test
     @Order(48)
     void shouldCatchUpWhenFollowerNeedsSnapshot() {
@@ -82,7 +82,7 @@ abstract class LargeInterop extends ClusterScenarios {
             awaitPuts(load, 100);
         }
         if (loggedByRelays(DIAL_TIMEOUT) > dialTimeouts) {
-            // A relay's dial timed out on a busy machine, but etcd may already have accepted the stream.
+            // A relay's dial timed out. etcd may already have accepted that stream and will then log it as lost.
             cluster.members().forEach(audit::markDisrupted);
         }
     }
@@ -117,7 +117,10 @@ abstract class LargeInterop extends ClusterScenarios {
         assertThat(counts.out() + counts.dropped()).as(flow).isEqualTo(counts.in());
     }
 
-    /** Polls until the assertion holds. The counters balance only between heartbeats, when nothing is in flight. */
+    /**
+     * Polls the relay status until the assertion holds. Polling is needed because the inbound and outbound counts match
+     * only between heartbeats, when no messages are in flight.
+     */
     final void awaitRelayStatus(Consumer<RelayStatus> assertion) {
         await("relay counters to balance")
                 .atMost(TIMEOUT)

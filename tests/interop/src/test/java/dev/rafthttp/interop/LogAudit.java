@@ -11,8 +11,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Checks etcd's logs for unexpected warnings during a scenario. A warning is expected if the scenario declares it, or
- * if it concerns a disrupted member and also occurs in a cluster without relays.
+ * Checks etcd's logs for unexpected warnings during a scenario. A warning is expected if the scenario explicitly allows
+ * it, or if it concerns a disrupted member and etcd would also log it without relays.
  */
 final class LogAudit {
     private final EtcdCluster cluster;
@@ -54,7 +54,7 @@ final class LogAudit {
 
     void assertNoUnexpectedWarnings() {
         if (cluster.streamTimeouts() > initialStreamTimeouts) {
-            // CPU starvation can cause stream timeouts in a relay, which etcd cannot distinguish from a relay crash.
+            // A relay that is starved of CPU can time out its streams. To etcd, this looks like a relay crash.
             cluster.members().forEach(this::markDisrupted);
         }
         if (requestTimeouts() > initialRequestTimeouts) {

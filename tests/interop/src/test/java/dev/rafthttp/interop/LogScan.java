@@ -66,11 +66,14 @@ final class LogScan {
             // Since etcd 3.6, logged for client requests slower than 300 ms and for a shared gRPC and HTTP port.
             + "|^request stats$|^Running http and grpc server on single port");
 
-    /** The relay verifies a target by requesting a stream in the member's own name. */
+    /**
+     * Matches the warning caused by the relay's identity check, which requests a stream from a member using that
+     * member's own ID as the sender.
+     */
     private static final Pattern IDENTITY_CHECK = Pattern.compile(
             "failed to find remote peer in cluster.*\"local-member-id\":\"(\\w+)\".*\"remote-peer-id-from\":\"\\1\"");
 
-    /** Raft's lines are identified by source file up to etcd 3.5, and by logger name in later versions. */
+    /** Matches lines logged by the Raft library: by source file up to etcd 3.5, and by logger name after that. */
     private static final Pattern RAFT_LOGGER = Pattern.compile("\"caller\":\"raft/|\"logger\":\"raft\"");
 
     private LogScan() {}

@@ -7,7 +7,7 @@ import java.util.Locale;
 /**
  * One test case of {@link VersionMatrixIT}.
  *
- * @param versions the etcd versions, oldest first: one, two consecutive ones, or all
+ * @param versions a single etcd version, two consecutive versions, or all versions, sorted oldest first
  */
 record MatrixPlan(Kind kind, Topology.Form form, List<String> versions) {
     private static final List<Topology.Form> FORMS = List.of(Topology.Form.ONE_RELAY, Topology.Form.RELAY_EACH);
@@ -30,7 +30,7 @@ record MatrixPlan(Kind kind, Topology.Form form, List<String> versions) {
                 }
                 all.add(new MatrixPlan(Kind.FAULTS, form, versions.subList(i, i + 1)));
             }
-            // etcd cannot skip minor versions when upgrading.
+            // Upgrade through every version, because etcd cannot skip a minor version.
             all.add(new MatrixPlan(Kind.UPGRADE, form, versions));
         }
         return all;

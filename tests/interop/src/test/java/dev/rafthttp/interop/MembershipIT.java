@@ -19,7 +19,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Changes the membership with etcdctl while clients are writing. Relays are given only a new member's uplink URL. */
+/**
+ * Changes the membership with etcdctl while clients are writing. The relays must discover the changes themselves; the
+ * test only gives them the uplink URL of each new member.
+ */
 @Tag("etcd")
 class MembershipIT {
     @TempDir(factory = InMemoryTempDirFactory.class, cleanup = CleanupMode.ON_SUCCESS)

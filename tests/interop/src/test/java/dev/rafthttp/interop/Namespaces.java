@@ -58,7 +58,7 @@ final class Namespaces implements AutoCloseable {
         in(hub(), "link set " + port + " master bridge up");
         in(namespace, "addr add " + address + "/24 dev eth0");
         in(namespace, "link set eth0 up");
-        // etcd logs a warning if there is no default route. This one is never used.
+        // Add an unused default route, because etcd logs a warning if there is none.
         in(namespace, "route add default via " + address(HUB));
         return new Host(name, List.of("nsenter", "--net=/run/netns/" + namespace, "--"), address);
     }

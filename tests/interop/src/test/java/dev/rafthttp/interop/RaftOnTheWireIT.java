@@ -72,7 +72,7 @@ class RaftOnTheWireIT {
                         raft.get("commit").getAsLong()));
     }
 
-    /** Delays are printed but not asserted, because etcdctl startup and relay polling dominate them. */
+    /** The detection delays are only printed, because they mostly consist of etcdctl startup and polling time. */
     @ParameterizedTest
     @EnumSource(names = {"PLAIN_RELAY", "RELAY_EACH"})
     @Timeout(value = 20, unit = TimeUnit.MINUTES)
@@ -85,7 +85,7 @@ class RaftOnTheWireIT {
                 String oldId = cluster.idOf(old);
                 List<Relay> relays = new ArrayList<>(cluster.topology().relays());
                 if (form == Topology.Form.RELAY_EACH) {
-                    // The killed member's relay sees no traffic.
+                    // Skip the killed member's relay, which sees no traffic.
                     relays.remove(cluster.members().indexOf(old));
                 }
                 old.process().kill();

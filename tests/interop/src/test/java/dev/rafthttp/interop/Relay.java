@@ -28,7 +28,7 @@ final class Relay implements AutoCloseable {
     private static final Pattern WARNING = Pattern.compile("^\\S+ (WARN|ERROR) ");
 
     /**
-     * Selects ChaCha20, which is five times faster than AES without the C2 compiler's intrinsics. {@link
+     * Selects ChaCha20, which is five times faster than AES when the C2 compiler is disabled, as it is here. {@link
      * JavaMemberTlsIT} covers the default cipher suites.
      */
     private static final List<String> CHACHA = List.of(
@@ -186,7 +186,7 @@ final class Relay implements AutoCloseable {
         return host.start(command, directory.resolve("log"));
     }
 
-    /** Sends the request with bash on the relay's host, because the API listens only on that host's loopback. */
+    /** Sends a request by running bash on the relay's host, because the API listens only on the loopback interface. */
     private String request(String method, String path, String body) {
         String script = "exec 3<>/dev/tcp/$0/$1; printf '%s' \"$2\" >&3; cat <&3";
         String request = "%s %s HTTP/1.0\r\nHost: %s\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s"

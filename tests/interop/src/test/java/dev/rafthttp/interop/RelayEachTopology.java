@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A topology in which each member has its own host and relay. Every host uses the same loopback frontend URLs, on which
- * its relay proxies the remote members.
+ * A topology in which each member has its own host and relay. The members advertise loopback URLs. On each host, the
+ * local relay listens on the URLs of the other members and forwards the traffic to them.
  */
 final class RelayEachTopology implements Topology {
     private static final String LOOPBACK = "127.0.0.1";
@@ -73,7 +73,7 @@ final class RelayEachTopology implements Topology {
         relays.values().forEach(relay -> putRemoteMember(relay, member, id));
         List<MemberUrls> all = new ArrayList<>(founders);
         all.add(member);
-        // IDs of members added at run time cannot be derived from their URLs, so pass both IDs explicitly.
+        // The ID of a member added at run time cannot be derived from its URL, so pass the member and cluster IDs.
         startRelayFor(member, all, List.of("--member-ids=" + member.name() + "=" + id, "--cluster-id=" + clusterId));
         // A joining member fetches the member list once at startup, and exits if no peer responds.
         relays.get(member.name()).awaitReady();

@@ -20,7 +20,7 @@ final class RelayedCluster implements MembershipSequence.Cluster, AutoCloseable 
     private final EtcdCluster etcd;
     private final FollowingTopology topology;
 
-    /** URLs by address number. Only the frontend and target URLs are used; both are valid on every host. */
+    /** Maps each address number to its URLs. Only the frontend and target URLs are used, and they work on any host. */
     private final Map<Integer, MemberUrls> addresses = new HashMap<>();
 
     private int writes;
@@ -105,7 +105,7 @@ final class RelayedCluster implements MembershipSequence.Cluster, AutoCloseable 
         relay.restart();
     }
 
-    /** A member acknowledges a put only after applying it. */
+    /** Writes through each running member. A member acknowledges a put only after it has applied the entry. */
     @Override
     public void awaitConvergence() {
         for (EtcdMember member : etcd.running()) {

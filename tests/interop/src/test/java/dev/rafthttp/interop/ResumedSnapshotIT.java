@@ -43,7 +43,7 @@ class ResumedSnapshotIT {
         }
         try (EtcdCluster direct = start(Topology.Form.DIRECT_ON_HOSTS)) {
             EtcdMember follower = createLaggingFollower(direct);
-            // Start the clock at the first failure, so the direct cluster gets at least as much time.
+            // Allow as much time as the relayed cluster needed, counted from the first failed snapshot.
             long[] end = {Long.MAX_VALUE};
             Duration waited = restartOnUnstableLink(direct, follower, () -> {
                 if (failed(direct) > 0) {
@@ -62,7 +62,7 @@ class ResumedSnapshotIT {
         return EtcdCluster.start(EtcdRelease.forTests(), form, directory.resolve(form.name()), "--snapshot-count=100");
     }
 
-    /** Kills a follower, then writes 300 MiB and more than the 5,000 entries that a leader retains. */
+    /** Kills a follower, then writes 300 MiB of data and enough entries that the follower will need a snapshot. */
     private static EtcdMember createLaggingFollower(EtcdCluster cluster) {
         EtcdMember follower = cluster.followers().get(0);
         follower.process().kill();

@@ -8,7 +8,7 @@ import java.util.List;
 interface Topology extends AutoCloseable {
     /** The available topologies. */
     enum Form {
-        /** Direct connections between members; the baseline. */
+        /** Direct connections between members. This is the baseline for the other topologies. */
         DIRECT {
             @Override
             Topology open(String token, Path directory) {

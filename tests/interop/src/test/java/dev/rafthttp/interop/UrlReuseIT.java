@@ -94,7 +94,7 @@ class UrlReuseIT {
         }
     }
 
-    /** Runs on the relay's host, because the frontends are loopback URLs. */
+    /** Starts posting tracer messages. The process runs on the relay's host because the frontends are loopback URLs. */
     private ChildProcess startTracer(RelayedCluster cluster) throws IOException {
         EtcdCluster etcd = cluster.etcd();
         String from = etcd.idOf(cluster.member(A));

@@ -36,7 +36,7 @@ class VersionMatrixIT {
     private static final Logger LOG = LoggerFactory.getLogger(VersionMatrixIT.class);
     private static final Duration TIMEOUT = Duration.ofSeconds(120);
 
-    /** Exceeds the 5,000 entries that a leader retains for slow followers. */
+    /** The number of puts that forces a snapshot. A leader retains only 5,000 entries for slow followers. */
     private static final int PUTS_TO_FORCE_SNAPSHOT = 6_000;
 
     private static final int MEGABYTES = 150;
@@ -85,7 +85,8 @@ class VersionMatrixIT {
                     replace(cluster.member("c"), releases.get(1));
                 }
                 faults();
-                // Must run before a member is added, because etcd suspends compaction for 30 s after a snapshot.
+                // Test snapshots before adding a member. A new member receives a snapshot, after which etcd suspends
+                // log compaction for 30 s.
                 snapshot();
                 membershipChanges();
                 leases();
@@ -261,7 +262,7 @@ class VersionMatrixIT {
 
     private void upgrade() {
         try (WriteLoad load = load()) {
-            // Enough puts for each member to create several snapshots.
+            // Wait until there have been enough puts for each member to create several snapshots.
             ClusterScenarios.awaitPuts(load, 1_000);
             for (EtcdRelease release : releases.subList(1, releases.size())) {
                 replaceAll(load, release);
@@ -269,7 +270,7 @@ class VersionMatrixIT {
             step("rolling upgrade under load");
             EtcdRelease newest = releases.get(releases.size() - 1);
             EtcdRelease before = releases.get(releases.size() - 2);
-            // The cluster version is raised a few seconds after the last member is upgraded, so retry the downgrade.
+            // Retry the downgrade until the cluster version has been raised, a few seconds after the last upgrade.
             String target = "3." + before.minor();
             Etcdctl etcdctl = new Etcdctl(
                     newest,

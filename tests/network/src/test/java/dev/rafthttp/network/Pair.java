@@ -73,7 +73,7 @@ final class Pair implements AutoCloseable {
     final Flow responses = new Flow();
     final Flow apps = new Flow();
 
-    /** Event counts for both members, measured from the time their streams were attached. */
+    /** Event counts, summed over both members. Counting starts when the streams are attached. */
     final AtomicInteger unreachable = new AtomicInteger();
 
     final AtomicInteger slow = new AtomicInteger();
@@ -210,7 +210,7 @@ final class Pair implements AutoCloseable {
     CompletableFuture<Void> send(Load load, Duration duration) {
         CompletableFuture<Void> sent = new CompletableFuture<>();
         AtomicLong ticks = new AtomicLong();
-        // Stagger the large messages of different pairs.
+        // Offset the schedule so that different pairs do not send their large messages at the same time.
         long phase = leaderId.value() * 37 % TICKS_PER_LARGE;
         Future<?> ticking = clock.scheduleAtFixedRate(
                 () -> {

@@ -30,7 +30,10 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
 
-/** Tests pairs of members behind real reverse proxies. The cases of a test run concurrently and print one row each. */
+/**
+ * Tests pairs of members behind real reverse proxies. Each test runs its proxy configurations concurrently and prints
+ * one result row per configuration.
+ */
 class ProxiesIT {
     private static final Load LOAD = new Load(300, 100, 4 << 20);
     private static final int MAX_WARNINGS = 10;
@@ -107,7 +110,7 @@ class ProxiesIT {
         cases.add(new Case("direct", new Pair(Dialect.PUSH, leader, follower, directory), leader, follower));
         addAll(Configuration.DEFAULT);
 
-        // Always exceed the default 60 s request timeout of nginx and Traefik.
+        // Run for at least 65 s, to exceed the default 60 s request timeout of nginx and Traefik.
         run(LOAD, Soak.of(Duration.ofSeconds(85)).plusSeconds(65));
 
         assertNothingLost();
@@ -198,7 +201,7 @@ class ProxiesIT {
                         .isZero());
     }
 
-    /** Returns the warnings for a case, including those that mention no member. */
+    /** Returns the warnings that mention this case's members, plus the warnings that mention no member at all. */
     private List<String> warnings(Case testCase) {
         return log.warnings().stream()
                 .filter(line -> testCase.pair.isMentionedIn(line)
@@ -227,7 +230,7 @@ class ProxiesIT {
         }
     }
 
-    /** Measures the cases sequentially, after one warm-up run. */
+    /** Prints the peak message rate of each case. The cases are measured one at a time, after a warm-up run. */
     private void printPeakRates() {
         Duration duration = Duration.ofSeconds(2);
         cases.get(0).pair.peakRate(duration);

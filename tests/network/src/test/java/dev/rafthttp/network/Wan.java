@@ -81,7 +81,7 @@ final class Wan implements AutoCloseable {
         return Double.parseDouble(average.group(1));
     }
 
-    /** Stops forwarding packets to simulate a dead host, and returns the {@link System#nanoTime} of the stop. */
+    /** Simulates a dead host by no longer forwarding packets. Returns the {@link System#nanoTime} of the failure. */
     long stop() {
         long before = System.nanoTime();
         process.suspend();

@@ -25,8 +25,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests both dialects across links that delay, drop and queue IP packets. The links run concurrently and print one row
- * each.
+ * Tests both dialects over links that delay, drop and queue IP packets. All links are tested concurrently, and one
+ * result row is printed per link.
  */
 @Tag("network")
 class WanIT {
@@ -34,7 +34,7 @@ class WanIT {
     private static final Duration LOADED = Soak.of(Duration.ofMinutes(2));
     private static final Load QUIET = new Load(20, 100, 100);
 
-    /** Generates 2.6 Mbit/s per dialect. */
+    /** A load of 2.6 Mbit/s for each dialect. */
     private static final Load BULK = new Load(20, 16 << 10, 16 << 10);
 
     private static final Link SATURATED = new Link(80, 0, 4);
@@ -95,8 +95,8 @@ class WanIT {
 
         List<Result> results;
         int slowOnLoopback;
-        // An overloaded machine makes all peers appear slow. A loopback control pair with half the default slow-peer
-        // threshold detects this.
+        // An overloaded machine makes all peers appear slow. To detect overload, run a control pair over loopback with
+        // half the default slow-peer threshold.
         URI leader = FreeUrls.next();
         URI follower = FreeUrls.next();
         try (Pair control =

@@ -65,7 +65,7 @@ public final class ChildProcess implements AutoCloseable {
 
     static String read(Path file) {
         try {
-            // Files.readString would fail on a partially written character.
+            // Avoid Files.readString, which throws if the last character has been only partially written.
             return new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
         } catch (IOException e) {
             throw new UncheckedIOException(e);

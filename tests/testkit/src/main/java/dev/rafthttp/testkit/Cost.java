@@ -18,23 +18,21 @@ public final class Cost {
     private static final int LONG_BYTES = 64 << 10;
 
     /**
-     * One in this many generated inputs is also run in repeated form. {@link FuzzCorpus} does this for every corpus
-     * input.
+     * On average, one generated input out of this many is also tested with its content repeated to form a long input.
+     * {@link FuzzCorpus} does the same for every corpus input.
      */
     private static final int REPEAT_ONE_IN = 1024;
 
     /**
-     * CPU time limit per input. {@code .ci/fuzz} sets it to ten times the cost of the slowest target. Regular builds
-     * run on a cold JVM, so the default is effectively unlimited.
+     * The CPU time limit per input. {@code .ci/fuzz} sets it to ten times the CPU time of the slowest fuzz target. The
+     * default is effectively unlimited because regular builds run on a cold JVM.
      */
     private static final long MAX_CPU_NANOS = TimeUnit.MILLISECONDS.toNanos(Long.getLong("fuzz.cpuMillis", 3_600_000));
 
     /** Allowance for Jazzer's instrumentation, which can allocate up to 30 times as much as the code under test. */
     private static final int INSTRUMENTATION_FACTOR = Long.getLong("fuzz.cpuMillis") == null ? 1 : 10;
 
-    /**
-     * Number of consecutive runs that must exceed a limit before the input fails. The first run includes JVM warm-up.
-     */
+    /** An input fails only if it exceeds a limit this many times in a row, because the first run includes warm-up. */
     private static final int MAX_ATTEMPTS = 3;
 
     /** Fixed allocation allowance for builders, buffers and the fuzz target's bookkeeping. */

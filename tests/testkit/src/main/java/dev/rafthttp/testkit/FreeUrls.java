@@ -37,8 +37,8 @@ public final class FreeUrls {
     }
 
     /**
-     * Reserves a port against other processes for about a minute by leaving a connection in TIME_WAIT. During that
-     * time, only sockets with SO_REUSEADDR can bind it. Java and Go servers set that option.
+     * Prevents other processes from allocating a port for about a minute by leaving a connection in TIME_WAIT. During
+     * that time, only sockets with SO_REUSEADDR can bind the port. Java and Go servers set that option.
      */
     static boolean claim(int port) {
         InetAddress loopback = InetAddress.getLoopbackAddress();

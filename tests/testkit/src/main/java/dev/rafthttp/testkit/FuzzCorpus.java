@@ -15,9 +15,9 @@ import org.junit.jupiter.params.provider.ArgumentsProvider;
 import org.junit.jupiter.params.support.ParameterDeclarations;
 
 /**
- * Supplies the regression corpus of a fuzz target from the test resource directory {@code fuzz/<class name>}. {@code
- * .ci/fuzz} finds new inputs. Each input is supplied both unchanged and repeated, because only long inputs expose
- * quadratic behavior.
+ * Supplies the regression corpus of a fuzz target from the test resource directory {@code fuzz/<class name>}. Run
+ * {@code .ci/fuzz} to find new inputs. Each input is supplied twice: once unchanged, and once repeated to form a long
+ * input, which exposes quadratic behavior.
  */
 public final class FuzzCorpus implements ArgumentsProvider {
 

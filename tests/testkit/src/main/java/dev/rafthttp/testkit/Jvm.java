@@ -7,8 +7,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Builds commands that start a child JVM with the current class path. The defaults are a 256 MiB heap and C1 only, for
- * fast startup. Caller-supplied options override them.
+ * Builds commands that start a child JVM with the current class path. For fast startup, the JVM defaults to a 256 MiB
+ * heap and uses only the C1 compiler. Options passed by the caller override these defaults.
  */
 public final class Jvm {
     /** The {@code java} executable of the current JVM. */

@@ -19,7 +19,7 @@ import java.util.stream.LongStream;
  * but addresses are.
  */
 public final class MembershipSequence {
-    /** The initial cluster size, which is also the minimum except during a replacement. */
+    /** The initial cluster size. The cluster is smaller than this only while a member is being replaced. */
     public static final int INITIAL_MEMBERS = 3;
 
     /**
@@ -68,8 +68,8 @@ public final class MembershipSequence {
     private int stopped = NO_MEMBER;
 
     /**
-     * A member that is never removed during the round. A relay can catch up only through a relay that it already knows
-     * (ADR 19).
+     * A member that must not be removed during the current round. A restarted relay can learn about membership changes
+     * only from a relay that it already knows (ADR 19).
      */
     private int anchor = NO_MEMBER;
 
@@ -109,7 +109,10 @@ public final class MembershipSequence {
         }
     }
 
-    /** Generates a round of changes. One member is stopped throughout the first round and most later ones. */
+    /**
+     * Generates one round of membership changes. In the first round and in most later rounds, one member is down while
+     * the changes are made.
+     */
     private void generateRound() {
         changed = NO_MEMBER;
         if (random.nextInt(4) > 0 || steps.isEmpty()) {

@@ -145,7 +145,8 @@ public final class ReverseProxy implements AutoCloseable {
 
     @Override
     public void close() {
-        // Send SIGTERM first, or Apache httpd leaks semaphores. Other proxies wait for open streams and must be killed.
+        // Send SIGTERM first, because Apache httpd leaks semaphores if it is killed. Other proxies wait for open
+        // streams after SIGTERM, so kill them after a second.
         process.process().destroy();
         if (!process.exitsWithin(Duration.ofSeconds(1))) {
             process.kill();

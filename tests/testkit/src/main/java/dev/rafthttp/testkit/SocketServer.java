@@ -66,7 +66,10 @@ public final class SocketServer implements AutoCloseable {
         });
     }
 
-    /** Serves a socket on a new thread and closes it with the server. Proxies use this for the upstream connection. */
+    /**
+     * Serves a socket on a new thread. The socket is closed when the server is closed. Proxies use this method for
+     * their upstream connections.
+     */
     public void fork(Socket socket, Handler handler) {
         sockets.add(socket);
         try {

@@ -15,15 +15,15 @@ public final class Toolchains {
             .resolve("rafthttp");
 
     /**
-     * Shares compiled crates between Cargo runs, which saves about a minute each. Cargo versions before 1.91 ignore the
-     * build directory and recompile for each target directory.
+     * Environment variables that let Cargo runs share compiled crates, which saves about a minute per run. Cargo
+     * versions before 1.91 ignore the shared build directory and recompile for each target directory.
      */
     public static final Map<String, String> CARGO_ENVIRONMENT = Map.of(
             "CARGO_BUILD_BUILD_DIR", CACHE.resolve("cargo").toString(),
             "CARGO_PROFILE_DEV_DEBUG", "false",
             "CARGO_INCREMENTAL", "0");
 
-    /** Allows for downloading and compiling dependencies when the cache is empty. */
+    /** The command timeout, which is long enough to download and compile dependencies when the cache is empty. */
     private static final Duration TIMEOUT = Duration.ofMinutes(8);
 
     private Toolchains() {}

@@ -56,9 +56,9 @@ public final class Comparison {
     }
 
     /**
-     * Adds the output of one run with the given carrier.
+     * Adds the output of one run.
      *
-     * @param carrier the in-process transport or sidecars
+     * @param carrier whether rafthttp ran in process or through sidecars
      * @throws IllegalArgumentException if a required metric is missing
      */
     public void add(String program, Carrier carrier, List<String> lines) {
@@ -85,7 +85,8 @@ public final class Comparison {
     }
 
     /**
-     * Returns one row per metric, with the median of all rounds and the median ratio of rafthttp to each other program.
+     * Formats one table row per metric. Each row shows the median of every program over all rounds, and the median
+     * ratio between rafthttp and each alternative.
      */
     public String rows() {
         return Row.of(scenario).stream().map(this::row).collect(Collectors.joining());
@@ -151,6 +152,6 @@ public final class Comparison {
         return values.isEmpty() ? OptionalDouble.empty() : OptionalDouble.of(Median.of(values));
     }
 
-    /** @param carrier the carrier used by rafthttp; ignored for other programs */
+    /** Identifies the program that produced a result. The carrier is ignored for programs other than rafthttp. */
     private record Source(String program, Carrier carrier) {}
 }

@@ -83,7 +83,7 @@ public enum GoPeer {
         return hasGo ? missing(source) : Optional.of("go not found on the PATH");
     }
 
-    /** Returns any missing prerequisite other than the {@code go} command. */
+    /** Describes the missing prerequisite, if any. Assumes that the {@code go} command is installed. */
     Optional<String> missing(Path source) throws IOException, InterruptedException {
         int needed = minor(Files.readString(source.resolve("go.mod")));
         String installed = goVersion();

@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 /**
  * A row of the comparison table, showing one metric of a scenario.
  *
- * @param carrier the in-process transport or sidecars
+ * @param carrier whether rafthttp runs in process or through sidecars
  */
 record Row(Scenario scenario, Carrier carrier, Metric metric) {
     static List<Row> of(Scenario scenario) {

@@ -30,7 +30,7 @@ public record Runner(
     private static final String MAIN = "dev.rafthttp.bench.Main";
     private static final Path MODULE = Checkout.resolve("tests/bench");
 
-    /** The captured stream in the format that the Go peers read. */
+    /** The file that contains the captured stream, converted to the format that the Go programs read. */
     private static final Path MESSAGES = MODULE.resolve("target/replay.bin");
 
     /** Builds and returns the programs, rafthttp first. Skips Go peers that cannot be built. */

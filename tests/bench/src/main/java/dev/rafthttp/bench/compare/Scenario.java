@@ -46,7 +46,7 @@ public enum Scenario {
         return title;
     }
 
-    /** Returns whether only rafthttp runs this scenario. */
+    /** Returns whether this scenario applies only to rafthttp. */
     boolean isRafthttpOnly() {
         return this == PEERS;
     }
@@ -71,7 +71,7 @@ public enum Scenario {
         return this == PACED;
     }
 
-    /** Returns whether the given alternative runs this scenario. */
+    /** Returns whether the given alternative transport takes part in this scenario. */
     boolean includes(String peer) {
         if (peer.equals(Variant.NO_CHECKSUMS.toString())) {
             return this == THROUGHPUT_128 || this == THROUGHPUT_1M;

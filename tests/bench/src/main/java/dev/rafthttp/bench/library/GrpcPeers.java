@@ -64,7 +64,7 @@ final class GrpcPeers implements PeerLink {
             streams.put(
                     peer.value(),
                     ClientCalls.asyncBidiStreamingCall(
-                            // The peer may not have started yet.
+                            // Wait for the connection because the peer may not have started yet.
                             channel.newCall(METHOD, CallOptions.DEFAULT.withWaitForReady()), new Responses()));
         });
     }

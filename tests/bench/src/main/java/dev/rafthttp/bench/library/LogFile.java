@@ -70,7 +70,7 @@ final class LogFile implements MemberDisk, Closeable {
 
     @Override
     public void persistSnapshotChunk(SnapshotChunk chunk) {
-        // Not persisted, for a fair comparison: other libraries do not take snapshots in such a short run.
+        // Skip snapshots to keep the comparison fair. Other libraries do not take snapshots in such a short run.
     }
 
     @Override

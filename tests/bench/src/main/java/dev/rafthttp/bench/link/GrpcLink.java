@@ -26,7 +26,7 @@ import java.util.function.Consumer;
  * maximum throughput.
  */
 final class GrpcLink implements Link {
-    /** Exceeds the largest benchmark message. */
+    /** The message size limit, which is larger than any benchmark message. */
     private static final int MAX_MESSAGE_BYTES = 512 << 20;
 
     /** Initial flow control window, large enough that it does not grow during a run. */

@@ -21,8 +21,9 @@ public final class RafthttpLink implements Link {
     private static final int LANES = 2;
 
     /**
-     * Stream and dial timeout with multiple receivers. The receiver threads can starve the sender for seconds, and a
-     * stream timeout would lose messages. The heartbeat interval is unchanged.
+     * The stream and dial timeout to use when there are multiple receivers. It is long because the receiver threads can
+     * starve the sender for seconds, and messages would be lost if a stream timed out. It does not affect the heartbeat
+     * interval.
      */
     private static final Duration MULTI_RECEIVER_TIMEOUT = Duration.ofSeconds(15);
 

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Two nodes in this process, connected through two sidecar processes. The sender writes frames to a chunked request,
- * and the receiver reads them from a streaming response. The CPU time of a run excludes the sidecars, which are
- * available from {@link #processes}.
+ * and the receiver reads them from a streaming response. Use {@link #processes} to measure the sidecars, whose CPU time
+ * is not included in that of this process.
  */
 final class SidecarLink implements Link {
 

@@ -28,7 +28,7 @@ public final class SidecarProcess implements AutoCloseable {
 
     private final URI node = FreeUrls.next();
 
-    /** A private working directory, because several pairs may run concurrently. */
+    /** Each sidecar needs its own working directory because several pairs of sidecars may run concurrently. */
     private final TemporaryDirectory directory = TemporaryDirectory.create();
 
     private final ChildProcess process;
@@ -101,7 +101,7 @@ public final class SidecarProcess implements AutoCloseable {
         }
     }
 
-    /** Rebuilds the distribution if it is out of date, so that measurements exclude the build. */
+    /** Rebuilds the distribution if it is out of date, so that the build does not run during a measurement. */
     public static void build() {
         Command.of(CHECKOUT_LAUNCHER, "sidecar", "--help")
                 .timeout(BUILD_TIMEOUT)

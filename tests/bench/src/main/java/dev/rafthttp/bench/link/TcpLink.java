@@ -23,8 +23,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One blocking socket per lane with rafthttp's codec, as an upper bound for TCP transports. The sending thread writes
- * directly when the batch is full or on flush. Each socket has a reader thread.
+ * A minimal transport that uses rafthttp's codec over one blocking socket per lane. Its performance is an upper bound
+ * for TCP transports. The sending thread writes to the socket when a batch is full or flushed, and each socket has a
+ * reader thread.
  */
 final class TcpLink implements Link {
     private final Lane msgApps;
@@ -69,7 +70,7 @@ final class TcpLink implements Link {
 
     /** One socket pair. Everything except reading is confined to the sending thread. */
     private static final class Lane {
-        /** Smaller reads need more system calls, and larger ones do not fit in the CPU cache. */
+        /** The read buffer size. A smaller buffer needs more system calls, and a larger one exceeds the CPU cache. */
         private static final int READ_BYTES = 128 << 10;
 
         private final SocketChannel out;

@@ -19,8 +19,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Cycles through the messages of a captured msgappv2 stream, readdressed to the link's members. Confined to the sending
- * thread.
+ * Replays the messages of a captured msgappv2 stream in a loop, replacing their sender and recipient IDs with those of
+ * the benchmark members. Confined to the sending thread.
  */
 public final class Capture {
     private final List<Message> messages = new ArrayList<>();

@@ -15,8 +15,8 @@ import java.util.SplittableRandom;
 /** Generates consecutive MsgApp messages, as a leader would. Each entry starts with a timestamp. */
 public final class MsgApps {
     /**
-     * Size of the pregenerated random data, far larger than a compression window. Generating data per entry would cost
-     * more than sending it.
+     * Size of the random data, which is much larger than a compression window. The data is generated in advance because
+     * generating it for each entry would cost more than sending it.
      */
     private static final int RANDOM_BYTES = 16 << 20;
 

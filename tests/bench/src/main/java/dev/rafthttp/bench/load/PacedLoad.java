@@ -9,9 +9,9 @@ import java.util.function.LongFunction;
 import org.HdrHistogram.Histogram;
 
 /**
- * Sends messages at a fixed rate and records their latency. The load is open-loop, so a stall delays real messages and
- * no synthetic samples are needed. Time spent in a blocking send is added to later messages to correct for coordinated
- * omission.
+ * Sends messages at a fixed rate and records their latency. The sender does not wait for delivery, so a stall in the
+ * transport shows up in the latency of every message sent during the stall. To correct for coordinated omission, time
+ * spent blocked in a send is added to the latency of later messages.
  */
 public final class PacedLoad {
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);

@@ -100,7 +100,8 @@ public final class RoundRobinLoad {
     }
 
     /**
-     * Creates the per-receiver loads. No messages may be in flight, because each load starts from the received count.
+     * Creates one load per receiver. Must be called while no messages are in flight, because each load initializes its
+     * sent count from the received count.
      */
     private List<WindowedLoad> loads(Link link) {
         List<WindowedLoad> loads = new ArrayList<>();

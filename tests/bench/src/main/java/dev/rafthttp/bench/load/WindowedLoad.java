@@ -10,7 +10,7 @@ public final class WindowedLoad {
     /** Messages that do not arrive within this timeout count as lost. */
     static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(100);
 
-    /** A full window is refilled only once this fraction of it is free, which avoids a wakeup per message. */
+    /** The sender waits until one eighth of a full window is free, so that it does not wake up for every message. */
     private static final int REFILL_DIVISOR = 8;
 
     private final Link link;

@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
  * Measures the CPU time and context switches of this process and the given ones, from construction until {@link #stop}.
  */
 public final class Meter {
-    /** Sampling interval. Sampling 150 threads takes a few milliseconds. */
+    /** The interval between samples. It is long because sampling 150 threads takes a few milliseconds. */
     private static final long SAMPLE_INTERVAL_SECONDS = 5;
 
     private final Usage own = new Usage(ProcessHandle.current());

@@ -11,9 +11,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Measures the CPU time and context switches of a process. Linux counts switches per thread and discards the count when
- * the thread exits. This class retains the last count seen, so the total misses only the switches between the last
- * {@link #read} and a thread's exit.
+ * Measures the CPU time and context switches of a process. Linux counts context switches per thread and discards the
+ * count when the thread exits. This class retains the last known count of each thread, so the total omits only the
+ * switches that an exited thread made after the last call to {@link #read}.
  */
 public final class Usage {
     private static final Pattern SWITCHES = Pattern.compile("(?m)^(?:non)?voluntary_ctxt_switches:\\s*(\\d+)$");

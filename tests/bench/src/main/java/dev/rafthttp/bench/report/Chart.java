@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
  * @param title the metric and its unit
  */
 public record Chart(String id, String title, Better better, List<Bar> bars) {
-    /** Differences below this ratio are not reproducible between runs. */
+    /** Results that differ by less than this factor are treated as equal, because runs vary by that much. */
     private static final double NOISE = 1.1;
 
     private static final int WIDTH = 720;
@@ -41,7 +41,7 @@ public record Chart(String id, String title, Better better, List<Bar> bars) {
                 + bars.stream().map(bar -> bar.label() + " " + bar.number()).collect(Collectors.joining("; "));
     }
 
-    /** Returns a table row for each rafthttp bar that trails the best alternative by more than the noise threshold. */
+    /** Returns a table row for each rafthttp result that is significantly worse than the best alternative. */
     List<String> losses() {
         Comparator<Bar> byValue = Comparator.comparingDouble(Bar::value);
         Optional<Bar> rival =

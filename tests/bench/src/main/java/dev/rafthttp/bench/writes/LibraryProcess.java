@@ -75,7 +75,7 @@ public final class LibraryProcess {
         return TimedWrites.run(load, seconds).sample(cpu.nanos() - cpuBefore);
     }
 
-    /** Retries while the store has no leader, as a client would, so that an election counts as latency. */
+    /** Writes a value, retrying while there is no leader. The election time is therefore included in the latency. */
     private static void write(BiConsumer<String, byte[]> puts, String key, byte[] value) {
         long end = System.nanoTime() + ELECTION_TIMEOUT_NANOS;
         while (true) {

@@ -8,9 +8,9 @@ import java.util.Locale;
 
 /** The location of the Raft logs. Members call {@code fsync} in either case. */
 public enum LogLocation {
-    /** Makes {@code fsync} nearly free, which maximizes the transport's share of each write. */
+    /** Stores the logs in memory. This makes {@code fsync} nearly free and emphasizes the cost of the transport. */
     MEMORY(Path.of("/dev/shm")),
-    /** Uses the checkout because the temporary directory is often a tmpfs. */
+    /** Stores the logs on disk. Uses the build directory because the temporary directory is often a tmpfs. */
     DISK(Checkout.resolve("tests/bench/target"));
 
     private final Path directory;
@@ -23,7 +23,7 @@ public enum LogLocation {
         return directory;
     }
 
-    /** Returns the table title. It includes the file system type to reveal a checkout that is itself in memory. */
+    /** Returns the table title. It includes the file system type, in case the build directory is not on a disk. */
     String title() throws IOException {
         return (this == MEMORY ? "Log in memory (" : "Log on disk (")
                 + Files.getFileStore(directory).type() + ")";

@@ -11,7 +11,10 @@ import org.jspecify.annotations.Nullable;
 public enum StoreKind {
     /** etcd's transport, embedded in the store. */
     GO_ETCD("etcd"),
-    /** etcd's transport through one HAProxy per member. Shows the minimum cost of the two extra hops of any sidecar. */
+    /**
+     * etcd's transport, routed through one HAProxy per member. This is a baseline for the cost of the two extra hops
+     * that any sidecar adds.
+     */
     GO_HAPROXY("HAProxy"),
     /** One sidecar per member, which is the store's normal configuration. */
     GO_SIDECAR("sidecars"),

@@ -73,7 +73,8 @@ public record WriteRuns(
             if (kind.hasJvm() && warmUp > 0) {
                 store.measure(number, warmUp);
             }
-            // Report wakeups only for a single writer, where they are not amortized, and memory only under concurrency.
+            // Wakeups are reported only for one writer, because concurrent writes share them. Memory use is reported
+            // only for multiple writers.
             Figure[] figures = number == 1
                     ? new Figure[] {WRITES, P50, P99, CPU, PROXY_CPU, WAKE_UPS}
                     : new Figure[] {WRITES, P50, P99, CPU, PROXY_CPU, RESIDENT};
@@ -81,7 +82,7 @@ public record WriteRuns(
         }
     }
 
-    /** Returns the {@link WriteTable} label of the warm measurement with the given client count. */
+    /** Returns the {@link WriteTable} row label for the given number of clients, such as "64 writers". */
     public static String phase(int writers) {
         return writers + (writers == 1 ? " writer" : " writers");
     }

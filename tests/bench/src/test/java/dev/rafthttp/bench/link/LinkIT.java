@@ -13,11 +13,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Verifies that every carrier delivers messages unchanged, so that all of them do the same work. */
+/** Verifies that every transport delivers messages unchanged, so that the benchmarks compare equal work. */
 @Tag("bench")
 class LinkIT {
     @ParameterizedTest
-    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "SIDECAR") // Sidecars would trigger a nested build.
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "SIDECAR") // Sidecars need a nested Maven build.
     void shouldDeliverMessagesUnchangedAndInOrder(Carrier carrier) {
         Queue<Message> received = new ConcurrentLinkedQueue<>();
         List<Message> sent = new ArrayList<>();

@@ -162,7 +162,7 @@ class KubeManifestsIT {
     @ParameterizedTest
     @MethodSource("all")
     void shouldDisableServiceLinksAndTokenMount(KubeManifests manifests) {
-        // With service links enabled, the rafthttp-kv Service would set RAFTHTTP_KV_PORT.
+        // With service links, Kubernetes would set RAFTHTTP_KV_PORT, which looks like a rafthttp option.
         assertThat(manifests.pod().getEnableServiceLinks()).isFalse();
         assertThat(manifests.pod().getAutomountServiceAccountToken()).isFalse();
     }

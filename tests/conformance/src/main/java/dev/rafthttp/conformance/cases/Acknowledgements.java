@@ -20,7 +20,7 @@ final class Acknowledgements {
 
     private static final int MESSAGE_COUNT = 100;
 
-    /** Exceeds the number of messages that a receiver buffers while Raft is blocked. */
+    /** The number of messages to send to trigger backpressure. A receiver buffers fewer while Raft is blocked. */
     static final int BACKPRESSURE_MESSAGES = 20_000;
 
     private Acknowledgements() {}

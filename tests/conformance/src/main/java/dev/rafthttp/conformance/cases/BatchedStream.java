@@ -60,7 +60,7 @@ final class BatchedStream {
                 .with(OFFSET, Long.toString(position));
     }
 
-    /** Sends a possibly invalid batch without advancing the offset. */
+    /** Sends a batch, which may be invalid, without advancing the stream offset. */
     Response exchange(Request request, byte[] body) throws IOException {
         return subject.exchange(request.with(Request.LENGTH, Integer.toString(body.length)), body);
     }

@@ -48,7 +48,7 @@ final class Captures {
             long mark = subject.nextMark();
             feed.write(Checks.marked(subject, kind, mark));
             List<Delivery> delivered = subject.awaitDelivery(mark, feed);
-            // Proposals may be delivered late.
+            // Wait for any remaining proposals, which may be delivered after later messages.
             while (delivered.size() < expected.size()) {
                 delivered.add(subject.nextDelivery());
             }

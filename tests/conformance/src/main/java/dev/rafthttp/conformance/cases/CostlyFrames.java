@@ -24,7 +24,7 @@ final class CostlyFrames {
         return all;
     }
 
-    /** Returns a script that sends the frame and verifies that the other stream still delivers messages. */
+    /** Returns a script that sends the frame on one stream and verifies that the other stream still works. */
     static Script of(StreamKind kind, Bytes frame) {
         StreamKind other = kind == StreamKind.MSGAPP ? StreamKind.MESSAGE : StreamKind.MSGAPP;
         return subject -> {

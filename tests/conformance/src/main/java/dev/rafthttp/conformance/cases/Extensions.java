@@ -99,7 +99,8 @@ final class Extensions {
             expectInUse(feed.response(), Set.of());
             Checks.expectNothingBefore(subject, feed, MESSAGE);
             Acknowledgements.expectCount(subject, feed, 1);
-            // If the acknowledgement were 24 bytes long, the next value would be the rejected message count.
+            // Check that acknowledgements are 8 bytes long. In the 24-byte format, the next value would be the number
+            // of rejected messages.
             feed.write(MESSAGE.linkHeartbeat());
             long next = feed.acknowledged(subject.limit(Acknowledgements.SILENCE_TIMEOUT));
             if (next != 1) {

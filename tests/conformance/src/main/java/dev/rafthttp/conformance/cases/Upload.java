@@ -27,7 +27,7 @@ final class Upload implements AutoCloseable {
 
     final Subject subject;
 
-    /** The snapshot term. Unique per upload, so that one case never resumes the upload of another. */
+    /** The snapshot term. It is unique, so that a test case never resumes an upload from an earlier case. */
     final long term;
 
     private final byte[] data = new byte[2 * PART + 1_000];
@@ -43,8 +43,8 @@ final class Upload implements AutoCloseable {
     }
 
     /**
-     * Replaces the MsgSnap that follows the data with one of a higher term. Uses a snapshot index that all members have
-     * already committed.
+     * Replaces the MsgSnap at the end of the upload with a new message that has a higher term. The snapshot index is
+     * one that all members have already committed.
      */
     void useMessage(long to, long snapshotTerm) {
         message = RaftMessage.of(MessageType.MsgSnap, subject.ids().peer(), to)
@@ -68,7 +68,7 @@ final class Upload implements AutoCloseable {
         return request("POST", PATH, 0).with("Upload-Complete", "?0").with("X-Rafthttp-Snapshot", term + "-1");
     }
 
-    /** Sends an upload offer with {@code Upload-Length} and verifies the stored length in the response. */
+    /** Sends an upload offer with {@code Upload-Length} and verifies how many bytes the receiver already has. */
     Response begin(int stored) throws IOException, ProtocolViolationException {
         return begin(offer().with("Upload-Length", Integer.toString(content.length)), stored);
     }

@@ -21,7 +21,7 @@ public record Delivery(long mark, String value) {
         return new Delivery(mark, message.length == 0 ? "a link heartbeat" : RaftMessage.describe(message));
     }
 
-    /** Identifies a delivered test message from Raft's response. Returns empty if the response is unrelated. */
+    /** Infers from a Raft response which test message was delivered. Returns empty for unrelated responses. */
     static Optional<Delivery> ofResponse(byte[] message) {
         long mark = markOf(message, MessageType.MsgHeartbeatResp, MessageType.MsgAppResp);
         return mark == 0 ? Optional.empty() : Optional.of(new Delivery(mark, ""));

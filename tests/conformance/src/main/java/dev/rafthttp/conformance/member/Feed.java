@@ -10,7 +10,7 @@ import java.time.Duration;
 
 /** A stream from the simulated peer to the implementation. Not thread-safe. */
 public abstract class Feed implements AutoCloseable {
-    /** Link heartbeat interval required by the push dialect. It also satisfies etcd's dialect. */
+    /** The link heartbeat interval that the push dialect requires. It is also short enough for etcd's dialect. */
     private static final Duration IDLE = Duration.ofMillis(500);
 
     final HttpConnection connection;

@@ -15,7 +15,7 @@ import java.util.stream.LongStream;
  * @param cluster the cluster ID
  */
 public record Ids(long member, long peer, long other, long cluster) {
-    /** The IDs used in the golden captures, where the peer sends to the member. */
+    /** The IDs that appear in the streams captured from etcd. In those streams, the peer is the sender. */
     static final Ids CAPTURED =
             new Ids(0x91bc3c398fb3c146L, 0x8e9e05c52164694dL, 0xfd422379fda50e48L, 0xcdf818194e3a8c32L);
 

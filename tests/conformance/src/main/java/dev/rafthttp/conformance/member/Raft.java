@@ -4,7 +4,7 @@ import java.io.IOException;
 
 /** Observes the messages that the implementation delivers to Raft. */
 public interface Raft extends AutoCloseable {
-    /** Returns whether message contents are observable. If not, the suite can detect only the delivery itself. */
+    /** Returns whether the suite can inspect delivered messages, rather than only detect that they were delivered. */
     boolean exposesMessages();
 
     /**

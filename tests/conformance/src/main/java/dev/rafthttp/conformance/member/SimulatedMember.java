@@ -33,7 +33,7 @@ import java.util.stream.Stream;
  * one thread per connection.
  */
 public final class SimulatedMember implements AutoCloseable {
-    /** All etcd releases accept this version and know its stream types. */
+    /** The server version to report. All etcd releases accept this version and know which streams it supports. */
     static final String VERSION = "3.4.0";
 
     private static final String PULL = "/raft/stream/msgapp/";
@@ -75,7 +75,7 @@ public final class SimulatedMember implements AutoCloseable {
                 // Keep serving requests.
             }
         } catch (ArithmeticException | IllegalArgumentException e) {
-            // Malformed input. Any case that is waiting for these bytes will fail.
+            // The input is malformed. Any test case that is waiting for this message will fail.
             socket.close();
         }
     }

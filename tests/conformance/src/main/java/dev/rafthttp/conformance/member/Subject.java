@@ -31,7 +31,7 @@ public final class Subject implements AutoCloseable {
     /** Instance ID sent with every request, so that the simulated peer is not mistaken for a duplicate member. */
     private static final String INSTANCE = UUID.randomUUID().toString();
 
-    /** High enough to exceed any term that the implementation reaches through its own elections. */
+    /** The initial term of test messages. It is higher than any term that the implementation reaches on its own. */
     static final long FIRST_TERM = 1_000_000;
 
     private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
@@ -166,7 +166,7 @@ public final class Subject implements AutoCloseable {
         return request("GET", kind.pullPath(fixture.ids().peer()));
     }
 
-    /** Returns a stream request from the third member, whose streams the suite does not otherwise read. */
+    /** Returns a stream request from the third member. The suite does not otherwise use that member's streams. */
     public Request pullAsOther(StreamKind kind) {
         return request("GET", kind.pullPath(ids().other())).with(Request.FROM, Long.toHexString(ids().other()));
     }
@@ -249,7 +249,10 @@ public final class Subject implements AutoCloseable {
                 .index(mark);
     }
 
-    /** Waits for the message identified by {@code mark} and returns the unconsumed messages delivered before it. */
+    /**
+     * Waits for the message identified by {@code mark}. Returns any other messages that were delivered before it and
+     * have not been consumed yet.
+     */
     public List<Delivery> awaitDelivery(long mark) throws IOException, InterruptedException {
         List<Delivery> before = new ArrayList<>();
         for (Delivery next = nextDelivery(); next.mark() != mark; next = nextDelivery()) {

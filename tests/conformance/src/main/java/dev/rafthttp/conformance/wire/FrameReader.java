@@ -12,7 +12,7 @@ import java.nio.charset.StandardCharsets;
 public final class FrameReader {
     private static final byte[] LINK_HEARTBEAT = new byte[0];
 
-    /** Marker that a sidecar writes before a group message, followed by the group ID and the member ID. */
+    /** The marker that a sidecar writes before a group message. The group ID and member ID follow the marker. */
     private static final long ENVELOPE =
             ByteBuffer.wrap("ENVELOPE".getBytes(StandardCharsets.US_ASCII)).getLong();
 

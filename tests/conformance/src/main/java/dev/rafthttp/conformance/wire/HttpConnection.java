@@ -36,7 +36,7 @@ public final class HttpConnection implements AutoCloseable {
     public static HttpConnection to(int port) throws IOException {
         Socket socket = new Socket();
         try {
-            // Disable autotuning, or the kernel buffers megabytes for a paused reader.
+            // Use a fixed buffer size. With autotuning, the kernel would buffer megabytes for a paused reader.
             socket.setReceiveBufferSize(32 << 10);
             socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), (int) TIMEOUT.toMillis());
             return new HttpConnection(socket);

@@ -12,7 +12,7 @@ import example.Library.LogEntry;
 import example.Library.RaftMessage;
 import org.junit.jupiter.api.Test;
 
-/** The example in docs/guides/message-formats.md for a library with its own generated classes. */
+/** Tests the conversion example in docs/guides/message-formats.md, for libraries with their own protobuf classes. */
 class OwnRaftpbTest {
     private static final RaftMessage APPEND = RaftMessage.newBuilder()
             .setType(Library.MessageKind.APPEND)

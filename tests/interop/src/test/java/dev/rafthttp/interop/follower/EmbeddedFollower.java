@@ -22,8 +22,9 @@ import org.eclipse.jetty.util.ssl.SslContextFactory;
 /** A follower with an embedded transport that uses the etcd dialect and is mounted on a separate Jetty server. */
 public final class EmbeddedFollower extends FollowerMember {
     /**
-     * On a busy machine, etcd can listen for over a second before it responds. A dial that times out in that window
-     * appears in etcd's log as a broken stream or a rejected connection, which would fail the tests.
+     * A long timeout, because on a busy machine etcd can take more than a second to respond after it starts listening.
+     * If a dial timed out during that time, etcd would log a broken stream or a rejected connection and the test would
+     * fail.
      */
     private static final Duration UNREACHABLE_TIMEOUT = Duration.ofSeconds(30);
 
@@ -59,7 +60,7 @@ public final class EmbeddedFollower extends FollowerMember {
         server.setHandler(servlets());
     }
 
-    /** The transport does not configure TLS on a server that it does not own. */
+    /** Creates the server's TLS context. The transport does not configure TLS on a server that it does not own. */
     private static SslContextFactory.Server context(PeerTls files) {
         SslContextFactory.Server context = new SslContextFactory.Server();
         try {

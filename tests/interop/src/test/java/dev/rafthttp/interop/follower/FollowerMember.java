@@ -117,7 +117,7 @@ public abstract class FollowerMember implements RaftCallback, AutoCloseable {
 
     @Override
     public void reportUnreachable(MemberId member) {
-        // A follower never retransmits.
+        // There is nothing to do, because a follower never retransmits messages.
     }
 
     @Override

@@ -24,7 +24,7 @@ final class PutStore {
                 .addField(VALUE, bytes(ByteString.copyFromUtf8(value)))
                 .build()
                 .toByteString();
-        // etcd matches responses to clients by request ID, and falls back to the request header if the ID is 0.
+        // Set a nonzero request ID. If the ID is 0, etcd looks for it in the request header, which is absent here.
         return fields(PUT, put)
                 .addField(ID, UnknownFieldSet.Field.newBuilder().addVarint(1).build())
                 .build()
@@ -50,8 +50,8 @@ final class PutStore {
                 puts.put(text(fields, KEY), text(fields, VALUE));
             }
         } catch (InvalidProtocolBufferException v2Request) {
-            // etcd 3.4 also writes v2 API requests, which fail to parse here and contain no puts. etcd detects them the
-            // same way.
+            // Ignore the v2 API requests that etcd 3.4 writes; they contain no puts. etcd itself also recognizes them
+            // by the parse failure.
         }
     }
 
