@@ -34,7 +34,7 @@ class ExpectedWarningsTest {
 
     /** A removed member stops Raft while messages are still arriving. */
     @Test
-    void shouldApplyPerMemberPatternOnlyToNamedMember() {
+    void shouldAllowWarningOnlyFromSpecifiedMember() {
         expectedWarnings.allowFrom("d", STOPPED + ".*raft: stopped");
 
         assertThat(expectedWarnings.matches(line("d", STOPPED, "\"error\":\"raft: stopped\"")))

@@ -145,7 +145,7 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
     /** The Java member never applies configuration changes, so its transport never learns of the new member. */
     @Test
     @Tag("etcd")
-    void shouldFollowLeaderMissingFromPeerList() {
+    void shouldFollowLeaderWhenLeaderIsNotKnownPeer() {
         EtcdMember d = addVoter("d");
         String id = idOf(d);
         retry("leadership transfer to d", () -> etcdctl(leader()).run("move-leader", id));

@@ -31,7 +31,7 @@ class ResumedSnapshotIT {
 
     @Test
     @Timeout(1200)
-    void shouldResumeSnapshotOverUnstableLinkOnlyWithRelays() throws Exception {
+    void shouldResumeInterruptedSnapshotOnlyWhenUsingRelays() throws Exception {
         Duration elapsed;
         try (EtcdCluster relayed = start(Topology.Form.RELAY_EACH)) {
             EtcdMember follower = createLaggingFollower(relayed);

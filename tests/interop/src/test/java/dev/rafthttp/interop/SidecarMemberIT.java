@@ -78,7 +78,7 @@ class SidecarMemberIT extends JavaMemberInterop<SidecarFollower> {
     }
 
     @Test
-    void shouldRejoinQuorumFromSnapshotAfterSidecarRestart() {
+    void shouldCatchUpFromSnapshotAfterSidecarRestart() {
         assertThat(voters()).contains(java.id().toString()).hasSize(3);
         put(a, "all-up", 300, 64);
         put(b, "large", 3, 1_000_000);

@@ -23,7 +23,7 @@ class PageTest {
     private Path docs;
 
     @Test
-    void shouldListWorseResultsOnlyAboveNoiseThreshold() {
+    void shouldListOnlySignificantlyWorseResults() {
         assertThat(new Chart("a", "µs", Better.LOWER, BARS).losses())
                 .containsExactly("| µs | sidecar: 400 | tcp: 100 | 4.00 × |");
         assertThat(new Chart("a", "MB/s", Better.HIGHER, BARS).losses())

@@ -51,7 +51,7 @@ class OwnRaftpbTest {
     }
 
     @Test
-    void shouldProduceSameMessageByCopyingAndReparsing() throws Exception {
+    void shouldProduceSameMessageWhetherCopiedOrReparsed() throws Exception {
         assertEquals(Message.parseFrom(APPEND.toByteString()), toRaftpb(APPEND));
         assertEquals(APPEND, RaftMessage.parseFrom(toRaftpb(APPEND).toByteString()));
     }
