@@ -19,10 +19,10 @@ const (
 	// PUT /v1/peers blocks on a disk write, so a short timeout would only queue more requests behind it.
 	callTimeout = time.Minute
 	dialTimeout = 5 * time.Second
-	// Error responses are a single line.
+	// Limits how much of an error response is read. The sidecar's error messages are a single line.
 	maxErrorBytes = 4 << 10
-	// Linux would grow socket buffers to several megabytes, and heartbeats cannot overtake data that is already
-	// buffered.
+	// Caps the socket buffers, because heartbeats cannot overtake data that is already buffered. Linux would otherwise
+	// grow the buffers to several megabytes.
 	socketBufferBytes = 128 << 10
 )
 

@@ -51,7 +51,7 @@ func (p *pool[K, T]) add(key K, message T) (created *backlog[K, T], dropped []T)
 		if weight == p.limit/2 {
 			return nil, []T{message}
 		}
-		// Free an extra sixteenth to avoid sorting the backlogs on every add.
+		// Free an extra sixteenth of the limit, so that the backlogs need not be sorted on every add.
 		dropped = p.shed(excess + p.limit/16)
 	}
 	if target == nil {
@@ -73,8 +73,8 @@ func (p *pool[K, T]) pop(b *backlog[K, T]) T {
 	return first
 }
 
-// shed frees at least the given number of bytes by dropping the newer half of the longest backlogs. Backlogs below half
-// the average size are skipped, which protects healthy groups.
+// shed frees at least the given number of bytes by dropping the newer half of the longest backlogs. It skips backlogs
+// below half the average size, so that groups that keep up do not lose messages.
 func (p *pool[K, T]) shed(bytes int) (dropped []T) {
 	target := max(0, p.bytes-bytes)
 	backlogs := slices.Collect(maps.Values(p.byKey))

@@ -52,8 +52,8 @@ type Config struct {
 	Log *slog.Logger
 }
 
-// Raft is the interface through which the client calls a Raft library. The report methods are called from a single
-// goroutine and may block.
+// Raft is the interface through which the client calls a Raft library. ReportUnreachable and ReportSnapshot are called
+// from a single goroutine and may block.
 type Raft[M any] interface {
 	// Step delivers a received message. Calls are sequential and in arrival order, except that proposals are delivered
 	// from a separate goroutine, because Raft may block on a proposal until there is a leader. Step should return when
@@ -75,13 +75,13 @@ type Envelope[M any] struct {
 	Message M
 }
 
-// Groups is the interface through which the client calls a multi-group node. The report methods are called from a
+// Groups is the interface through which the client calls a multi-group node. All methods except Step are called from a
 // single goroutine and may block.
 type Groups[M any] interface {
 	// Step delivers a message for any group, including unknown groups. It is called concurrently and may block until
-	// its context is canceled; blocking delays only that group's messages from that member. Proposals are queued
-	// separately. When 64 MiB are queued, messages are dropped from the longest backlogs and their senders are notified
-	// through ReportDropped.
+	// its context is canceled. Blocking delays only later messages with the same group and sender, and proposals are
+	// queued separately from other messages. When 64 MiB are queued, the client drops messages from the longest
+	// backlogs, and the sending nodes are notified through ReportDropped.
 	Step(context.Context, Envelope[M]) error
 	// ReportUnreachable reports, once for all groups, that messages to a member were probably lost.
 	ReportUnreachable(member uint64)
@@ -225,7 +225,8 @@ func (c *Client[M]) runSessions() {
 		case c.closed.Err() != nil:
 		case !connected.IsZero():
 			c.log.Warn("lost the connection to the sidecar; reconnecting", "error", err)
-			// Two nodes that share a sidecar keep evicting each other, so only a long session resets the backoff.
+			// Reset the backoff only after a long session. Otherwise, two nodes that share a sidecar would evict each
+			// other in a tight loop.
 			if time.Since(connected) > maxBackoff {
 				retry = backoff{}
 			}
@@ -244,7 +245,7 @@ func (c *Client[M]) stop(reason error) {
 			c.log.Error("stopped sending and receiving", "error", reason)
 			return
 		}
-		// Use an untracked goroutine so that Stop can call Close.
+		// Close does not wait for this goroutine, so Stop can call Close without deadlocking.
 		go c.config.Stop(reason)
 	})
 }

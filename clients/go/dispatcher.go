@@ -32,7 +32,7 @@ func (d delivery) done() {
 // dispatcher is shared across sessions, so a sequence never has two goroutines.
 type dispatcher struct {
 	mutex sync.Mutex
-	// A backlog exists while its goroutine runs.
+	// A backlog stays in the pool for as long as the goroutine that drains it is running.
 	pool[sequence, delivery]
 	spawn func(func())
 }

@@ -13,9 +13,9 @@ const (
 	envelopeMarker = 0x454e56454c4f5045 // ENVELOPE
 	separateMarker = 0x5345504152415445 // SEPARATE
 	overflowMarker = 0x4f564552464c4f57 // OVERFLOW
-	// A larger length indicates a framing error.
+	// The largest valid frame length. A larger value indicates a framing error.
 	maxFrameBytes = 1 << 40
-	// Larger snapshots are sent in separate requests so that they do not delay heartbeats.
+	// Snapshots above this size are sent in separate requests so that they do not delay heartbeats.
 	largeSnapshotBytes = 512 << 10
 )
 

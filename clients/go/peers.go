@@ -73,7 +73,7 @@ func (s *peerSet) members() members {
 // peerState tracks the desired peers, and holds messages to those that the sidecar has not added yet.
 type peerState struct {
 	mutex sync.Mutex
-	// The last set is the desired one. The earlier ones are fallbacks in case it is invalid.
+	// The last element is the desired set. Earlier sets are kept as fallbacks in case the sidecar rejects it.
 	sets   []*peerSet
 	closed bool
 	// Closed and replaced on every change.
@@ -152,8 +152,8 @@ func (p *peerState) close() {
 	})
 }
 
-// begin is called before a set is sent. It marks omitted members as unconfirmed, because the request may remove them,
-// and returns the previously confirmed members.
+// begin is called before a peer set is sent. It marks members that are not in the set as unconfirmed, because the
+// request may remove them. It returns the previously confirmed members.
 func (p *peerState) begin(set *peerSet) (before members) {
 	p.update(func() {
 		before, p.known, p.acknowledged = p.known, maps.Clone(p.known), nil

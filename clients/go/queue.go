@@ -8,9 +8,11 @@ import (
 )
 
 const (
-	// The limit for queued bulk messages. One backlog may use half, or four times the recommended in-flight limit.
+	// The byte limit for queued bulk messages. One backlog may use half of it, which is four times the recommended
+	// in-flight limit for a follower.
 	maxBulkBytes = 64 << 20
-	// Holds a round of heartbeats from 100,000 groups to two followers.
+	// The byte limit for queued urgent messages. It is large enough for 100,000 groups to send one heartbeat each to
+	// two followers.
 	maxUrgentBytes = 32 << 20
 	// The number of bytes that a route may write per turn.
 	quantumBytes = 16 << 10

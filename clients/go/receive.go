@@ -21,8 +21,8 @@ const (
 
 // A receiver holds the state shared by a session's two readers.
 type receiver struct {
-	// Held from the arrival of an ungrouped MsgApp or MsgSnap until Step returns. This prevents entries from overtaking
-	// a snapshot that is being decoded, which would make the leader resend the snapshot.
+	// This lock is held from the arrival of an ungrouped MsgApp or MsgSnap until Step returns. It prevents entries from
+	// overtaking a snapshot that is being decoded, which would make the leader resend the snapshot.
 	logOrder sync.Mutex
 	// Serializes the Step calls for ungrouped messages other than proposals.
 	stepping      sync.Mutex
@@ -159,7 +159,7 @@ func (s *session[M]) step(ctx context.Context, envelope Envelope[M]) {
 	if !s.isLive() {
 		return
 	}
-	// Raft rejects messages in normal operation, and the sender retries.
+	// Log at debug level, because Raft rejects messages in normal operation and the sender retries.
 	if err := s.node.Step(ctx, envelope); err != nil && ctx.Err() == nil {
 		s.log.Debug("Raft rejected a message", "error", err)
 	}

@@ -6,7 +6,7 @@ import (
 	"sync"
 )
 
-// reports queues reports for Raft so that callers never block on Raft.
+// reports queues delivery failures and snapshot results, so that callers never block on Raft.
 type reports struct {
 	mutex   sync.Mutex
 	wake    chan struct{}
@@ -17,7 +17,7 @@ type reports struct {
 	pending map[address][]*pendingSnapshot
 }
 
-// A pendingSnapshot identifies a sent snapshot that has not been reported yet.
+// A pendingSnapshot identifies a sent snapshot whose result has not yet been reported to Raft.
 type pendingSnapshot struct{ to address }
 
 type snapshotResult struct {

@@ -88,7 +88,8 @@ func (c *Client[M]) enqueue(s *session[M], frames []frame) {
 	}
 }
 
-// drop reports a dropped message to Raft. A lost connection affects all groups.
+// drop reports a dropped message to Raft. If the client is disconnected, it reports the member as unreachable, because
+// every group is affected.
 func (c *Client[M]) drop(f frame, disconnected bool) {
 	c.dropped.Add(1)
 	switch {

@@ -12,7 +12,8 @@ import (
 
 const (
 	messagesPath = "/v1/messages"
-	// If the process is suspended for longer, proposals in the socket buffers are too stale to deliver.
+	// The longest tolerated process suspension. After a longer one, proposals in the socket buffers are too stale to
+	// deliver.
 	maxSuspension = 4 * time.Second
 	clockInterval = 250 * time.Millisecond
 )
@@ -82,7 +83,7 @@ func (s *session[M]) open() error {
 	if err != nil {
 		return err
 	}
-	// Subscribe to events first so that no report about this session's messages is missed.
+	// Subscribe to events before sending any message, so that no drop or snapshot result is missed.
 	subscribed := make(chan struct{})
 	s.spawn(func() error { return s.readEvents(sync.OnceFunc(func() { close(subscribed) })) })
 	select {

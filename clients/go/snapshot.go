@@ -15,7 +15,8 @@ const (
 	snapshotsPath = "/v1/snapshots"
 	// The number of large snapshots that may be queued. Raft sends one per replica and retries dropped ones.
 	maxLargeSnapshots = 256
-	// Above the sidecar's default of 4 concurrent transfers, and well below its connection limit.
+	// The limit on concurrent uploads per member. It exceeds the sidecar's default of 4 concurrent transfers, but stays
+	// well below the sidecar's connection limit.
 	maxUploadsPerMember = 8
 	// Matches the sidecar's Retry-After header.
 	retryDelay = time.Second
@@ -55,7 +56,8 @@ func (s *session[M]) writeLargeSnapshots() error {
 				s.reports.failSnapshot(snapshot.pendingSnapshot)
 			}
 		case <-s.ctx.Done():
-			// Release the snapshots, because a group blocked in Step can keep the session from being garbage collected.
+			// Drain the queue to release the snapshots. A group that is blocked in Step can keep this session, and
+			// therefore the queue, from being garbage collected.
 			for len(s.largeSnapshots) > 0 {
 				<-s.largeSnapshots
 			}

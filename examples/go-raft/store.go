@@ -23,7 +23,8 @@ import (
 const (
 	tick    = 100 * time.Millisecond
 	timeout = 5 * time.Second
-	// The number of entries between snapshots. A tenth of them are retained for lagging followers.
+	// The number of entries between snapshots. After compaction, the log retains a tenth of this number for lagging
+	// followers.
 	snapshotEvery = 1000
 	noGroup       = 0
 	// The in-flight limit per follower. A higher limit would overflow the sidecar's queue and cause retransmissions.
@@ -103,7 +104,8 @@ func (s *store) run(config sidecar.Config) {
 			for _, entry := range ready.CommittedEntries {
 				if s.apply(entry) {
 					s.setPeers(client)
-					// A new member only accepts a snapshot whose configuration includes it.
+					// Take a new snapshot, because a new member only accepts a snapshot whose configuration includes
+					// that member.
 					isSnapshotDue = true
 				}
 			}

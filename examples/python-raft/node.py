@@ -27,7 +27,8 @@ log = logging.getLogger("node")
 
 TICK_SECONDS = 0.1
 SNAPSHOT_EVERY = 1000  # entries
-# Longer than the election timeout, after which Raft aborts a transfer, and shorter than the sidecar's grace period.
+# How long to wait for a leadership transfer. This is longer than the election timeout, after which Raft aborts the
+# transfer, and shorter than the sidecar's grace period.
 HANDOVER_SECONDS = 2
 # A supervisor should not restart the node after this exit status.
 EXIT_STOPPED = 3

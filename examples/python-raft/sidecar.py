@@ -25,7 +25,8 @@ log = logging.getLogger("sidecar")
 MIN_BACKOFF_SECONDS, MAX_BACKOFF_SECONDS = 0.1, 1
 # PUT /v1/peers blocks on a disk write, so a short timeout would only queue more requests behind it.
 REQUEST_TIMEOUT_SECONDS = 60
-# If the process is suspended for longer, proposals in the socket buffers are too stale to deliver.
+# The longest tolerated process suspension. After a longer one, proposals in the socket buffers are too stale to
+# deliver.
 MAX_SUSPENSION_SECONDS = 4
 WARN_INTERVAL_SECONDS = 5
 # The size limit per queue: twice Raft's in-flight limit.
@@ -226,7 +227,7 @@ class _Session:
             self._stop(f"the sidecar at {self._client.address} belongs to member {status['member']}"
                        f" in cluster {status['cluster']}")
         self._known_peers = {int(peer["id"], 16) for peer in status["peers"]}
-        # Subscribe to events first so that no report about this session's messages is missed.
+        # Subscribe to events before sending any message, so that no drop or snapshot result is missed.
         events = _parse_events(self._stream("/v1/events"))
         next(events)  # run
         self._spawn(self._read_events, events)
@@ -390,7 +391,8 @@ class _Session:
             log.error("dropped a received snapshot: externally stored snapshot data is not supported")
             self._call("DELETE", f"/v1/snapshots/{message.snapshot.term}-{message.snapshot.index}")
         else:
-            # Proposals share this queue, because this Raft never blocks on one. `receive` checks for a suspension.
+            # Proposals can share the queue with other messages, because this Raft implementation never blocks on a
+            # proposal. `receive` discards queued messages if the process was suspended.
             with self._changed:
                 self._await(lambda: self.received.has_room(length))
                 self.received.push(message, length)
@@ -425,7 +427,8 @@ class _Session:
         while True:
             with self._changed:
                 peers = self._await(lambda: client.desired_peers is not acknowledged and client.desired_peers)
-                # The request may remove the omitted members even if its response is lost.
+                # Treat members that are not in the new set as unconfirmed. The request may remove them even if its
+                # response is lost.
                 self._known_peers &= peers.urls.keys()
             body = {"peers": {f"{peer:x}": {"urls": [url]} for peer, url in peers.urls.items()},
                     "removed": [f"{member:x}" for member in peers.removed]}

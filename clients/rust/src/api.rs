@@ -26,7 +26,8 @@ pub(crate) const CHUNK_BYTES: usize = 64 << 10;
 
 const DIAL_TIMEOUT: Duration = Duration::from_secs(5);
 const CALL_TIMEOUT: Duration = Duration::from_secs(5);
-/// Error responses are one line, and the status of a large cluster is a few hundred KiB.
+/// The size limit for buffered responses. The largest is the status of a large cluster, which is a
+/// few hundred KiB.
 const MAX_TEXT_BYTES: usize = 16 << 20;
 
 pub(crate) struct Api {

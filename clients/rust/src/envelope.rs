@@ -43,8 +43,8 @@ pub struct Arrivals {
     /// The messages for all groups, including groups unknown to the node. Order is preserved within
     /// each group.
     pub messages: Vec<Envelope>,
-    /// The members to which messages were probably lost. Applies to every group with a replica on
-    /// such a member.
+    /// The members that are considered unreachable because messages to them were probably lost.
+    /// Notify every group that has a replica on one of these members.
     pub unreachable: BTreeSet<u64>,
     /// The (member, group) pairs for which messages were dropped although the member is reachable.
     pub dropped: BTreeSet<(u64, u64)>,

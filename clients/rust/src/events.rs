@@ -104,8 +104,8 @@ impl EventHandler {
                     let _ = listener.try_send(());
                 }
             }
-            // The missed events may include reports. Restarting the session reports all pending
-            // messages as lost.
+            // The missed events may include drops or snapshot results. Restart the session, which
+            // reports all pending messages to Raft as lost.
             "missed" => return Err(io::Error::other(format!("missed {} sidecar events", data["events"])).into()),
             "member-removed" => {
                 return Err(Stop::Removed {

@@ -48,8 +48,8 @@ pub(crate) struct FairQueue {
     usage: Usage,
 }
 
-/// Tracks queued bytes. A message counts for at most a quarter of the limit, so a message of any
-/// size can be queued. The excess is bounded separately.
+/// Tracks queued bytes. Each message counts for at most a quarter of the limit, so that a message
+/// of any size can be queued. The uncounted bytes have a separate limit.
 struct Usage {
     max_bytes: usize,
     bytes: usize,
@@ -89,7 +89,8 @@ impl FairQueue {
         }
         let mut dropped = Vec::new();
         if self.usage.bytes + counted > max_bytes {
-            // Free an extra sixteenth to avoid sorting the flows on every push.
+            // Free an extra sixteenth of the limit, so that the flows need not be sorted on every
+            // push.
             dropped = self.shed_to(max_bytes - counted - max_bytes / 16);
         }
         let flow = self.flows.entry(id).or_default();
@@ -104,8 +105,8 @@ impl FairQueue {
         dropped
     }
 
-    /// Drops the newer half of the longest flows. Flows below half the average size are skipped,
-    /// which protects healthy groups.
+    /// Shrinks the queue to `bytes` by dropping the newer half of the longest flows. Skips flows
+    /// below half the average size, so that groups that keep up do not lose messages.
     fn shed_to(&mut self, bytes: usize) -> Vec<QueuedMessage> {
         let mut dropped = Vec::new();
         while self.usage.bytes > bytes {

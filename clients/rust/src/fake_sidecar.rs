@@ -204,7 +204,7 @@ impl Script {
     }
 
     fn record(&self, text: String) {
-        // The test may already have finished.
+        // Ignore the error, because the test may already have finished.
         drop(self.recorder.send(text));
     }
 }
@@ -219,7 +219,7 @@ fn line(reader: &mut impl BufRead) -> String {
 /// Writes a response. Without a Content-Length header, closing the connection delimits the body.
 fn respond(to: &mut BufReader<Box<dyn Connection>>, header: &str, body: &[u8]) {
     let response = [format!("HTTP/1.1 {header}\r\nConnection: close\r\n\r\n").as_bytes(), body].concat();
-    // The client may have disconnected.
+    // Ignore the error, because the client may have disconnected.
     drop(to.get_mut().write_all(&response));
 }
 

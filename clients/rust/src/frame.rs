@@ -13,10 +13,10 @@ use crate::error::Error;
 // WIRE: these markers replace the length field. If both are present, SEPARATE precedes ENVELOPE.
 const SEPARATE: u64 = u64::from_be_bytes(*b"SEPARATE");
 const ENVELOPE: u64 = u64::from_be_bytes(*b"ENVELOPE");
-/// WIRE: a larger length is a framing error.
+/// WIRE: the largest valid frame length. A larger value indicates a framing error.
 const MAX_LENGTH: u64 = 1 << 40;
-/// WIRE: a larger MsgSnapshot is sent in a separate request. Messages above this size are also
-/// encoded and decoded on a blocking thread.
+/// WIRE: a MsgSnapshot above this size is sent in a separate request. Messages above this size are
+/// also encoded and decoded on a blocking thread.
 pub(crate) const LARGE_BYTES: usize = 512 << 10;
 
 pub(crate) fn encode(to: Address, message: &Message) -> io::Result<Bytes> {

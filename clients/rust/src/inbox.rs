@@ -91,7 +91,8 @@ impl Inbox {
         result
     }
 
-    /// Records that the process is running. After a suspension, fails until the session is reset.
+    /// Records that the process is running. If the process was suspended, returns an error until
+    /// the session is reset.
     pub fn tick(&self) -> io::Result<()> {
         let mut state = self.state.lock().unwrap();
         let now = Instant::now();
@@ -160,7 +161,8 @@ impl Inbox {
         if let Some(reason) = &state.stop {
             return Err(reason.clone());
         }
-        // After a suspension, this thread may resume before the session thread.
+        // Check for a suspension here too, because this thread may resume before the session thread
+        // does.
         if state.check_suspension().is_err() {
             state.discard_messages();
         }

@@ -24,9 +24,11 @@ use crate::frame::{self, LARGE_BYTES};
 use crate::inbox::Inbox;
 use crate::throttled_log::ThrottledLog;
 
-/// Enough for eight followers, each with the recommended 8 MiB in flight.
+/// The byte limit for bulk messages. It is large enough for eight followers, each with the
+/// recommended 8 MiB in flight.
 const BULK_BYTES: usize = 64 << 20;
-/// Enough for one heartbeat to each of 100,000 replicas.
+/// The byte limit for urgent messages. It is large enough for one heartbeat to each of 100,000
+/// replicas.
 const URGENT_BYTES: usize = 32 << 20;
 /// Large snapshots are bounded by count because they have no size limit.
 const MAX_LARGE_SNAPSHOTS: usize = 64;
@@ -47,8 +49,8 @@ struct Queues {
     urgent: FairQueue,
     bulk: FairQueue,
     large_snapshots: VecDeque<(Address, Message)>,
-    /// The number of unreported snapshots per replica. A count suffices because Raft cannot
-    /// distinguish their reports.
+    /// The number of snapshots awaiting a result, per replica. A count is sufficient because Raft
+    /// does not match results to individual snapshots.
     pending_snapshots: BTreeMap<Address, usize>,
     /// The members with queued or written messages.
     recipients: BTreeSet<u64>,
@@ -178,7 +180,8 @@ impl Outbox {
         }
     }
 
-    /// Reports a dropped message. An outage is reported for all groups on the member.
+    /// Reports a dropped message. During an outage, the member is reported as unreachable, because
+    /// every group is affected.
     fn report_drop(&self, to: Address, is_snapshot: bool, is_outage: bool) {
         self.dropped.fetch_add(1, Ordering::Relaxed);
         self.inbox.report(|arrivals| {

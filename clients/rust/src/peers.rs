@@ -17,8 +17,8 @@ use crate::error::Error;
 use crate::outbox::Outbox;
 use crate::throttled_log::ThrottledLog;
 
-/// Shorter than an election timeout, because messages to new peers are held until the update
-/// succeeds.
+/// The retry delay is shorter than an election timeout, because messages to new peers are held
+/// until the update succeeds.
 const RETRY_DELAY: Duration = Duration::from_millis(250);
 
 /// Tracks the desired peers, and holds outgoing messages to those that the sidecar has not added
@@ -97,7 +97,8 @@ impl Peers {
         loop {
             let desired = self.update(|state| {
                 let desired = state.sets.last()?.clone();
-                // The request may remove the omitted members even if its response is lost.
+                // Treat members that are not in the new set as unconfirmed. The request may remove
+                // them even if its response is lost.
                 state.known.retain(|member| desired.members.contains(member));
                 Some(desired)
             });

@@ -100,8 +100,8 @@ impl Shared {
                 warn!(self.log, "cannot connect to the sidecar; retrying: {reason}");
             }
             is_outage = true;
-            // Two nodes that share a sidecar keep evicting each other, so only a long session
-            // resets the backoff.
+            // Reset the backoff only after a long session. Otherwise, two nodes that share a
+            // sidecar would evict each other in a tight loop.
             if was_connected && started.elapsed() > MAX_BACKOFF {
                 backoff = MIN_BACKOFF;
             }

@@ -29,7 +29,8 @@ use crate::session::Shared;
 const SNAPSHOTS: &str = "/v1/snapshots";
 /// The channel capacity in chunks, large enough to keep both threads busy.
 const CHANNEL_CAPACITY: usize = 4;
-/// Above the sidecar's default of 4 concurrent transfers, and well below its connection limit.
+/// The limit on concurrent uploads per member. It exceeds the sidecar's default of 4 concurrent
+/// transfers, but stays well below the sidecar's connection limit.
 const MAX_UPLOADS_PER_MEMBER: usize = 8;
 /// Matches the sidecar's `Retry-After` header.
 const RETRY_DELAY: Duration = Duration::from_secs(1);

@@ -185,14 +185,16 @@ fn reports_drops_when_sidecar_is_unavailable() {
     harness.expect("snapshot 5 Failure");
 }
 
-/// Runs a scenario that completes a snapshot to member 3, and asserts exactly one report.
+/// Runs a scenario that sends a snapshot to member 3, and asserts that its result is reported
+/// exactly once.
 fn assert_single_snapshot_report(end: impl FnOnce(&FakeSidecar, &TestClient), status: SnapshotStatus) {
     let fake = FakeSidecar::start();
     let mut harness = TestClient::start(&fake);
     harness.send_until_queued(&fake, &heartbeat(2, "connected"));
     end(&fake, &harness);
     harness.expect(&format!("snapshot 3 {status:?}"));
-    // A duplicate report would arrive before the next snapshot's report.
+    // Send another snapshot as a barrier. A duplicate result for the previous snapshot would arrive
+    // before this one's result.
     fake.write(EVENTS, FINISHED);
     while fake.recorded.try_recv().is_ok() {}
     harness.send_until_queued(&fake, &heartbeat(2, "connected again"));
@@ -392,7 +394,8 @@ fn discards_stale_messages_after_suspension() {
     let mut harness = TestClient::start(&fake);
     fake.expect_reconnect(MESSAGES, |connection| {
         harness.client.shared.inbox.simulate_suspension();
-        // The ticker may have closed the connection already.
+        // Ignore write errors, because the client may have detected the suspension and closed the
+        // connection already.
         drop(connection.write_all(&frame(&heartbeat(1, "stale"))));
     });
     fake.write(MESSAGES, frame(&heartbeat(1, "fresh")));
@@ -616,7 +619,8 @@ fn round_trips_messages_and_snapshots_through_real_sidecars() {
     sender.client.send(vec![large.clone()]);
     assert!(receive() == large);
     sender.expect("snapshot 2 Finish");
-    // A duplicate report would arrive before the next snapshot's report.
+    // Send another snapshot as a barrier. A duplicate result for the previous snapshot would arrive
+    // before this one's result.
     sender.client.send(vec![message(MessageType::MsgSnapshot, 9, "to an unknown peer")]);
     sender.expect("snapshot 9 Failure");
 }

@@ -198,7 +198,8 @@ spec:
             - name: node-tmp
               mountPath: /tmp
       volumes:
-        # Separate volumes, because both JVMs run as PID 1 and would write the same hsperfdata file.
+        # Each container has its own /tmp volume, because both JVMs run as PID 1 and would write the same hsperfdata
+        # file.
         - name: sidecar-tmp
           emptyDir:
             sizeLimit: 64Mi

@@ -19,7 +19,8 @@ import (
 const (
 	// Leaders send heartbeats on every tick.
 	tick = 100 * time.Millisecond
-	// The interval, in ticks, at which a new group's initial leader campaigns until the other members are up.
+	// The number of ticks between campaigns of a new group's initial leader while it waits for the other members to
+	// start.
 	campaignTicks = 10
 	// The index and term of the empty snapshot that every replica starts from. The snapshot lists the voters.
 	initial uint64 = 1
@@ -47,7 +48,8 @@ type store struct {
 	layout
 	wal  *wal.Log // Accessed only by run.
 	wake chan struct{}
-	// Only every nth heartbeat is sent to an unresponsive replica, so that it receives five per election timeout.
+	// An unresponsive replica is sent only every nth heartbeat, which limits it to about five heartbeats per election
+	// timeout.
 	heartbeatDivisor int
 
 	// Serializes leadership transfers. SIGTERM and the draining event may arrive together, and a second transfer would

@@ -15,10 +15,11 @@ use crate::{Result, parse_id};
 /// By default, raft-rs sends heartbeats every 2 ticks and starts an election after 20 to 40.
 const TICK: Duration = Duration::from_millis(50);
 pub const TIMEOUT: Duration = Duration::from_secs(5);
-/// Longer than the election timeout, after which Raft aborts a transfer, and shorter than the
-/// sidecar's 5 s grace period.
+/// How long to wait for a leadership transfer. This is longer than the election timeout, after
+/// which Raft aborts the transfer, and shorter than the sidecar's 5 s grace period.
 const TRANSFER_TIMEOUT: Duration = Duration::from_secs(2);
-/// The number of entries between snapshots. A tenth of them are retained for lagging followers.
+/// The number of entries between snapshots. After compaction, the log retains a tenth of this
+/// number for lagging followers.
 const SNAPSHOT_EVERY: u64 = 1000;
 
 pub enum Event {
@@ -111,7 +112,8 @@ impl Store {
             }
             let raft = &self.node.raft;
             if leader != INVALID_ID && leader != raft.leader_id {
-                // Proposals forwarded to the old leader may have been lost.
+                // Fail the pending requests, because proposals forwarded to the old leader may have
+                // been lost.
                 self.waiting.clear();
             }
             let is_replaced = ![INVALID_ID, raft.id].contains(&raft.leader_id);
@@ -154,7 +156,8 @@ impl Store {
         committed.append(&mut rest.take_committed_entries());
         let mut is_snapshot_due = false;
         for entry in committed {
-            // A new member only accepts a snapshot whose configuration includes it.
+            // Take a snapshot after a membership change, because a new member only accepts a
+            // snapshot whose configuration includes that member.
             is_snapshot_due |= self.apply(&entry)?;
         }
         self.node.advance_apply();

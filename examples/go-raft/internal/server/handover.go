@@ -8,8 +8,8 @@ import (
 	"go.etcd.io/raft/v3/tracker"
 )
 
-// Longer than the election timeout, after which Raft aborts a transfer, and shorter than the sidecar's 5 s grace
-// period.
+// How long to wait for a leadership transfer. This is longer than the election timeout, after which Raft aborts the
+// transfer, and shorter than the sidecar's 5 s grace period.
 const handOverTimeout = 2 * time.Second
 
 // Successor returns the most up-to-date active follower. It returns raft.None if this member is not the leader or has

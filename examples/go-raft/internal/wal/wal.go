@@ -165,7 +165,7 @@ func (l *Log) applyRecord(group uint64, record *raftpb.Message) error {
 		return fmt.Errorf("unknown group %d", group)
 	}
 	if !raft.IsEmptySnap(record.Snapshot) {
-		// The storage may have been initialized with the same snapshot that Rewrite wrote.
+		// Ignore ErrSnapOutOfDate, because the caller may have initialized the storage with the same snapshot.
 		if err := storage.ApplySnapshot(record.Snapshot); err != nil && !errors.Is(err, raft.ErrSnapOutOfDate) {
 			return err
 		}

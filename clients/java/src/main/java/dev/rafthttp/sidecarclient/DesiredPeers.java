@@ -31,7 +31,10 @@ final class DesiredPeers {
     /** Statuses that indicate an invalid peer set. All other failures are retried. */
     private static final Set<Integer> INVALID_SET_STATUSES = Set.of(400, 409, 413, 415);
 
-    /** Shorter than an election timeout, because messages to new peers are held until the update succeeds. */
+    /**
+     * The retry delay is shorter than an election timeout, because messages to new peers are held until the update
+     * succeeds.
+     */
     private static final long RETRY_MILLIS = 250;
 
     private final RateLimitedLogger retryLog = new RateLimitedLogger(DesiredPeers.class);
@@ -131,7 +134,8 @@ final class DesiredPeers {
         while (sets.isEmpty() || last().equals(accepted)) {
             wait();
         }
-        // The request may remove the omitted members even if its response is lost.
+        // Treat members that are not in the new set as unconfirmed. The request may remove them even if its response is
+        // lost.
         known.retainAll(last().members());
         return last();
     }

@@ -17,7 +17,7 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Translates a session's events into Raft reports, log lines and listener calls. Read by a single thread. */
+/** Translates a session's events into Raft callbacks, log lines and listener calls. Only one thread may read events. */
 final class EventReader {
     private static final Logger LOG = LoggerFactory.getLogger(EventReader.class);
 
@@ -36,7 +36,10 @@ final class EventReader {
         this.draining = draining;
     }
 
-    /** Returns the thread-safe set of active peers. The caller seeds it from the status before reading starts. */
+    /**
+     * Returns the thread-safe set of active peers. The caller initializes it from the sidecar's status before reading
+     * events.
+     */
     Set<MemberId> active() {
         return active;
     }

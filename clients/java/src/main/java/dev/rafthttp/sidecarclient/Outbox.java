@@ -27,7 +27,10 @@ final class Outbox {
     /** The message limit per peer, group and lane. Matches the sidecar's per-peer limit. */
     static final int MAX_MESSAGES = 4096;
 
-    /** Holds 8 MiB in flight for each of eight followers, or a round of heartbeats for 150,000 replicas. */
+    /**
+     * The byte limit per queue. It is large enough for eight followers with 8 MiB in flight each, or for one heartbeat
+     * to each of 150,000 replicas.
+     */
     private static final long MAX_QUEUE_BYTES = 64L << 20;
 
     /** Large snapshots are bounded by count because they have no size limit. */
@@ -99,7 +102,7 @@ final class Outbox {
         if (!queue.offer(message, MAX_MESSAGES)) {
             dropped = List.of(message);
         } else if (queue.bytes() > MAX_QUEUE_BYTES && queue.messages() > 1) {
-            // Dropping more than the excess amortizes the search over many messages.
+            // Drop at least a sixteenth of the limit, so that the queue need not be searched for every new message.
             dropped = queue.drop(Math.max(queue.bytes() - MAX_QUEUE_BYTES, MAX_QUEUE_BYTES / 16), 0);
         }
         batchReady.signal();

@@ -44,8 +44,8 @@ final class PendingSnapshots {
     }
 
     /**
-     * Reports a snapshot as failed when the sidecar will send no status event for it. If an earlier event was matched
-     * to this snapshot by mistake, fails the replica's oldest pending snapshot instead.
+     * Reports a snapshot as failed. Call this when the sidecar will not send a status event for the snapshot. If the
+     * snapshot was already matched to another snapshot's event, fails the replica's oldest pending snapshot instead.
      */
     synchronized void fail(Envelope snapshot) {
         Replica replica = Replica.of(snapshot);

@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Delivers reports to Raft on an executor, so that callbacks never run inside {@code send} or under a lock.
- * Thread-safe.
+ * Notifies Raft of drops, snapshot results and member removal. The callbacks run on an executor, so they never run
+ * inside {@code send} or under a lock. Thread-safe.
  */
 final class Reports {
     private static final Logger LOG = LoggerFactory.getLogger(Reports.class);
@@ -27,7 +27,7 @@ final class Reports {
     private final LongAdder droppedMessages = new LongAdder();
     private final AtomicBoolean isRemoved = new AtomicBoolean();
 
-    /** The keys of queued reports, used to coalesce duplicates. */
+    /** Identifies the callbacks that are queued on the executor, so that duplicates can be coalesced. */
     private final Set<Object> queued = ConcurrentHashMap.newKeySet();
 
     private record Drop(MemberId peer, long group, DropReason reason) {}

@@ -35,7 +35,10 @@ final class Session implements AutoCloseable {
     /** The polling interval for detecting process suspension. */
     private static final long TICK_MILLIS = 250;
 
-    /** Interrupted threads exit promptly unless they are blocked in a callback. */
+    /**
+     * How long to wait for the threads to exit. Interrupted threads exit promptly unless they are blocked in a
+     * callback.
+     */
     private static final long JOIN_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final Context context;
@@ -90,7 +93,7 @@ final class Session implements AutoCloseable {
         if (stream.next().filter(first -> first.name().equals("run")).isEmpty()) {
             throw new IOException("the event stream did not start with a 'run' event");
         }
-        // Fetch the status again so that no change is missed between the status and the first event.
+        // Fetch the status again, because the peers may have changed before the event stream was opened.
         SidecarStatus status = context.sidecar().status();
         events.active().addAll(status.active());
         context.peers().attach(outbox, status.peers());
@@ -155,7 +158,10 @@ final class Session implements AutoCloseable {
         return endCause.get() == null;
     }
 
-    /** Blocks until the session terminates and returns the cause. Ticks the suspension detector while waiting. */
+    /**
+     * Blocks until the session terminates and returns the cause. While waiting, periodically records the time so that a
+     * process suspension can be detected.
+     */
     Throwable awaitEnd() throws InterruptedException {
         while (true) {
             long now = context.clock().getAsLong();

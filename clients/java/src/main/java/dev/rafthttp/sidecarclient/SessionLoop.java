@@ -20,7 +20,7 @@ final class SessionLoop implements AutoCloseable {
 
     private static final long MAX_BACKOFF_MILLIS = 1000;
 
-    /** Longer than the time needed to close a session. */
+    /** How long to wait for the loop thread to exit. Exceeds the time needed to close a session. */
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(3);
 
     private final Session.Context context;
@@ -90,7 +90,8 @@ final class SessionLoop implements AutoCloseable {
             }
             long startNanos = System.nanoTime();
             Throwable cause = session.awaitEnd();
-            // Two nodes that share a sidecar keep evicting each other, so only a long session resets the backoff.
+            // Reset the backoff only after a long session. Otherwise, two nodes that share a sidecar would evict each
+            // other in a tight loop.
             if (TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos) > MAX_BACKOFF_MILLIS) {
                 backoffMillis = MIN_BACKOFF_MILLIS;
             }

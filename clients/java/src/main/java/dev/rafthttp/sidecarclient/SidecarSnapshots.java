@@ -28,7 +28,10 @@ final class SidecarSnapshots {
     private static final String PATH = "/v1/snapshots";
     private static final int READ_BYTES = 64 << 10;
 
-    /** Above the sidecar's default of 4 concurrent transfers per peer, and well below its connection limit. */
+    /**
+     * The limit on concurrent uploads per peer. It exceeds the sidecar's default of 4 concurrent transfers, but stays
+     * well below the sidecar's connection limit.
+     */
     private static final int MAX_UPLOADS_PER_PEER = 8;
 
     private final SidecarHttp http;

@@ -108,7 +108,7 @@ class SidecarClientTest {
         ScriptedSidecar sidecar = sidecar(tcp);
         connected(tcp);
 
-        // The POST's headers may still be in flight.
+        // Wait, because the headers of the POST request may still be in flight.
         await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(sidecar.authorizations)
                         .hasSizeGreaterThanOrEqualTo(6)
@@ -175,7 +175,8 @@ class SidecarClientTest {
         await().atMost(TIMEOUT).until(() -> sidecar.readers.size() == 2 && client.isConnected());
 
         raft.leader.complete(null);
-        // Reports and backlogs share a thread, so a stale proposal would be delivered before this report.
+        // Use an unreachable event as a barrier. Its callback runs on the thread that delivers proposals, so a stale
+        // proposal would be delivered first.
         sidecar.events.get(1).write("event: unreachable\ndata: {\"peer\":\"b\"}\n\n");
 
         await().atMost(TIMEOUT).until(() -> !raft.reports.isEmpty());

@@ -39,7 +39,8 @@ public final class Main {
     private Main() {}
 
     public static void main(String[] args) {
-        // A file named logback.xml would also configure every program with this jar on its class path.
+        // Use a custom file name, because a logback.xml would also configure every program that has this jar on its
+        // class path.
         System.getProperties().putIfAbsent("logback.configurationFile", "kvstore-logback.xml");
         StopSignal stop = new StopSignal();
         CompletableFuture<Integer> status = new CompletableFuture<>();

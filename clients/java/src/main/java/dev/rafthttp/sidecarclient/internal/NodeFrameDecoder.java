@@ -32,10 +32,16 @@ public final class NodeFrameDecoder implements AutoCloseable {
     /** Messages up to this size cannot expand much when decoded, so their decoded size is not estimated. */
     private static final int SMALL_BYTES = 256;
 
-    /** Enough for the type, recipient and sender fields, which protobuf encoders write first. */
+    /**
+     * The number of bytes to inspect before a large message is buffered. This covers the type, recipient and sender
+     * fields, which protobuf encoders write first.
+     */
     private static final int OUTLINE_BYTES = 64;
 
-    /** A larger length means that the body is not framed. For example, ASCII text always decodes to a larger length. */
+    /**
+     * The largest valid frame length. A larger value means that the body is not framed; for example, eight bytes of
+     * ASCII text always exceed this limit.
+     */
     private static final long MAX_FRAME_BYTES = 1L << 40;
 
     private static final byte[] NONE = {};

@@ -20,7 +20,9 @@ import java.util.Collection;
  * </pre>
  */
 public final class NodeFrames {
-    /** A larger MsgSnap is sent as an upload and should not share a request with heartbeats. */
+    /**
+     * The size above which a MsgSnap is sent as an upload. Such a message should not share a request with heartbeats.
+     */
     public static final int LARGE_BYTES = 512 << 10;
 
     static final long ENVELOPE = marker("ENVELOPE");

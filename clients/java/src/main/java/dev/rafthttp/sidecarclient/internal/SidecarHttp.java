@@ -46,7 +46,10 @@ public final class SidecarHttp implements AutoCloseable {
     /** One selector thread and a few I/O threads. */
     private static final int THREADS = 8;
 
-    /** Linux would grow socket buffers to several megabytes, and heartbeats cannot overtake buffered entries. */
+    /**
+     * Caps the socket buffers, because heartbeats cannot overtake entries that are already buffered. Linux would
+     * otherwise grow the buffers to several megabytes.
+     */
     private static final int SOCKET_BUFFER_BYTES = 128 << 10;
 
     private static final int MAX_ERROR_BYTES = 4 << 10;
@@ -84,7 +87,7 @@ public final class SidecarHttp implements AutoCloseable {
         http = new HttpClient(new HttpClientTransportOverHTTP(connector));
         http.setExecutor(threads);
         http.setConnectTimeout(TimeUnit.SECONDS.toMillis(TIMEOUT_SECONDS));
-        // Streaming requests may be idle for hours.
+        // Disable the idle timeout, because streaming requests may be idle for hours.
         http.setIdleTimeout(0);
     }
 

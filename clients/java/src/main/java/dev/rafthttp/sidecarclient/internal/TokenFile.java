@@ -59,7 +59,7 @@ public final class TokenFile implements Supplier<String> {
     }
 
     private static String readToken(Path path) throws IOException {
-        // Opening a FIFO would block until it has a writer.
+        // Check the file type first, because opening a FIFO would block until a writer connects.
         if (!Files.readAttributes(path, BasicFileAttributes.class).isRegularFile()) {
             throw new IOException("not a regular file");
         }

@@ -6,8 +6,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
- * A one-shot signal that stops a command by aborting all of its waits. Raised by the user or after a fatal member
- * error. Thread-safe.
+ * A one-shot signal that stops a command by aborting all of its waits. It is triggered when the user stops the process
+ * or a member fails fatally. Thread-safe.
  */
 public final class StopSignal {
     /** The polling interval, which is negligible compared with the durations that the demo measures. */
@@ -27,7 +27,7 @@ public final class StopSignal {
         stopped.countDown();
     }
 
-    /** Waits until the signal is raised or the thread is interrupted. */
+    /** Waits until the signal is triggered or the thread is interrupted. */
     public void await() {
         try {
             stopped.await();
@@ -40,7 +40,7 @@ public final class StopSignal {
      * Waits until a condition holds.
      *
      * @return false if the time limit elapsed first
-     * @throws StoppedException if the signal is raised first
+     * @throws StoppedException if the signal is triggered first
      */
     public boolean await(BooleanSupplier condition, Duration limit) throws StoppedException {
         long start = System.nanoTime();

@@ -26,8 +26,8 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.LongStream;
 
 /**
- * A cluster whose members all run in this process on free loopback ports. A restarted member keeps its address and
- * disk.
+ * A cluster whose members all run in this process on free loopback ports. A restarted member keeps its address and its
+ * persistent state.
  *
  * <p>A single thread must start, kill, restart and close the members and call {@link #snapshotInstalls}. All other
  * methods are thread-safe.
@@ -36,7 +36,7 @@ public final class KvCluster implements AutoCloseable {
     /** An arbitrary nonzero ID. */
     private static final ClusterId CLUSTER = new ClusterId(0xdeb0);
 
-    // Below the ephemeral range, so that no outgoing connection can occupy a stopped member's port.
+    // Ports are chosen below the ephemeral range, so that no outgoing connection can occupy a stopped member's port.
     private static final int MIN_PORT = 8_200;
     private static final int MAX_PORT = 12_000;
 
@@ -117,7 +117,7 @@ public final class KvCluster implements AutoCloseable {
         return running.values().stream().filter(KvNode::isLeader).max(Comparator.comparingInt(KvNode::term));
     }
 
-    /** Kills a running member and keeps its disk. Safe to call while clients are using the member. */
+    /** Kills a running member and keeps its persistent state. Safe to call while clients are using the member. */
     public void kill(MemberId id) {
         KvNode node = running.get(id);
         if (node == null) {
@@ -129,7 +129,7 @@ public final class KvCluster implements AutoCloseable {
         killedMemberInstalls += node.snapshotInstalls();
     }
 
-    /** Restarts a killed member with its previous disk and address. */
+    /** Restarts a killed member with its previous address and persistent state. */
     public KvNode restart(MemberId id) {
         if (running.containsKey(id)) {
             throw new IllegalArgumentException("member " + id + " is already running");

@@ -35,7 +35,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A member of the store: a Raft node with its disk, state machine and peer link. Thread-safe.
+ * A member of the store: a Raft node with its storage, state machine and peer link. Thread-safe.
  *
  * <p>Returned futures complete on the member's Raft thread, at the latest when the member is closed. They may fail with
  * MicroRaft's exceptions.
@@ -50,7 +50,8 @@ public final class KvNode implements KvStore, AutoCloseable {
     public static final int SNAPSHOT_EVERY = 5_000;
 
     /**
-     * MicroRaft uses whole seconds and sends one heartbeat per second, so a shorter timeout would tolerate no delay.
+     * The leader heartbeat timeout. MicroRaft accepts only whole seconds and sends one heartbeat per second, so a
+     * shorter timeout would expire whenever a heartbeat is late.
      */
     public static final int LEADER_TIMEOUT_SECONDS = 2;
 
@@ -76,14 +77,14 @@ public final class KvNode implements KvStore, AutoCloseable {
     private CompletableFuture<Void> transfer = CompletableFuture.completedFuture(null);
 
     /**
-     * Creates an unstarted member, restoring any state from the disk.
+     * Creates an unstarted member, restoring any persisted state.
      *
-     * @param group the initial members; ignored if the disk already contains a group
+     * @param group the initial members; ignored if the storage already contains a group
      * @param disk the persistent storage, which is not closed with the member
      * @param links creates the peer link, which is closed with the member
      * @param removed called on a link thread if the member is removed from the cluster. Raft then stops automatically
      * @param random the source of election timeout jitter
-     * @throws UncheckedIOException if the disk cannot be read
+     * @throws UncheckedIOException if the storage cannot be read
      */
     public KvNode(
             RaftGroup group,
@@ -117,7 +118,7 @@ public final class KvNode implements KvStore, AutoCloseable {
         callback.attach(raft);
     }
 
-    /** Creates a member with an in-memory disk and no removal handler. */
+    /** Creates a member with in-memory storage and no removal handler. */
     public static KvNode inMemory(RaftGroup group, MemberId id, PeerLink.Factory links) {
         MemoryDisk disk = new MemoryDisk(new DefaultRaftModelFactory());
         return new KvNode(group, id, disk, links, removed -> {}, new Random());

@@ -21,7 +21,10 @@ import org.jspecify.annotations.Nullable;
  * #appliedIndex}; they block for at most one command.
  */
 final class KvStateMachine implements StateMachine {
-    /** Small enough that a demo snapshot spans several chunks, each sent in a separate message. */
+    /**
+     * The target size of a snapshot chunk. It is small enough that a demo snapshot spans several chunks, each sent in a
+     * separate message.
+     */
     static final int CHUNK_BYTES = 32 * 1024;
 
     private final Object lock = new Object();

@@ -21,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs a single member with its disk, sidecar client and HTTP server.
+ * Runs a single member with its database, sidecar client and HTTP server.
  *
  * <p>{@link #start} and {@link #close} must each be called once, from the same thread.
  */
@@ -38,9 +38,9 @@ final class NodeProcess implements AutoCloseable {
     private final KvServer server;
 
     /**
-     * Opens and locks the disk without starting the member.
+     * Opens and locks the database without starting the member.
      *
-     * @param stop raised when the member cannot continue
+     * @param stop triggered when the member cannot continue
      * @throws FatalException if the data directory is in use or cannot be opened
      */
     NodeProcess(NodeOptions options, StopSignal stop) {

@@ -12,11 +12,11 @@ import java.util.Optional;
 /**
  * A member's persistent storage. Only flushed writes survive a crash.
  *
- * <p>Confined to the node's Raft thread. Another node may use the disk after that thread has terminated.
+ * <p>Confined to the node's Raft thread. Another node may use the storage after that thread has terminated.
  */
 public interface MemberDisk extends RaftStore {
 
-    /** Returns the flushed state for a starting node, or empty if the disk is new. */
+    /** Returns the flushed state for a starting node, or empty if nothing has been stored yet. */
     Optional<RestoredRaftState> restore() throws IOException;
 
     /** Assembles a snapshot from its complete, ordered list of chunks. */

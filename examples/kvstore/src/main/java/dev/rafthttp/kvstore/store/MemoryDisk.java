@@ -18,7 +18,7 @@ import java.util.Queue;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** An in-memory disk for single-process clusters. Like a real disk, it retains only flushed writes. */
+/** In-memory storage for single-process clusters. Like a real disk, it retains only flushed writes. */
 public final class MemoryDisk implements MemberDisk {
     private final RaftModelFactory models;
     private final Queue<Runnable> unflushed = new ArrayDeque<>();

@@ -19,7 +19,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * A disk backed by an SQLite database in a dedicated directory. The writes between two flushes form one transaction.
+ * Storage backed by an SQLite database in a dedicated directory. The writes between two flushes form one transaction.
  *
  * <p>After a write fails, all later writes fail too, and the member must stop because its data is incomplete.
  */
@@ -38,7 +38,7 @@ public final class SqliteDisk implements MemberDisk, AutoCloseable {
     }
 
     /**
-     * Opens or creates a member's disk.
+     * Opens or creates a member's database.
      *
      * @param directory the data directory, created if it does not exist
      * @param operations serializes the payloads of log entries and snapshot chunks
@@ -140,7 +140,7 @@ public final class SqliteDisk implements MemberDisk, AutoCloseable {
         write(file::commit);
     }
 
-    /** Closes the disk. Unflushed writes are lost, as in a crash. */
+    /** Closes the database. Unflushed writes are lost, as in a crash. */
     @Override
     public void close() {
         file.close();

@@ -50,7 +50,7 @@ class SqliteDiskTest extends MemberDiskTest {
     @Test
     void shouldRestoreFlushedStateAfterCrash() throws IOException {
         written();
-        // Simulate a crash by copying the files while the disk is still open.
+        // Simulate a crash by copying the database files while the database is still open.
         Path copy = Files.createDirectory(directory.resolve("left"));
         try (Stream<Path> files = Files.list(data())) {
             for (Path file : files.toList()) {

@@ -66,8 +66,8 @@ class JavaClientIT {
             a.send(snapshot);
 
             await().atMost(RaftMember.TIMEOUT).until(() -> !raftA.snapshots().isEmpty());
-            // Send a second snapshot as a barrier. A duplicate report for the first snapshot would arrive before the
-            // second report.
+            // Send a second snapshot as a barrier. A duplicate result for the first snapshot would arrive before this
+            // one's result.
             a.send(builder.setTo(UNKNOWN.value()).clearSnapshot().build());
             await().atMost(RaftMember.TIMEOUT).until(() -> raftA.snapshots().size() > 1);
             assertThat(raftA.snapshots())

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 class LargeSnapshotIT {
     private static final Path NODES = Checkout.resolve("tests/system/src/test/large-snapshot");
 
-    /** Generous to allow for a loaded machine. */
+    /** A generous timeout, because the transfer can be slow on a loaded machine. */
     private static final Duration TRANSFER_TIMEOUT = Duration.ofMinutes(10);
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.function.Executable;
 
 /** A member of an example key-value store, consisting of a node process and a sidecar process. */
 final class RaftMember implements AutoCloseable {
-    /** Generous because a loaded machine can slow a one-second operation to a minute. */
+    /** A generous timeout, because an operation that normally needs a second can need a minute on a loaded machine. */
     static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     private static final String HEAP = "-Xmx128m";

@@ -40,7 +40,10 @@ import org.junit.jupiter.api.io.TempDir;
 class ShardedStoreIT {
     private static final int GROUPS = 1_000;
 
-    /** Few enough groups to finish within the store's 2 s handover timeout, even on a loaded machine. */
+    /**
+     * A group count small enough that all leadership transfers finish within the store's 2 s timeout, even on a loaded
+     * machine.
+     */
     private static final int FEW_GROUPS = 30;
 
     private static final Duration IDLE = Soak.of(Duration.ofMinutes(5));
@@ -135,7 +138,8 @@ class ShardedStoreIT {
                     "killed the leader of %d of %d groups: all had a leader again after %.1f s"
                             + " (election timeout 10 to 20 s)%n",
                     led, GROUPS, (System.nanoTime() - killed) / 1e9);
-            // A log is compacted once it has doubled and grown by 1 MiB. Write enough that the victim needs snapshots.
+            // The store compacts its log once the log has doubled and grown by another 1 MiB. Write enough to trigger a
+            // compaction, so that the killed member needs snapshots to catch up.
             load.awaitMore(written + WRITES_PER_PHASE, RaftMember.TIMEOUT);
 
             start(victim, "10s");

@@ -90,7 +90,7 @@ class SidecarSequencesIT {
             awaitConvergence();
         }
 
-        /** Starts the member first, because the new quorum may need it. */
+        /** Starts the new member before adding it to the cluster, because the larger quorum may depend on it. */
         @Override
         public void add(int member, int address) {
             create(member, address);

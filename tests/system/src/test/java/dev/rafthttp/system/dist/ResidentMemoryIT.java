@@ -46,8 +46,8 @@ class ResidentMemoryIT {
 
     private static final Duration DURATION = Soak.of(Duration.ofMinutes(10));
     /**
-     * Matches the number of writers in the store benchmark. Without a bound, a backlog would grow the heap on a busy
-     * machine.
+     * Limits the messages in flight, because a backlog would grow the heap on a busy machine. The value matches the
+     * number of writers in the store benchmark.
      */
     private static final int MAX_IN_FLIGHT = 64;
 

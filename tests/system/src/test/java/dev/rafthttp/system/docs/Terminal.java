@@ -8,7 +8,10 @@ import java.time.Duration;
 
 /** Runs a shell script in its own process group so that its background processes can be stopped with it. */
 final class Terminal implements AutoCloseable {
-    /** A sidecar drains for 5 s, and much longer on a loaded machine. */
+    /**
+     * How long to wait for the shell to exit. A sidecar needs up to 5 s to shut down, and much longer on a loaded
+     * machine.
+     */
     private static final Duration EXIT_TIMEOUT = Duration.ofMinutes(1);
 
     private final ChildProcess shell;

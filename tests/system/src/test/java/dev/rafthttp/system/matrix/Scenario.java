@@ -273,7 +273,10 @@ final class Scenario {
         return sender.transport().sendSnapshot(snapshot, data);
     }
 
-    /** Interrupts a snapshot with {@code fault}. An upload resumes; in the etcd dialect, the snapshot is resent. */
+    /**
+     * Interrupts a snapshot transfer with {@code fault}. In the push dialect the upload must resume; in the etcd
+     * dialect the test sends the snapshot again.
+     */
     private void snapshotAcross(Fault fault) throws Exception {
         long group = groups.get(groups.size() - 1);
         byte[] data = HexFormat.of().formatHex(randomBytes(512 << 10)).getBytes(StandardCharsets.US_ASCII);
@@ -347,7 +350,7 @@ final class Scenario {
             long rejected = sum(status, lane -> lane.dropped().getOrDefault(DropReason.REFUSED, 0L));
             long dropped = sum(status, lane -> lane.dropped().values().stream().reduce(0L, Long::sum));
             assertThat(written + dropped - rejected).as("%s", status).isEqualTo(sent.size());
-            // The etcd dialect has no acknowledgments.
+            // Check delivery counts only in the push dialect, because the etcd dialect has no acknowledgments.
             if (isPush) {
                 assertThat(sum(status, LaneStatus::delivered) + inDoubt + rejected)
                         .as("%s", status)

@@ -81,7 +81,7 @@ class NextHopNameIT {
 
         Files.delete(directory.resolve("hosts"));
 
-        // The JVM caches lookups for one second.
+        // Keep sending requests, because the JVM caches the successful lookup for one second.
         await().atMost(TIMEOUT).until(() -> {
             assertThat(status()).isEqualTo(204);
             return relay.output().contains("DNS lookup of member.example failed; using cached addresses");

@@ -46,7 +46,7 @@ class StalledProcessIT extends SidecarFixture {
         }
         postUntilReceived(frames(1, 1));
 
-        // Process.destroy would close the pipes and unblock the log writer.
+        // Signal through the process handle, because Process.destroy would close the pipes and unblock the log writer.
         sidecar.process().toHandle().destroy();
         assertThat(sidecar.awaitExit(AWAIT_TIMEOUT)).isZero();
     }

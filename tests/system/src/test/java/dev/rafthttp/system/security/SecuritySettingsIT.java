@@ -78,7 +78,7 @@ class SecuritySettingsIT {
         /** The application's connector uses the transport's SSLContext, but makes client certificates optional. */
         CONTEXT_MOUNTED,
 
-        // This host and the following ones cannot enforce the settings, so they must reject all clients.
+        // This configuration and the following ones cannot enforce the TLS settings, so they must reject all clients.
         MOUNTED_WITHOUT_TLS,
         SERVER_TLS_MOUNTED_WITHOUT_TLS,
         CONTEXT_MOUNTED_WITHOUT_TLS,

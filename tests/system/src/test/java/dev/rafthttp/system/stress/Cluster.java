@@ -27,18 +27,21 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.LongStream;
 
-/** Wires the process under test, the hub and the peers of a scenario. */
+/** Starts and connects the process under test, the hub and the peers of a scenario. */
 final class Cluster implements AutoCloseable {
     private static final ClusterId ID = new ClusterId(0xcafe);
 
-    /** So long that a busy machine breaks no stream, and that frozen peers keep their queues throughout the flood. */
+    /**
+     * A timeout long enough that streams survive on a busy machine and that the queues for frozen peers are not
+     * discarded during the flood.
+     */
     private static final Duration UNREACHABLE_TIMEOUT = Duration.ofSeconds(60);
 
     /**
      * The addresses of a member.
      *
-     * @param own where its transport listens, if it has one
-     * @param frontend where the process under test listens on its behalf, if it does
+     * @param own the URL of the member's own transport, if it has one
+     * @param frontend the URL on which the process under test listens on the member's behalf, if any
      */
     private record Address(MemberId id, URI own, URI frontend) {}
 
@@ -50,7 +53,7 @@ final class Cluster implements AutoCloseable {
     private final Address hubAddress;
     private final List<Address> peerAddresses;
 
-    /** The hub, and then the peers. */
+    /** The hub, followed by the peers. */
     private final List<Member> members = new ArrayList<>();
 
     private volatile boolean hasStalled;
@@ -150,14 +153,15 @@ final class Cluster implements AutoCloseable {
         JettyRaftTransport.Builder builder = JettyRaftTransport.builder(address.id(), ID)
                 .listen(address.own().getHost(), address.own().getPort())
                 .peerDialect(dialect)
-                // Otherwise the members would share one budget, and a frozen one could hold memory that others need.
+                // Give each member its own memory budget, so that a frozen member cannot hold memory that the others
+                // need.
                 .maxMemoryBytes(MemoryBudget.ofProcess().maxBytes())
                 .groups(scenario.groups() > 0)
                 .snapshotReceiver(new FileSnapshotStore(directory.resolve("member-" + address.id())))
                 .unreachableTimeout(UNREACHABLE_TIMEOUT);
         tls.ifPresent(builder::tls);
         if (dialect == Dialect.ETCD) {
-            // This dialect cannot negotiate the limit.
+            // Set the message size limit explicitly, because the etcd dialect cannot negotiate it.
             builder.maxMessageBytes(limit);
         } else if (scenario.compression()) {
             builder.compression(new ZstdCompression());
@@ -165,7 +169,7 @@ final class Cluster implements AutoCloseable {
         return builder;
     }
 
-    /** The links from the hub. The first one leads to a peer that never stalls. */
+    /** Returns the links from the hub to each peer. The first link leads to a peer that never stalls. */
     List<Link> outbound() {
         return members.stream()
                 .skip(1)
@@ -173,7 +177,7 @@ final class Cluster implements AutoCloseable {
                 .toList();
     }
 
-    /** The links to the hub, in the same order. */
+    /** Returns the links from each peer to the hub, in the same order as the outbound links. */
     List<Link> inbound() {
         return members.stream()
                 .skip(1)
@@ -200,7 +204,10 @@ final class Cluster implements AutoCloseable {
         members.forEach(Member::endStall);
     }
 
-    /** Returns the first streams that should not have closed, as the peers see them. A relay closes both halves. */
+    /**
+     * Returns the first few streams that closed unexpectedly. Checking only the peers is sufficient, because a relay
+     * closes both halves of a stream.
+     */
     List<ClosedStream> unexpectedlyClosedStreams() {
         return members.stream()
                 .skip(1)
@@ -211,7 +218,10 @@ final class Cluster implements AutoCloseable {
                 .toList();
     }
 
-    /** The process may reset a stream whose receiver has stopped reading, to reclaim the message being written. */
+    /**
+     * Returns whether a stream is allowed to close. If the receiver has stopped reading, the process under test may
+     * reset the stream to free the memory of a partially written message.
+     */
     private boolean mayClose(Member peer, ClosedStream stream) {
         Member receiver = stream.direction() == Direction.INBOUND ? peer : members.get(0);
         return peer.stall == Stall.FREEZE

@@ -17,17 +17,20 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 
-/** Sends entries and snapshots on all links at once, with more bytes for stalled members than fit in the heap. */
+/**
+ * Sends entries and snapshots on all links concurrently. The data sent to stalled members exceeds the heap size of the
+ * process under test.
+ */
 final class Flood implements AutoCloseable {
-    /** Small messages are sent together, up to this footprint. */
+    /** The maximum estimated heap size of a batch of small messages. */
     private static final long BATCH_BYTES = 2 << 20;
 
     private static final int MAX_BATCH_MESSAGES = 1_000;
 
-    /** Limits the time that a flood of small messages takes. */
+    /** Limits the message count so that a flood of small messages finishes quickly. */
     private static final int MAX_MESSAGES_PER_SHAPE = 10_000;
 
-    /** Limits the time that a healthy node spends reading JSON. */
+    /** Limits the data sent to a node that reads JSON, because JSON is slow to read. */
     private static final long MAX_JSON_BYTES = 32 << 20;
 
     private static final long BACKLOG_POLL_MILLIS = 20;
@@ -55,7 +58,7 @@ final class Flood implements AutoCloseable {
     }
 
     private void planDirection(List<Link> links, MessageType type, long healthyBytes) {
-        // A small first message starts the backpressure, so stalled members retain nothing large.
+        // Trigger backpressure with a small first message, so that stalled members do not retain a large one.
         Batch first = new Batch(workload.append(workload.small()), 1);
         links.forEach(link -> plan.put(link, new ArrayList<>(List.of(first))));
         List<Link> stalled = links.stream().filter(link -> !link.isHealthy()).toList();
@@ -66,7 +69,7 @@ final class Flood implements AutoCloseable {
         distribute(healthy, type, workload.large(), healthyBytes);
     }
 
-    /** Plans messages of one shape with a total footprint of {@code bytes}, in turn on each link. */
+    /** Plans messages of one shape with a total footprint of {@code bytes}, distributed round-robin over the links. */
     private void distribute(List<Link> links, MessageType type, Shape shape, long bytes) {
         if (links.isEmpty()) {
             return;
@@ -121,7 +124,7 @@ final class Flood implements AutoCloseable {
     }
 
     private void sendSnapshot(Link link) {
-        // The index makes the snapshot of each sender a different one.
+        // Use the sender's ID as the index, so that snapshots from different senders are distinct.
         SnapshotMetadata.Builder metadata =
                 SnapshotMetadata.newBuilder().setTerm(1).setIndex(link.from().id.value());
         Message message = Message.newBuilder()
@@ -132,7 +135,7 @@ final class Flood implements AutoCloseable {
                 .sendSnapshot(link.address(message, scenario.groups(), 0), workload.data(scenario.snapshotKib() << 10));
     }
 
-    /** Whether each sender has finished, or is held up by a stalled member. */
+    /** Returns whether every sender has either finished or is blocked by a stalled member. */
     boolean isSentOrBlocked() {
         int i = 0;
         for (Link link : plan.keySet()) {
@@ -143,12 +146,12 @@ final class Flood implements AutoCloseable {
         return true;
     }
 
-    /** Abandons the messages that backpressure has held up. */
+    /** Stops the senders, discarding the messages that they could not send because of backpressure. */
     void stop() {
         isStopped = true;
     }
 
-    /** Whether all messages and snapshots have left their senders. Fails if a sender has failed. */
+    /** Returns whether all messages and snapshots have been sent. Throws if a sender has failed. */
     boolean isDrained() throws ExecutionException, InterruptedException {
         for (Future<?> sender : senders) {
             if (!sender.isDone()) {

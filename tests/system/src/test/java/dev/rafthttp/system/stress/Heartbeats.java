@@ -13,7 +13,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Sends rounds of heartbeats and votes on links, and finds those that have not arrived. */
+/** Periodically sends heartbeats and votes on each link, and detects any that are lost. */
 final class Heartbeats implements AutoCloseable {
     private static final long INTERVAL_MILLIS = 100;
 
@@ -40,7 +40,7 @@ final class Heartbeats implements AutoCloseable {
                 .forEach(Member::send);
     }
 
-    /** Stops sending. Fails if a round could not be sent. */
+    /** Stops sending. Throws if an earlier round failed. */
     void stop() throws Exception {
         if (ticks.isDone()) {
             ticks.get();
@@ -48,7 +48,10 @@ final class Heartbeats implements AutoCloseable {
         timer.shutdown();
     }
 
-    /** After {@link #stop}, describes the links on which not exactly the sent heartbeats have arrived. */
+    /**
+     * Describes each link on which the number of received heartbeats differs from the number sent. Call this after
+     * {@link #stop}.
+     */
     List<String> missing() {
         if (!timer.isTerminated()) {
             return List.of("round " + rounds + " is still being sent");

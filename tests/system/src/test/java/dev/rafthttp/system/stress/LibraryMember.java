@@ -29,7 +29,7 @@ import java.util.function.Supplier;
 
 /** A member that embeds the library. */
 final class LibraryMember extends Member {
-    /** A message stream and a msgapp stream in each direction. */
+    /** Each peer has a message stream and a msgapp stream in each direction. */
     private static final int STREAMS_PER_PEER = 4;
 
     record ClosedStream(MemberId member, StreamType type, Direction direction, Throwable cause) {}
@@ -96,7 +96,7 @@ final class LibraryMember extends Member {
         return peers.values().stream().allMatch(streams -> streams.open.get() == STREAMS_PER_PEER);
     }
 
-    /** Returns the streams that have closed since all of them were first open. */
+    /** Returns the peer's streams that have closed since the peer first became fully connected. */
     List<ClosedStream> closedStreams(MemberId peer) {
         return List.copyOf(streams(peer).closed);
     }

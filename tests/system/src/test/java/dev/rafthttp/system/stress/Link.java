@@ -4,13 +4,13 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.system.stress.Scenario.Stall;
 
-/** One direction between the hub and a peer. */
+/** A one-way connection between the hub and a peer. */
 record Link(Member from, Member to) {
     boolean isHealthy() {
         return canSend() && to.stall == Stall.NONE;
     }
 
-    /** A sidecar's node that stops reading still writes. */
+    /** Returns whether the sender can send during the stall. A frozen sidecar node stops reading but keeps writing. */
     boolean canSend() {
         return from.stall != Stall.FREEZE || from instanceof SidecarNode;
     }

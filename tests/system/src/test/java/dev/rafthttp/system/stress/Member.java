@@ -10,9 +10,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** A scripted Raft node in the test's JVM. It records what arrives, and retains no message. Thread-safe. */
+/** A scripted Raft node in the test JVM. It records message arrivals without retaining the messages. Thread-safe. */
 abstract class Member implements AutoCloseable {
-    /** A MsgApp with this index or a higher one is a probe, whose arrival is recorded. */
+    /** The lowest index that marks a MsgApp as a probe. The arrival of each probe is recorded. */
     static final long FIRST_PROBE_INDEX = 1L << 40;
 
     final MemberId id;
@@ -20,7 +20,7 @@ abstract class Member implements AutoCloseable {
     /** How this member stalls during the flood. */
     final Stall stall;
 
-    /** The labels of the reasons for which messages that this member sent were dropped at once. */
+    /** The drop reason labels reported for messages that this member sent. */
     final Set<String> dropReasons = ConcurrentHashMap.newKeySet();
 
     private final Map<MemberId, Long> heartbeats = new ConcurrentHashMap<>();
@@ -33,10 +33,10 @@ abstract class Member implements AutoCloseable {
 
     abstract void send(List<Envelope> envelopes);
 
-    /** Sends a snapshot, which may fail. May block until the peer has accepted it. */
+    /** Sends a snapshot, ignoring any failure. May block until the peer has accepted the snapshot. */
     abstract void sendSnapshot(Envelope snapshot, ByteString data);
 
-    /** Whether earlier messages to a peer still wait in this member. */
+    /** Returns whether this member still has messages queued for the peer. */
     abstract boolean hasBacklog(MemberId peer);
 
     abstract void beginStall();
@@ -54,7 +54,7 @@ abstract class Member implements AutoCloseable {
         }
     }
 
-    /** The number of heartbeats and votes that have arrived from a sender. */
+    /** Returns the number of heartbeats and votes received from the sender. */
     final long heartbeatsFrom(MemberId sender) {
         return heartbeats.getOrDefault(sender, 0L);
     }

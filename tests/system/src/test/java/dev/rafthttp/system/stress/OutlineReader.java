@@ -15,9 +15,9 @@ import java.io.InputStream;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Reads the type, sender and index of each message of {@code GET /v1/messages}, and skips the rest. */
+/** Reads a {@code GET /v1/messages} response, parsing only the type, sender and index of each message. */
 final class OutlineReader implements Closeable {
-    /** Enough for the fields that precede the entries, in either format. */
+    /** The number of leading bytes to parse. This covers the fields before the entries in both protobuf and JSON. */
     private static final int OUTLINE_BYTES = 256;
 
     private static final long ENVELOPE = US_ASCII.encode("ENVELOPE").getLong();
@@ -36,7 +36,7 @@ final class OutlineReader implements Closeable {
         this.isJson = isJson;
     }
 
-    /** Returns the outline of the next message, once all of the message has arrived. */
+    /** Consumes the next message completely and returns its leading fields. */
     Message next() throws IOException {
         return isJson ? nextLine() : nextFrame();
     }
@@ -78,7 +78,7 @@ final class OutlineReader implements Closeable {
                 .build();
     }
 
-    /** Unlike {@link BufferedInputStream#read()}, acquires no lock for each byte. */
+    /** Reads one byte. Avoids {@link BufferedInputStream#read()}, which acquires a lock for each byte. */
     private byte nextByte() throws IOException {
         if (position == end) {
             position = 0;

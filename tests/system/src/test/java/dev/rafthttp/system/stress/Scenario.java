@@ -15,7 +15,7 @@ import java.util.random.RandomGenerator;
  * @param peers how each peer stalls; the first one never does
  * @param hubStalls whether the hub stops reading during the flood
  * @param groups the number of Raft groups besides group 0
- * @param concurrentSends how many threads of one member send at the same time
+ * @param concurrentSends the maximum number of concurrent sends per member
  * @param snapshotKib the size of the snapshot that is sent on each link; 0 for none
  */
 record Scenario(
@@ -38,7 +38,7 @@ record Scenario(
     enum Topology {
         /** The hub is the sidecar's node. */
         SIDECAR,
-        /** The hub acts as an etcd member, and the peers as the relays of the other members. */
+        /** The hub acts as an etcd member, and the peers act as the other members' relays. */
         RELAY_BESIDE_MEMBER,
         /** The hub and the peers act as etcd members. */
         RELAY_ALONE
@@ -46,7 +46,7 @@ record Scenario(
 
     enum Stall {
         NONE,
-        /** Raft stops accepting entries, and still accepts heartbeats. */
+        /** Raft stops accepting entries but still accepts heartbeats. */
         BACKPRESSURE,
         /** The member neither reads nor writes, as after SIGSTOP. */
         FREEZE
@@ -77,7 +77,7 @@ record Scenario(
                 seed,
                 topology,
                 isPush ? Dialect.PUSH : Dialect.ETCD,
-                // Small heaps fail first, and take the least time to fill.
+                // Favor small heaps, which fill faster and are more likely to expose a failure.
                 pick(random, 64, 64, 64, 64, 96, 128, 128, 192, 256, 512),
                 peers,
                 random.nextBoolean() || peers.stream().allMatch(Stall.NONE::equals),

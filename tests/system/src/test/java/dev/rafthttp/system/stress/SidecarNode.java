@@ -22,13 +22,19 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** The node of a sidecar. It uses the HTTP API directly, because a client would reject oversized messages itself. */
+/**
+ * A node attached to the sidecar under test. It uses the HTTP API directly, because the client library would reject
+ * oversized messages before they reach the sidecar.
+ */
 final class SidecarNode extends Member {
     private static final String FRAMES = "application/octet-stream";
     private static final String JSON = "application/json";
     private static final int BUFFER_BYTES = 64 << 10;
 
-    /** JSON is slow to generate and parse, so larger posts are frames after this many bytes. */
+    /**
+     * The total size of large requests to send as JSON. Later ones use binary frames, because JSON is slow to generate
+     * and parse.
+     */
     private static final long JSON_BYTES = 12 << 20;
 
     private final URI api;
@@ -58,14 +64,15 @@ final class SidecarNode extends Member {
                 stallEnd.join();
             }
         } catch (IOException e) {
-            // Expected when the sidecar is killed. Any earlier, the run fails because messages no longer arrive.
+            // Expected when the sidecar is killed at the end of the run. An earlier error fails the test, because
+            // messages stop arriving.
         }
     }
 
     @Override
     void send(List<Envelope> envelopes) {
         long bytes = envelopes.stream().mapToLong(NodeFrames::size).sum();
-        // A probe must not fail at the lower limits of JSON.
+        // Send large probes as binary frames, because JSON requests have lower size limits.
         boolean isProbe = envelopes.get(0).message().getIndex() >= FIRST_PROBE_INDEX;
         boolean isJson = writesJson && (bytes < BUFFER_BYTES || (!isProbe && reserveJson(bytes)));
         try {
@@ -90,7 +97,7 @@ final class SidecarNode extends Member {
         return bytes <= JSON_BYTES && jsonBytes.getAndAdd(bytes) < JSON_BYTES;
     }
 
-    /** Sends the data inside the message to every second peer, and as separate data to the others. */
+    /** Sends the snapshot data inside the message to peers with even IDs, and as separate data to the other peers. */
     @Override
     void sendSnapshot(Envelope snapshot, ByteString data) {
         try {
@@ -106,7 +113,7 @@ final class SidecarNode extends Member {
                 });
             }
         } catch (IOException e) {
-            // The sidecar may reject a snapshot before it has read the body.
+            // Ignore the error, because the sidecar may reject a snapshot before reading the request body.
         }
     }
 
@@ -151,7 +158,7 @@ final class SidecarNode extends Member {
         stallEnd.complete(null);
     }
 
-    /** The reader thread ends with the sidecar. */
+    /** Unblocks the reader thread, which exits when the sidecar is stopped. */
     @Override
     public void close() {
         endStall();

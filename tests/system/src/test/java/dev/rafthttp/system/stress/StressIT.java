@@ -23,7 +23,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** No traffic exhausts the memory of a sidecar or relay, or stops its heartbeats. See {@link StressRun}. */
+/**
+ * Verifies that heavy traffic neither exhausts the memory of a sidecar or relay nor blocks heartbeats. See {@link
+ * StressRun}.
+ */
 class StressIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
@@ -34,7 +37,7 @@ class StressIT {
         home = Distribution.unpack(directory);
     }
 
-    /** One quick seed for each {@link Scenario.Topology}. */
+    /** Runs one short scenario for each {@link Scenario.Topology}. */
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(longs = {2, 3, 8})
     void shouldBoundMemoryInEachTopology(long seed, @TempDir Path directory) {

@@ -24,15 +24,24 @@ final class StressRun {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final long MIB = 1 << 20;
 
-    /** The resident memory beyond twice the heap: the JVM itself, its code and its threads. */
+    /**
+     * The resident memory allowed in addition to twice the heap size. Covers the JVM itself, compiled code and thread
+     * stacks.
+     */
     private static final long RESIDENT_ALLOWANCE = 100 * MIB;
 
-    /** Live heap that the first traffic adds for good: classes, metric series, and buffers that streams reuse. */
+    /**
+     * The allowed permanent growth of the live heap after the first traffic, caused by loaded classes, metric series
+     * and reusable stream buffers.
+     */
     private static final long WARM_UP_ALLOWANCE = 6 * MIB;
 
     private static final long WARM_UP_ALLOWANCE_PER_PEER = MIB / 4;
 
-    /** The process is saturated when it reads fewer bytes than this between two polls. Heartbeats stay below it. */
+    /**
+     * The process is considered saturated when it reads fewer bytes than this between two polls. Heartbeat traffic
+     * alone stays below this threshold.
+     */
     private static final long IDLE_BYTES = 128 << 10;
 
     private static final Duration IDLE_POLL = Duration.ofMillis(200);
@@ -108,7 +117,7 @@ final class StressRun {
         assertThat(outcome(link, workload, workload.tinyEntries())).isIn("delivered", DropReason.TOO_LARGE.label());
     }
 
-    /** Sends one message on an idle link. Returns "delivered", or the drop reason that its sender was given. */
+    /** Sends one message on an idle link. Returns "delivered", or the drop reason reported to the sender. */
     private String outcome(Link link, Workload workload, Shape shape) {
         step("sending " + shape + " on " + link);
         long index = nextProbeIndex++;
@@ -130,7 +139,10 @@ final class StressRun {
         });
     }
 
-    /** Entries get through on each link. Like Raft, this resends them, because the flood may still cause drops. */
+    /**
+     * Verifies that entries are delivered on each link. Resends them as Raft would, because the flood may still cause
+     * drops.
+     */
     private void checkProgress(List<Link> links, Workload workload) {
         step("sending entries on " + links.size() + " links");
         long firstIndex = nextProbeIndex;
@@ -173,7 +185,7 @@ final class StressRun {
     }
 
     private ConditionFactory await(String what) {
-        // Awaitility would otherwise report uncaught exceptions of the members of earlier runs.
+        // Ignore uncaught exceptions, because they may come from the members of an earlier run.
         return Awaitility.await(what)
                 .atMost(TIMEOUT)
                 .dontCatchUncaughtExceptions()
@@ -196,7 +208,7 @@ final class StressRun {
     }
 
     private String describeFailure(Throwable cause) {
-        // A connection error can precede the exit that explains it.
+        // Wait briefly, because a crash can cause a connection error before the process has exited.
         String exit = subject.process.exitsWithin(Duration.ofSeconds(1))
                 ? "the process exited with status " + subject.process.process().exitValue() + "; "
                 : "";

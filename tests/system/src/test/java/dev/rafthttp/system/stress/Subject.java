@@ -30,7 +30,7 @@ final class Subject implements AutoCloseable {
     final URI api = FreeUrls.next();
     final ChildProcess process;
 
-    /** The live objects, and the classes that occupy the most memory. */
+    /** The total size of the live objects, and a histogram of the classes that occupy the most memory. */
     record LiveHeap(long bytes, String largestClasses) {}
 
     Subject(Path home, Path directory, Scenario scenario, List<String> arguments) {
@@ -38,7 +38,7 @@ final class Subject implements AutoCloseable {
         all.add("--listen-node=" + api);
         all.add("--state-dir=" + directory.resolve("state"));
         all.add("--snapshot-dir=" + directory.resolve("snapshots"));
-        // C1 alone starts faster, but has no intrinsics for AES-GCM.
+        // Use only the C1 compiler for faster startup, except with TLS, which needs the C2 intrinsics for AES-GCM.
         String jit = scenario.tls() ? "" : " -XX:TieredStopAtLevel=1";
         process = Distribution.rafthttp(home, all)
                 .env("JAVA_OPTS", "-Xmx" + scenario.heapMib() + "m" + jit)
@@ -60,12 +60,12 @@ final class Subject implements AutoCloseable {
         return (long) find("^VmHWM:\\s*(\\d+) kB", procFile("status")) << 10;
     }
 
-    /** The bytes that the process has read so far. */
+    /** Returns the number of bytes that the process has read so far. */
     long readBytes() throws IOException {
         return (long) find("^rchar: (\\d+)", procFile("io"));
     }
 
-    /** Runs a full garbage collection. */
+    /** Measures the live heap, which forces a full garbage collection. */
     LiveHeap liveHeap() {
         String histogram = Command.of(
                         Jvm.JAVA.resolveSibling("jcmd"),
@@ -79,7 +79,7 @@ final class Subject implements AutoCloseable {
                 String.join("\n", histogram.lines().limit(12).toList()));
     }
 
-    /** Attaches a reader to the tap, until the result is closed. */
+    /** Attaches a reader to the tap. Closing the returned object detaches the reader. */
     Closeable tap(Tap tap) throws IOException {
         if (tap == Tap.NONE) {
             return () -> {};
@@ -104,7 +104,7 @@ final class Subject implements AutoCloseable {
         try {
             in.transferTo(OutputStream.nullOutputStream());
         } catch (IOException closed) {
-            // The run is over.
+            // Expected when the tap is closed at the end of the run.
         }
     }
 

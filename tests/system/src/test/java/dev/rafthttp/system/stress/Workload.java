@@ -13,26 +13,30 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 
-/** Generates the messages of a scenario. All share one payload array, so the test needs little memory itself. */
+/**
+ * Generates the messages of a scenario. The messages share one payload array, so the test itself needs little memory.
+ */
 final class Workload {
-    /** Keeps a decoded message within the heap of the test's own members. */
+    /** Limits the entries per message, so that a decoded message fits in the heap of the test JVM. */
     private static final int MAX_ENTRIES = 500_000;
 
-    /** More than the fields of a message besides its entries. */
+    /** An upper bound for the encoded size of a message, excluding its entries. */
     private static final int HEADER_BYTES = 256;
 
-    /** raft-rs's {@code Entry.context} and {@code Message.commit_term}, which etcd does not define. */
+    /**
+     * The field numbers of raft-rs's {@code Entry.context} and {@code Message.commit_term}, which etcd does not define.
+     */
     private static final int CONTEXT_FIELD = 6;
 
     private static final int COMMIT_TERM_FIELD = 15;
 
     /**
-     * The entries of a message.
+     * The number and size of the entries in a message.
      *
      * @param contextBytes the size of raft-rs's extra field in each entry; 0 for etcd's format
      */
     record Shape(int entries, int dataBytes, int contextBytes) {
-        /** Estimates the heap that the decoded message occupies. */
+        /** Estimates the heap size of the decoded message, in bytes. */
         long footprint() {
             return (long) entries * (dataBytes + contextBytes + (contextBytes > 0 ? 400 : 100));
         }
@@ -57,7 +61,7 @@ final class Workload {
         return new Shape(1, 16 << 10, 0);
     }
 
-    /** A shape that Raft libraries produce, as close to the limit as it is guaranteed to be accepted. */
+    /** Returns a realistic shape that is close to the size limit but is guaranteed to be accepted. */
     Shape withinLimit() {
         int max = limit - HEADER_BYTES;
         return pick(
@@ -71,13 +75,16 @@ final class Workload {
         return pick(random, new Shape(1, limit, 0), new Shape(1, 0, limit), new Shape(3, limit / 2, 0));
     }
 
-    /** Very many tiny entries. The encoded size is within the limit, but the surcharge for the entries may not be. */
+    /**
+     * Returns a shape with many tiny entries. Its encoded size is within the limit, but it may exceed the limit once
+     * the per-entry overhead is added.
+     */
     Shape tinyEntries() {
         int bytesPerEntry = pick(random, 32, 64, 128, 256, 512);
         return new Shape(Math.min(MAX_ENTRIES, limit / bytesPerEntry), pick(random, 0, 8), pick(random, 0, 0, 4));
     }
 
-    /** A shape that fills memory quickly: within the limit, and at least a sixty-fourth of it. */
+    /** Returns a shape that fills memory quickly, with a size between about 1/64 of the limit and the limit. */
     Shape large() {
         int bytes = (limit - (8 << 10)) / pick(random, 1, 1, 2, 3, 8, 64);
         int entries = pick(random, 1, 1, 4, Math.max(1, bytes / (8 << 10)));
@@ -85,7 +92,7 @@ final class Workload {
         return new Shape(entries, bytes / entries - (context > 0 ? 512 : 32), context);
     }
 
-    /** Any shape, from one tiny entry to beyond the limit. */
+    /** Returns a random shape, ranging from one tiny entry to a message that exceeds the limit. */
     Shape any() {
         return switch (random.nextInt(5)) {
             case 0 -> beyondLimit();
@@ -94,7 +101,7 @@ final class Workload {
         };
     }
 
-    /** The type of a follower's bulk messages. */
+    /** Returns a random type for the bulk messages that peers send to the hub. */
     MessageType inboundType() {
         return pick(random, MessageType.MsgApp, MessageType.MsgApp, MessageType.MsgProp);
     }
@@ -103,7 +110,7 @@ final class Workload {
         return payload.substring(0, bytes);
     }
 
-    /** Returns a MsgApp without sender, addressee and index. */
+    /** Returns a MsgApp whose sender, recipient and index are unset. */
     Message append(Shape shape) {
         Entry.Builder entry = Entry.newBuilder().setTerm(1).setData(data(shape.dataBytes()));
         Message.Builder message =
