@@ -76,7 +76,7 @@ class SidecarSnapshotsIT {
     }
 
     @Test
-    void shouldKeepReportPendingWhenSidecarReturnsBadGateway() {
+    void shouldKeepSnapshotPendingWhenSidecarReturnsBadGateway() {
         sidecar.respondsEarly = true;
         sidecar.snapshotStatus = 502;
 

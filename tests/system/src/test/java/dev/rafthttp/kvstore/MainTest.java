@@ -82,7 +82,7 @@ class MainTest {
         RAFTHTTP_KV_URLS         | a=http://h:3              | --kv-urls members [a] do not match --initial-cluster [a, b]
         RAFTHTTP_LISTEN_KV       | nowhere                   | invalid --listen-kv nowhere: expected http://HOST:PORT
         """)
-    void shouldReportValueWhenNodeOptionIsInvalid(String variable, String value, String expected) {
+    void shouldPrintErrorWhenNodeOptionIsInvalid(String variable, String value, String expected) {
         Map<String, String> environment = new HashMap<>(Map.of(
                 "RAFTHTTP_NAME", "a",
                 "RAFTHTTP_INITIAL_CLUSTER", "a=http://h:1,b=http://h:2",

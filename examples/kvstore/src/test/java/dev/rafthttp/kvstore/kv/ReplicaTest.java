@@ -22,7 +22,7 @@ class ReplicaTest {
     }
 
     @Test
-    void shouldReportBothValuesWhenValueDiffers() {
+    void shouldReportBothValuesWhenReplicasDiffer() {
         List<Replica> replicas = List.of(
                 replica(1, 10, ENTRIES), replica(2, 10, ENTRIES), replica(3, 10, Map.of("a", "1", "b", "9", "c", "3")));
 
@@ -34,7 +34,7 @@ class ReplicaTest {
     }
 
     @Test
-    void shouldReportMemberWhenKeyIsMissing() {
+    void shouldReportKeyMissingFromOneReplica() {
         List<Replica> replicas = List.of(replica(1, 10, ENTRIES), replica(2, 10, Map.of("a", "1", "b", "2")));
 
         assertThat(Replica.differences(replicas))

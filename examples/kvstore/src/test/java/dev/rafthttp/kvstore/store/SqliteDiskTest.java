@@ -62,7 +62,7 @@ class SqliteDiskTest extends MemberDiskTest {
     }
 
     @Test
-    void shouldRejectOpenWhenDiskBelongsToAnotherMember() {
+    void shouldFailToOpenDatabaseOfAnotherMember() {
         disks.get(0).close();
 
         assertThatThrownBy(() -> open(data(), CLUSTER, new MemberId(2)))
@@ -75,7 +75,7 @@ class SqliteDiskTest extends MemberDiskTest {
     }
 
     @Test
-    void shouldRejectOpenWhenDiskIsLocked() {
+    void shouldFailToOpenLockedDatabase() {
         assertThatThrownBy(() -> open(data()))
                 .isInstanceOf(FatalException.class)
                 .hasMessageContaining(data().toString())
@@ -92,7 +92,7 @@ class SqliteDiskTest extends MemberDiskTest {
     }
 
     @Test
-    void shouldRejectOpenWhenFileIsNotDatabase() throws IOException {
+    void shouldFailToOpenNonDatabaseFile() throws IOException {
         Path other = Files.createDirectory(directory.resolve("other"));
         Files.writeString(other.resolve("raft.db"), "not a database, and long enough to be read as one".repeat(10));
 

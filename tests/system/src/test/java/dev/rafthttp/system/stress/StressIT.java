@@ -46,7 +46,7 @@ class StressIT {
 
     @Tag("stress")
     @Test
-    void shouldDeliverEverythingToHealthyPeerWhile256PeersStall(@TempDir Path directory) throws IOException {
+    void shouldDeliverAllEntriesToHealthyPeerWhile256PeersStall(@TempDir Path directory) throws IOException {
         Scenario scenario = Scenario.withFrozenPeers(256, 256);
         try (Cluster cluster = new Cluster(scenario, home, directory)) {
             Subject sidecar = cluster.subject;
