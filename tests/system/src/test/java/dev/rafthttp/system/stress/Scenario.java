@@ -72,13 +72,17 @@ record Scenario(
         Topology topology = cycle.get(Math.floorMod(seed, cycle.size()));
         boolean isSidecar = topology == Topology.SIDECAR;
         boolean isPush = isSidecar ? random.nextInt(6) > 0 : topology == Topology.RELAY_BESIDE_MEMBER;
-        List<Stall> peers = stalls(random);
+        List<Stall> stalls = stalls(random);
+        // Favor small heaps, which fill faster and are more likely to expose a failure.
+        int heapMib = pick(random, 64, 64, 64, 64, 96, 128, 128, 192, 256, 512);
+        // A standalone relay has one peer for each ordered pair of members, and rejects more than its heap supports.
+        int maxPeers = topology == Topology.RELAY_ALONE ? (int) Math.sqrt(heapMib - 24) : stalls.size();
+        List<Stall> peers = stalls.stream().limit(maxPeers).toList();
         return new Scenario(
                 seed,
                 topology,
                 isPush ? Dialect.PUSH : Dialect.ETCD,
-                // Favor small heaps, which fill faster and are more likely to expose a failure.
-                pick(random, 64, 64, 64, 64, 96, 128, 128, 192, 256, 512),
+                heapMib,
                 peers,
                 random.nextBoolean() || peers.stream().allMatch(Stall.NONE::equals),
                 isSidecar && isPush ? pick(random, 0, 0, 3, 100, 2_000) : 0,

@@ -189,13 +189,17 @@ final class StressRun {
         return Awaitility.await(what)
                 .atMost(TIMEOUT)
                 .dontCatchUncaughtExceptions()
-                .failFast(this::checkInvariants);
+                .failFast(this::checkAlive);
     }
 
-    private void checkInvariants() {
+    private void checkAlive() {
         assertThat(subject.process.isAlive())
                 .withFailMessage("the process has exited")
                 .isTrue();
+    }
+
+    private void checkInvariants() {
+        checkAlive();
         assertThat(cluster.unexpectedlyClosedStreams()).as("closed streams").isEmpty();
     }
 
