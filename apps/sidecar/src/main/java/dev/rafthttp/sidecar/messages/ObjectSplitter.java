@@ -15,8 +15,11 @@ import org.jspecify.annotations.Nullable;
  * thread-safe.
  */
 final class ObjectSplitter {
-    /** Heap overhead per JSON value: a Gson tree node, its map or list slot, and a Raft entry. */
-    private static final int VALUE_BYTES = 128;
+    /**
+     * Upper bound of the heap per JSON value. A nested object with its key occupies 224 bytes in a Gson tree, and
+     * protobuf's parser builds a second tree.
+     */
+    private static final int VALUE_BYTES = 448;
 
     /** Number of copies of the JSON text that exist in memory while Gson and protobuf parse it. */
     private static final int TEXT_COPIES = 6;
@@ -60,7 +63,7 @@ final class ObjectSplitter {
     }
 
     /**
-     * @param maxBytes the object size limit in bytes; the parsed form may be twice as large
+     * @param maxBytes the object size limit in bytes; parsing an object may use seven times as much heap
      * @param charge accounts for the parsed size of an object until the handler has processed it
      */
     ObjectSplitter(int maxBytes, NodeFrameDecoder.Memory charge, Handler handler) {
@@ -170,12 +173,13 @@ final class ObjectSplitter {
         if (bytes > maxBytes) {
             throw tooLarge("exceeds the limit of " + maxBytes + " bytes");
         }
-        long parsed = bytes + Math.max(bytes, values * VALUE_BYTES);
-        if (parsed > Math.max(2L * maxBytes, Quota.FREE_BYTES)) {
+        long heapBytes = TEXT_COPIES * bytes + VALUE_BYTES * values;
+        long maxHeapBytes = (TEXT_COPIES + 1L) * maxBytes + Quota.FREE_BYTES;
+        if (heapBytes > maxHeapBytes) {
             throw tooLarge("has at least " + values + " values; parsing them would exceed the memory limit of "
-                    + 2L * maxBytes + " bytes");
+                    + maxHeapBytes + " bytes");
         }
-        charge.use(Math.max(parsed, TEXT_COPIES * bytes));
+        charge.use(heapBytes);
     }
 
     private FrameTooLargeException tooLarge(String problem) {

@@ -96,7 +96,7 @@ class ObjectSplitterTest implements ObjectSplitter.Handler {
 
         large().split(entries);
 
-        assertThat(rejections).singleElement().asString().contains("20002 values", "2097152 bytes");
+        assertThat(rejections).singleElement().asString().contains("20002 values", "7405568 bytes");
     }
 
     @Test

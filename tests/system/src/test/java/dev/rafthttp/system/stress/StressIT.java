@@ -44,6 +44,13 @@ class StressIT {
         StressRun.run(Scenario.of(seed), home, directory);
     }
 
+    /** Seed 34 posts JSON messages with tens of thousands of entries from eight threads. */
+    @Tag("stress")
+    @Test
+    void shouldBoundMemoryWhileParsingJson(@TempDir Path directory) {
+        StressRun.run(Scenario.of(34), home, directory);
+    }
+
     @Tag("stress")
     @Test
     void shouldDeliverAllEntriesToHealthyPeerWhile256PeersStall(@TempDir Path directory) throws IOException {
