@@ -46,6 +46,12 @@ public final class MemoryBudget {
      */
     private static final long BASE_HEAP_BYTES = 24 << 20;
 
+    /**
+     * A healthy receiver may stop reading while it allocates and parses a large message. A write is therefore aborted
+     * only after a stall that is long enough to process the message at this rate, about 16 MiB per second.
+     */
+    private static final long RECEIVER_BYTES_PER_MILLI = 16 << 10;
+
     private static final MemoryBudget PROCESS = new MemoryBudget(bytesFor(HEAP_BYTES));
 
     private final long maxBytes;
@@ -311,8 +317,10 @@ public final class MemoryBudget {
             if (usedBytes.get() <= limit || stalledBytes <= maxBytes / 3) {
                 return;
             }
-            next.consumer.abortWrites();
-            stalledBytes -= next.usage.inFlightBytes;
+            if (next.usage.stalledMillis > next.usage.inFlightBytes / RECEIVER_BYTES_PER_MILLI) {
+                next.consumer.abortWrites();
+                stalledBytes -= next.usage.inFlightBytes;
+            }
         }
     }
 

@@ -78,7 +78,7 @@ class MemoryBudgetTest {
     }
 
     private void stall() {
-        nanos += TimeUnit.SECONDS.toNanos(1);
+        nanos += TimeUnit.SECONDS.toNanos(5);
     }
 
     @ParameterizedTest
@@ -139,6 +139,17 @@ class MemoryBudgetTest {
 
         assertThat(paused.aborts).isZero();
         assertThat(frozen).filteredOn(receiver -> receiver.aborts > 0).hasSize(1);
+    }
+
+    @Test
+    void shouldNotAbortLargeWritesAfterBriefPause() {
+        List<Receiver> paused = receivers(5);
+        paused.forEach(receiver -> receiver.send(20 * MIB));
+        nanos += TimeUnit.SECONDS.toNanos(1);
+
+        new Receiver().send(30 * MIB);
+
+        assertThat(paused).allMatch(receiver -> receiver.aborts == 0);
     }
 
     @Test
