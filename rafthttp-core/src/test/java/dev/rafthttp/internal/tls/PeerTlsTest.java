@@ -133,11 +133,8 @@ class PeerTlsTest {
 
     @Test
     void shouldReportCauseWhenKeyIsInvalidOrMismatched() throws Exception {
-        assertProblem(
-                TestCa.pem(ca.issue("other", "127.0.0.1").key()), "does not match the certificate");
-        assertProblem(
-                TestCa.pem(keys("RSA", 2048).getPrivate()),
-                "contains no valid EC private key");
+        assertProblem(TestCa.pem(ca.issue("other", "127.0.0.1").key()), "does not match the certificate");
+        assertProblem(TestCa.pem(keys("RSA", 2048).getPrivate()), "contains no valid EC private key");
         assertProblem(issued.certificatePem(), "contains no private keys");
         assertProblem(issued.keyPem() + issued.keyPem(), "contains 2 private keys");
         assertProblem(issued.keyPem().replaceFirst("M", "!"), "contains invalid Base64 in a PRIVATE KEY block");
