@@ -44,7 +44,8 @@ public final class CaptureDecoder implements AutoCloseable {
     /** Receives the frames on the decoding thread. Offsets and sizes are in bytes, after decompression. */
     public interface Listener {
         /**
-         * Receives a Raft message. If one frame repeats several heartbeats, all but the first have size 0.
+         * Receives a Raft message. If one frame encodes several repeated heartbeats, the frame size is reported with
+         * the first heartbeat, and the others have size 0.
          *
          * @param group the unsigned group ID; 0 for the default group
          */

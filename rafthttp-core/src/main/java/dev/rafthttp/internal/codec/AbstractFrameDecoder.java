@@ -23,10 +23,10 @@ import org.jspecify.annotations.Nullable;
  * Base class for incremental frame decoders. Frames consist of atoms: a byte, a u64, or a body of known length. The
  * input may be split anywhere, even within an atom. Subclasses define the sequence of atoms.
  *
- * <p>Integers and canonically encoded entries are read directly from the input. Other bodies, and partially received
- * ones, are buffered in a dedicated array and then parsed with aliasing. Either way, the data is copied once. The array
- * grows to at most twice the number of bytes received. It is allocated at full size up front only if the stream has
- * already carried a body that large.
+ * <p>Integers and canonically encoded entries are read directly from the input. All other bodies, including partially
+ * received entries, are buffered in a dedicated array and then parsed with aliasing. Either way, the data is copied
+ * once. The array grows to at most twice the number of bytes received. It is allocated at full size up front only if
+ * the stream has already carried a body that large.
  */
 public abstract class AbstractFrameDecoder implements FrameDecoder {
     /** Initial capacity of the body buffer, roughly one socket read. */
@@ -38,8 +38,8 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
     private static final VarHandle U64 = MethodHandles.byteBufferViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
     /**
-     * The heap usage of messages up to this length is not estimated, because they always fit in the stream's free
-     * allowance.
+     * Messages up to this length skip the heap usage estimate, because they are always small enough to be decoded
+     * without reserving memory.
      */
     private static final int UNSCANNED_BYTES = 128;
 
@@ -81,7 +81,11 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
         decode(input, out, null);
     }
 
-    /** @param groups if not null, performs the decoding steps in place of this decoder */
+    /**
+     * Decodes the input and passes the decoded messages to the sink.
+     *
+     * @param groups the group decoder that drives the decoding steps, or null if the stream carries no groups
+     */
     final void decode(ByteBuffer input, FrameSink out, @Nullable GroupDecoder groups) {
 
         in = input;
@@ -167,7 +171,8 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
     }
 
     /**
-     * Reads a complete, canonically encoded entry directly from the input. Otherwise consumes nothing and returns null.
+     * Reads an entry directly from the input. Returns null and consumes nothing if the entry is incomplete or not
+     * canonically encoded.
      */
     final @Nullable Entry entryInPlace(int length, EntryReader reader, FrameSink out) {
         if (collected > 0 || remaining() < length) {
@@ -186,14 +191,15 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
      * Merges the next body into a builder once the body is complete.
      *
      * @param isPart whether the frame contains other bodies
-     * @return false if more input is needed, or the sink has denied the memory or the time to parse the body
+     * @return false if more input is needed, or if the sink cannot reserve the memory or does not allow slow work on
+     *     this thread
      * @throws CorruptFrameException if the body cannot be parsed
      */
     final boolean merge(int length, com.google.protobuf.Message.Builder builder, boolean isPart, FrameSink out) {
         if (!collect(length, out) || (length > LONG_BODY_BYTES && !out.allowLongStep())) {
             return false;
         }
-        // Protobuf aliases only bytes that it knows to be immutable.
+        // Wrap the array in a ByteString, because protobuf only aliases input that it knows to be immutable.
         ByteString encoded = UnsafeByteOperations.unsafeWrap(body, 0, length);
         if (isPart || length > UNSCANNED_BYTES) {
             long total = MessageSize.heapBytesToParse(
@@ -210,7 +216,7 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
         coded.enableAliasing(true);
         try {
             builder.mergeFrom(coded, ExtensionRegistryLite.getEmptyRegistry());
-            // Parsing may stop at a stray end-group tag, which protobuf requires the caller to check for.
+            // The parser stops silently at a stray end-group tag, so check for one explicitly.
             coded.checkLastTagWas(0);
         } catch (IOException e) {
             throw new CorruptFrameException(

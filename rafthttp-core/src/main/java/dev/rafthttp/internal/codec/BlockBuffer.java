@@ -20,7 +20,7 @@ final class BlockBuffer {
     private final MemoryBudget budget;
     private final ByteBuffer small = ByteBuffer.allocate(SMALL_BYTES);
 
-    // Written under the lock.
+    // Modified only while holding the lock, but may be read without it.
     private volatile byte @Nullable [] borrowed;
     private boolean closed;
 
@@ -53,7 +53,7 @@ final class BlockBuffer {
         }
     }
 
-    /** Releases the memory charge. The buffer is not recycled, because it may still be in use. */
+    /** Returns the buffer's memory to the budget. The buffer itself is not recycled, because it may still be in use. */
     synchronized void close() {
         closed = true;
         detach();

@@ -162,7 +162,7 @@ public final class BlockDecoder implements FrameDecoder {
         if (decompressor == null) {
             throw corrupt("compressed block on an uncompressed stream");
         }
-        // The extra byte detects output that exceeds the limit.
+        // Allocate one extra byte in order to detect output that exceeds the limit.
         ByteBuffer output = outputs.acquire(limit + 1);
         try {
             decompressor.decompress(payload, output);

@@ -63,7 +63,9 @@ public final class BlockEncoder implements AutoCloseable {
         buffer.release();
     }
 
-    /** Releases the memory charge. Unlike {@link #close}, this may be called by any thread at any time. */
+    /**
+     * Returns the buffer's memory to the budget. Unlike {@link #close}, this may be called by any thread at any time.
+     */
     public void abandon() {
         buffer.close();
     }

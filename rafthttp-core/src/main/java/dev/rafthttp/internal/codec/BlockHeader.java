@@ -5,8 +5,8 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The three-byte block header: 2 bits of kind, 18 bits of length and 4 check bits. Without the check bits, a corrupted
- * length could make the reader of a quiet stream wait for hours.
+ * The three-byte block header: 2 bits for the kind, 18 bits for the length, and 4 check bits. Without the check bits, a
+ * corrupted length could make the reader of a low-traffic stream wait for hours for the rest of the block.
  */
 final class BlockHeader {
     static final int BYTES = 3;
@@ -21,7 +21,7 @@ final class BlockHeader {
     private static final int LENGTH_BITS = 18;
     private static final int CHECK_BITS = 4;
 
-    /** An odd prime, so that every single-bit error is detected. */
+    /** The modulus for the check bits. It is an odd prime, so that every single-bit error is detected. */
     private static final int MODULUS = 13;
 
     private static final Kind[] KINDS = Kind.values();

@@ -6,8 +6,9 @@ import java.util.concurrent.TimeUnit;
  * Decides which pieces of a stream to compress. Skips incompressible data, and backs off while the compressor rather
  * than the network is the bottleneck. Not thread-safe.
  *
- * <p>The bottleneck is found by experiment. If compression dominates the elapsed time and writes rarely wait, a trial
- * disables compression for as long as that clearly increases throughput.
+ * <p>The bottleneck is found by experiment. If most of the time is spent compressing and writes rarely wait for the
+ * network, the policy starts a trial with compression disabled. The trial continues as long as throughput is clearly
+ * higher than it was with compression.
  */
 public final class CompressionPolicy {
     /** Sample size for measuring compressibility. Large enough that a few outliers do not matter. */
@@ -26,11 +27,15 @@ public final class CompressionPolicy {
 
     private static final long PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** Caps the measured time per piece. Longer times are GC pauses or scheduling delays, which would skew a trial. */
+    /**
+     * Upper bound on the compression time recorded for one piece. Longer times are caused by GC pauses or scheduling
+     * delays, and would distort the measurement.
+     */
     private static final long MAX_PIECE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
     /**
-     * The pause between trials doubles after each failed trial, because a trial fills the socket buffer of a slow link.
+     * Initial pause between trials. It doubles after each failed trial, because sending uncompressed data on a slow
+     * link fills the socket buffer.
      */
     private static final long MIN_TRIAL_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(4);
 

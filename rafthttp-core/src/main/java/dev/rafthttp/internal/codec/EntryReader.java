@@ -79,8 +79,8 @@ final class EntryReader {
             group = in.get(at++);
             value |= (long) (group & GROUP_MASK) << shift;
             if (group >= 0) {
-                // Protobuf versions disagree on how to parse a tenth byte other than 1. No encoder produces such a
-                // byte.
+                // Reject a tenth varint byte other than 1. Protobuf versions parse such a byte differently, and no
+                // encoder produces one.
                 return shift == Long.SIZE - 1 && group != 1 ? unexpected() : value;
             }
         }

@@ -32,7 +32,8 @@ public final class FrameBuffer {
     static final int ARRAY_BYTES = 64 << 10;
 
     /**
-     * Target batch size. It is smaller than an array, so that the last frame usually fits and needs no second write.
+     * Target batch size. It is slightly smaller than a pooled array, so that the last frame usually fits in the same
+     * array and the batch needs only one write.
      */
     public static final int BATCH_BYTES = ARRAY_BYTES - (4 << 10);
 
@@ -101,7 +102,8 @@ public final class FrameBuffer {
 
     /**
      * Returns the number of bytes that are held in memory twice while a message is being written. Small entries are
-     * copied, but a single referenced entry can keep the message's entire source array reachable.
+     * copied into the buffer, but their originals may not be freed: one large entry that is referenced rather than
+     * copied can keep the whole source array reachable.
      */
     public static long copiedBesideOriginal(Message message) {
         if (message.getSerializedSize() <= ARRAY_BYTES) {
@@ -246,8 +248,8 @@ public final class FrameBuffer {
     }
 
     /**
-     * Returns the segment with its bounds set to the next piece. Reuse is safe because the previous piece has been
-     * written.
+     * Sets the segment's position and limit to the next piece, and returns the segment. The buffer can be reused
+     * because the previous piece has already been written.
      */
     private ByteBuffer nextOf(ByteBuffer segment) {
         int from = largeAt;
@@ -259,8 +261,8 @@ public final class FrameBuffer {
     }
 
     /**
-     * Returns the unsealed bytes of the current page, or null if there are none. This is the only piece of most
-     * batches.
+     * Returns the unsealed bytes of the current page, or null if there are none. Most batches consist of only this
+     * piece.
      */
     private @Nullable ByteBuffer lastPiece() {
         sealSegment();
@@ -336,8 +338,8 @@ public final class FrameBuffer {
         private @Nullable FrameBuffer owner;
 
         /**
-         * Discards the cached views if the owner changes, because the previous owner's failing connection may still
-         * modify their positions.
+         * Assigns this page to a buffer. If the owner changes, the cached views are discarded, because a failed write
+         * of the previous owner may still modify their positions.
          */
         void assignTo(FrameBuffer buffer) {
             if (!buffer.equals(owner)) {

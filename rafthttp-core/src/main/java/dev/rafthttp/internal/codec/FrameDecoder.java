@@ -12,15 +12,15 @@ public interface FrameDecoder extends AutoCloseable {
 
     /**
      * Decodes the input, and passes each message to the sink as soon as it is complete. Consumes all input unless a
-     * method of the sink returns false. The caller must then call again later with the remaining input, even if that
-     * is empty.
+     * sink method returns false. In that case, the caller must call this method again later with the remaining input,
+     * or with an empty buffer if none remains.
      *
-     * <p>The decoder keeps no reference to {@code in}. It must not be used again after an exception.
+     * <p>The decoder keeps no reference to {@code in}. The decoder must not be used again after an exception.
      *
      * @throws dev.rafthttp.internal.error.FrameTooLargeException as soon as a length exceeds the limit, or before
      *     parsing a message that would need too much heap
-     * @throws dev.rafthttp.internal.error.CorruptFrameException if the input is not a frame. The offset is that of an
-     *     unknown frame type, or where the protobuf parser stopped
+     * @throws dev.rafthttp.internal.error.CorruptFrameException if the input is not a valid frame. The exception's
+     *     offset points to the unknown frame type, or to the position where the protobuf parser stopped
      */
     void decode(ByteBuffer in, FrameSink out);
 

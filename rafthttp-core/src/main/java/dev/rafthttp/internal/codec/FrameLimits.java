@@ -6,8 +6,8 @@ import dev.rafthttp.internal.memory.MessageSize;
 /**
  * The frame size limit, shared by encoders and decoders.
  *
- * @param maxFrameBytes the maximum size of a message, or of the length-prefixed entries of an AppEntries frame. From 1
- *     byte to 1 GiB, which fits in an array and in protobuf's int sizes
+ * @param maxFrameBytes the maximum size of a message, or the maximum total size of the length-prefixed entries in an
+ *     AppEntries frame. Must be between 1 byte and 1 GiB, so that a frame fits in an array and its size fits in an int
  */
 public record FrameLimits(int maxFrameBytes) {
     /** The default limit, derived from the JVM's heap size. */

@@ -23,8 +23,8 @@ public final class GroupEncoder {
     private final BitSet repeated = new BitSet();
 
     /**
-     * Picks a random slot to evict. LRU would always miss if there are more groups than slots and the groups send in
-     * turn.
+     * Used to pick a random slot to evict. With LRU eviction, every lookup would miss when there are more groups than
+     * slots and the groups send in round-robin order.
      */
     private final SplittableRandom victims = new SplittableRandom(0);
 
@@ -50,7 +50,10 @@ public final class GroupEncoder {
         this.maxSlots = Math.min(maxSlots, GroupFrames.MAX_SLOTS);
     }
 
-    /** Appends a group message. A repeat of the group's last heartbeat is deferred until {@link #flush}. */
+    /**
+     * Appends a group message. If the message is identical to the group's last heartbeat, it is deferred until {@link
+     * #flush}.
+     */
     public void encode(long group, Message message, FrameBuffer out) {
         Slot slot = byGroup.get(group);
         if (slot == null) {
@@ -96,7 +99,7 @@ public final class GroupEncoder {
         return slot;
     }
 
-    /** Appends the pending repeats. Must be called at the end of each batch. */
+    /** Appends the deferred heartbeats. Must be called at the end of each batch. */
     public void flush(FrameBuffer out) {
         while (!repeated.isEmpty()) {
             out.putByte(GroupFrames.REPEAT);

@@ -20,7 +20,8 @@ public final class GroupFrames {
     /** Maximum size of a slot table. */
     public static final int MAX_SLOTS = 1 << 16;
 
-    // In both formats, an ordinary frame can start with one of these bytes only if its length exceeds every size limit.
+    // These frame types cannot be confused with ordinary frames in either stream format. An ordinary frame that started
+    // with one of these bytes would exceed every size limit.
     static final int BIND = 0x10;
     static final int SELECT = 0x11;
     static final int KEEP = 0x12;

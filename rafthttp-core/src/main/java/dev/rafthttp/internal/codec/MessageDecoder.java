@@ -4,7 +4,10 @@ import dev.rafthttp.internal.codec.FrameDecoder.FrameSink;
 import dev.rafthttp.internal.memory.MessageSize;
 import dev.rafthttp.raftpb.Message;
 
-/** Decodes the message stream, a sequence of {@code u64 length, Message} frames; etcd's {@code messageDecoder}. */
+/**
+ * Decodes the message stream, which is a sequence of {@code u64 length, Message} frames. Corresponds to etcd's {@code
+ * messageDecoder}.
+ */
 public final class MessageDecoder extends AbstractFrameDecoder {
     private static final int NO_LENGTH = -1;
 

@@ -7,9 +7,10 @@ import dev.rafthttp.raftpb.Snapshot;
 import dev.rafthttp.raftpb.SnapshotMetadata;
 
 /**
- * Writes the message stream: {@code u64 length, Message}, repeated; etcd's {@code messageEncoder}.
+ * Encodes the message stream, which is a sequence of {@code u64 length, Message} frames. Corresponds to etcd's {@code
+ * messageEncoder}.
  *
- * <p>A link heartbeat is a Message {@code {type MsgHeartbeat, from 0, to 0}}.
+ * <p>A link heartbeat is encoded as the Message {@code {type MsgHeartbeat, from 0, to 0}}.
  */
 public final class MessageEncoder implements FrameEncoder {
     // WIRE: byte-identical to etcd's link heartbeat, which includes every scalar field and an empty snapshot.

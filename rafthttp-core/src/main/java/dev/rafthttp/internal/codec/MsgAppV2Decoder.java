@@ -10,8 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Decodes the msgappv2 stream and reconstructs MsgApp messages from AppEntries frames; etcd's {@code msgAppV2Decoder}.
- * See {@link MsgAppV2Encoder} for the format.
+ * Decodes the msgappv2 stream and reconstructs MsgApp messages from AppEntries frames. Corresponds to etcd's {@code
+ * msgAppV2Decoder}. See {@link MsgAppV2Encoder} for the format.
  */
 public final class MsgAppV2Decoder extends AbstractFrameDecoder {
     /** The entry list is discarded instead of reused once it has grown beyond this size. */

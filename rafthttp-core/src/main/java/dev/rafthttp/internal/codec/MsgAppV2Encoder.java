@@ -8,7 +8,7 @@ import dev.rafthttp.raftpb.Snapshot;
 import dev.rafthttp.raftpb.SnapshotMetadata;
 
 /**
- * Writes the msgappv2 stream; etcd's {@code msgAppV2Encoder}. While a leader replicates steadily, the framing
+ * Encodes the msgappv2 stream, like etcd's {@code msgAppV2Encoder}. While a leader replicates steadily, the framing
  * overhead is 17 bytes per message plus 8 bytes per entry.
  *
  * <table>
@@ -18,9 +18,9 @@ import dev.rafthttp.raftpb.SnapshotMetadata;
  * <tr><td>MsgApp</td><td>{@code 02}, length, Message</td></tr>
  * </table>
  *
- * <p>Both ends remember the term and index after the last frame, so AppEntries does not repeat them. There are fields
- * that AppEntries cannot carry, and etcd loses those silently. This encoder uses AppEntries only if the decoder will
- * restore an equal message.
+ * <p>Both ends remember the term and index after the last frame, so AppEntries does not repeat them. AppEntries cannot
+ * carry every message field, and etcd silently drops the fields that it cannot carry. This encoder uses AppEntries only
+ * if the decoder will restore an equal message.
  */
 public final class MsgAppV2Encoder implements FrameEncoder {
     private final AppendState own;

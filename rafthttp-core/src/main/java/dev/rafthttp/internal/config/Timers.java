@@ -66,7 +66,10 @@ public record Timers(
         return atLeastDefault(unreachableTimeout).multipliedBy(10).dividedBy(3);
     }
 
-    /** Derives the intervals so that three link heartbeats or acknowledgements fit within the shorter timeout. */
+    /**
+     * Creates the timers from the user's timeouts. The intervals are chosen so that at least three link heartbeats or
+     * acknowledgements are sent before the unreachable timeout or the stream timeout expires.
+     */
     public static Timers of(
             Duration unreachableTimeout,
             Duration streamTimeout,
@@ -96,7 +99,9 @@ public record Timers(
                 Redial.DEFAULT);
     }
 
-    /** Returns the idle time after which a remote may expire. The default of 30 s outlasts several elections. */
+    /**
+     * Returns the idle time after which a remote may expire. The default of 30 s is long enough for several elections.
+     */
     public Duration remoteIdleTime() {
         return streamTimeout.multipliedBy(6);
     }

@@ -2,7 +2,7 @@ package dev.rafthttp.internal.error;
 
 import dev.rafthttp.RaftTransportException;
 
-/** The peer belongs to another cluster, or is not the member that was addressed (412). */
+/** Thrown when the peer belongs to another cluster, or is not the member that was addressed (HTTP 412). */
 public final class ClusterMismatchException extends RaftTransportException {
 
     public ClusterMismatchException(String message) {

@@ -5,8 +5,9 @@ import java.util.Deque;
 import java.util.function.Supplier;
 
 /**
- * Recycles byte arrays of one size across all streams, so that an idle stream holds none. An array that is not returned
- * is garbage collected, which is the only safe choice after a failed write. Thread-safe.
+ * A pool of fixed-size byte arrays. All streams share the pool, so that idle streams do not hold any arrays. After a
+ * failed write, the array may still be in use, so it must be left to the garbage collector instead of being returned to
+ * the pool. Thread-safe.
  *
  * @param <T> the array, or an object that wraps it
  */

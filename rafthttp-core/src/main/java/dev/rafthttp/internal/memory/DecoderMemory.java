@@ -15,7 +15,10 @@ import org.jspecify.annotations.Nullable;
  * can always complete its message. The privilege then passes to the stream that has waited longest.
  */
 public final class DecoderMemory {
-    /** Free allowance per message, in bytes. It ensures that heartbeats and votes never wait for memory. */
+    /**
+     * The number of bytes that each message may use without a reservation. This ensures that heartbeats and votes never
+     * wait for memory.
+     */
     public static final int FREE_BYTES = 16 << 10;
 
     private final MemoryBudget budget;
@@ -43,7 +46,8 @@ public final class DecoderMemory {
     private boolean grant(Reservation stream) {
         if (!stream.equals(privileged)) {
             long pooled = pooledBytes - stream.granted + stream.requested;
-            // A stream must leave as many pool bytes free as it holds, so that large messages cannot starve small ones.
+            // Grant the request from the pool only if at least the same amount remains free afterward. This prevents
+            // large messages from starving small ones.
             if (pooled + stream.requested <= poolBytes) {
                 pooledBytes = pooled;
             } else if (privileged == null) {
@@ -103,8 +107,9 @@ public final class DecoderMemory {
                 }
                 missing = needed - charged;
             }
-            // The two privileged streams together can need the whole budget. Raise the limit by the memory that waiting
-            // streams hold in pools and block buffers, so that the privileged streams never wait for them.
+            // The privileged streams of the two stream types may together need the whole budget. To keep them from
+            // being blocked by waiting streams, raise the limit by the memory that those streams can hold in the pools
+            // and in block buffers.
             long limit = budget.maxBytes() + 2 * (poolBytes + MessageSize.HEAP_ALLOWANCE) + budget.blockBufferBytes();
             return budget.reclaim(limit - missing, 0) && chargeGranted();
         }
@@ -134,8 +139,8 @@ public final class DecoderMemory {
         }
 
         /**
-         * Charges the message to this reservation again. The charge lasts until {@link #release}, even if the stream is
-         * closed first.
+         * Charges the message to this reservation again. The memory remains charged until {@link #release} is called,
+         * even if the stream is closed first.
          */
         public void retain() {
             synchronized (DecoderMemory.this) {
@@ -166,7 +171,10 @@ public final class DecoderMemory {
             woken.forEach(stream -> stream.onGranted.run());
         }
 
-        /** Returns the memory that this stream holds if another stream is waiting, and otherwise 0. */
+        /**
+         * Returns the number of bytes granted to this stream if other streams are waiting for memory. Returns 0 if no
+         * stream is waiting, or if this stream is itself waiting.
+         */
         public long contendedBytes() {
             if (!inUse) {
                 return 0;

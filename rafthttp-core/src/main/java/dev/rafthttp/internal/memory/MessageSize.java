@@ -22,20 +22,20 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Defines the size of a message, to which senders and receivers apply their limits.
+ * Defines the message size that senders and receivers check against their limits.
  *
- * <p>The size is the encoded length, unless the decoded message occupies more than twice that on the heap; then it
- * is half of that heap usage. The encoded length alone would not protect the heap: a two-byte entry becomes an object
- * of sixty bytes, and a two-byte unknown field becomes six objects.
+ * <p>The size is normally the encoded length. If the decoded message occupies more than twice that length on the heap,
+ * the size is half of its heap usage instead. Limiting only the encoded length would not protect the heap: a two-byte
+ * entry is decoded into a 60-byte object, and a two-byte unknown field into six objects.
  *
- * <p>A sender measures the decoded message, and a receiver scans the encoded one before it parses it. Both count the
- * same objects, so a receiver accepts every message whose size is within its limit. The estimates are upper bounds for
- * a JVM with compressed references.
+ * <p>The sender measures the decoded message, whereas the receiver scans the encoded bytes before parsing them. Both
+ * count the same objects, so a receiver accepts every message whose size is within its limit. The estimates are upper
+ * bounds for a JVM with compressed references.
  */
 public final class MessageSize {
     /**
-     * Heap allowance that does not count toward the message size, so that a few hundred tiny entries do not inflate the
-     * size.
+     * The amount of heap that is excluded when computing the message size, so that a few hundred tiny entries do not
+     * inflate the size.
      */
     public static final int HEAP_ALLOWANCE = 64 << 10;
 
@@ -151,7 +151,7 @@ public final class MessageSize {
                 + objects(state.getUnknownFields());
     }
 
-    @SuppressWarnings("ReferenceEquality") // Nearly all messages share the empty set, and equals() is much slower.
+    @SuppressWarnings("ReferenceEquality") // Identity is much faster, and most messages share the empty set.
     private static long objects(UnknownFieldSet fields) {
         if (fields == UnknownFieldSet.getDefaultInstance()) {
             return 0;
@@ -176,8 +176,9 @@ public final class MessageSize {
     }
 
     /**
-     * Ensures that a parsed message retains no more memory than is charged for it. Protobuf discards all but the last
-     * value of a duplicated field, but with aliasing, a single byte of data keeps the whole input array reachable.
+     * Ensures that a parsed message retains no more memory than is charged for it. If a field occurs more than once,
+     * protobuf keeps only the last value, so the message can be much smaller than its input. With aliasing, however,
+     * even one byte of data keeps the whole input array reachable.
      *
      * @param encodedBytes the length of the input array
      * @return {@code parsed}, or a copy that does not reference the array

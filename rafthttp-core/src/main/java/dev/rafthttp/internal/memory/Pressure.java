@@ -6,7 +6,8 @@ import java.util.concurrent.TimeUnit;
 /** Measures the duration of memory pressure. Thread-safe. */
 final class Pressure {
     /**
-     * A period of pressure ends if no memory shortage occurs for this long. Raft resends dropped entries much sooner.
+     * A period of memory pressure is considered over once no shortage has occurred for this long. This is much longer
+     * than Raft takes to resend dropped entries.
      */
     private static final long MAX_GAP_NANOS = TimeUnit.SECONDS.toNanos(5);
 

@@ -10,16 +10,19 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of a {@link MemoryBudget} that one kind of request, or one sender, may use. A request that exceeds it fails.
- * Thread-safe.
+ * Limits how much of a {@link MemoryBudget} one kind of request, or one sender, may use. Requests that would exceed the
+ * quota fail. Thread-safe.
  */
 public final class Quota {
-    /** Free allowance per request, in bytes. Memory beyond the allowance is charged in multiples of this size. */
+    /**
+     * The number of bytes that each request may use without being charged. Additional memory is charged in multiples of
+     * this size.
+     */
     public static final int FREE_BYTES = 64 << 10;
 
     /**
-     * Free allowance per request, in bytes, for quotas that serve thousands of concurrent requests. It is large enough
-     * for a heartbeat or a vote.
+     * A smaller uncharged allowance per request, in bytes, for quotas that serve thousands of concurrent requests. It
+     * is large enough for a heartbeat or a vote.
      */
     private static final int SMALL_FREE_BYTES = 4 << 10;
 
@@ -48,15 +51,17 @@ public final class Quota {
         this.freeBytes = freeBytes;
     }
 
-    /** Creates the request quota, sized so that each sender's share fits the largest decoded message. */
+    /**
+     * Creates the request quota. It is sized so that the largest decoded message fits within a single sender's share.
+     */
     static Quota forRequests(MemoryBudget budget) {
         long perSender = budget.maxBytes() / 2 + MessageSize.HEAP_ALLOWANCE + FREE_BYTES;
         return new Quota(budget, "requests", perSender / 2 * 3);
     }
 
     /**
-     * Creates the snapshot quota, which fits the largest message and its encoded copy. The free allowance per snapshot
-     * is small, because thousands of snapshots can be queued.
+     * Creates the snapshot quota, which is large enough for the largest message and its encoded copy. The free
+     * allowance per snapshot is small, because thousands of snapshots can be queued.
      */
     static Quota forSnapshots(MemoryBudget budget) {
         return new Quota(budget, null, "outgoing snapshots", budget.maxBytes() / 2 + FREE_BYTES, SMALL_FREE_BYTES);
@@ -101,7 +106,8 @@ public final class Quota {
     private void acquire(long bytes, long requestBytes) {
         long before;
         do {
-            // Check before adding, so that a rejected request cannot cause another to be rejected.
+            // Check the limit before adding the bytes. Otherwise a request that is about to be rejected could briefly
+            // inflate the usage and cause a concurrent request to fail.
             before = usedBytes.get();
             check(bytes, before);
         } while (!usedBytes.compareAndSet(before, before + bytes));
@@ -140,7 +146,10 @@ public final class Quota {
         }
     }
 
-    /** The memory of one request. One thread at a time reserves and releases it; any thread may close it. */
+    /**
+     * Tracks the memory reserved for one request. Only one thread at a time may reserve or release memory, but any
+     * thread may close the charge.
+     */
     public final class Charge implements AutoCloseable {
         private final AtomicLong charged = new AtomicLong();
         private volatile boolean closed;

@@ -14,7 +14,10 @@ import java.util.regex.Pattern;
  */
 public record UrlHost(String name, int port) {
 
-    /** Matches an IP literal. Host names never contain a colon; other numeric strings are resolved as names. */
+    /**
+     * Matches an IPv4 or IPv6 literal. A string with a colon cannot be a host name, so it is treated as IPv6. Numeric
+     * strings that do not match are resolved as host names.
+     */
     private static final Pattern IP_ADDRESS =
             Pattern.compile("([0-9]{1,3}\\.){3}[0-9]{1,3}|\\[?[0-9A-Fa-f.]*:[0-9A-Fa-f:.]*(%[^]]*)?]?");
 

@@ -77,7 +77,7 @@ public final class AckWriter {
         this.clock = clock;
 
         this.flowingNanos = config.timers().ackInterval().toNanos() - Watchdog.periodNanos(config);
-        // On a quiet stream, link heartbeats normally trigger the acknowledgement, and this timer is only a fallback.
+        // In quiet mode, acknowledgements are normally triggered by link heartbeats, so the timer is only a fallback.
         long margin = extensions.isQuiet()
                 ? config.timers().ackIdleInterval().toNanos() / 5 * 2
                 : -Watchdog.periodNanos(config);
@@ -169,7 +169,7 @@ public final class AckWriter {
         try {
             output.write(hasGroups ? withGroups(acks.flip(), now) : acks.flip(), completion);
         } catch (RuntimeException | Error e) {
-            // The container has already aborted the request because the connection failed.
+            // The write throws if the connection has failed and the container has already aborted the request.
             completion.failed(e);
         }
     }

@@ -14,11 +14,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reassembles the posts of a {@link BatchSender} into a stream. Buffers at most one batch.
  *
- * <p>The response to a post is sent once Raft has accepted all messages that the post completes. Under backpressure it
- * is sent earlier, so that neither the sender nor a proxy times out.
+ * <p>The response to a post is sent once Raft has accepted every message that has been fully received so far. Under
+ * backpressure, the response is sent earlier, so that neither the sender nor a proxy times out.
  *
- * <p>Thread-safe. A dedicated mailbox owns the state. It runs on the executor, because a batch may complete a large
- * message.
+ * <p>Thread-safe. A dedicated mailbox owns the state. The mailbox runs on the executor, because processing a batch may
+ * involve parsing a large message.
  */
 public final class BatchReceiver {
 
@@ -88,7 +88,7 @@ public final class BatchReceiver {
     }
 
     private void onBatch(Batch batch, Responder responder) {
-        // If an earlier post is still waiting, its sender has abandoned it.
+        // An earlier post may still be waiting for a response. Its sender has abandoned it, so complete it now.
         respond();
         long end = batch.offset() + batch.body().remaining();
         boolean isLast = batch.position() == Batch.Position.LAST;

@@ -19,19 +19,19 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends a push stream as a series of finite posts, for proxies that block streaming requests. The bytes are identical,
- * so encoding, ordering and acknowledgements are unchanged.
+ * Sends a push stream as a series of finite posts, for proxies that block streaming requests. The posts carry the same
+ * bytes as a stream would, so encoding, ordering and acknowledgements are unchanged.
  *
- * <p>One post is in flight at a time, and writes accumulate for the next one. A failed post is retried; the receiver
- * deduplicates by offset.
+ * <p>Only one post is in flight at a time. Data that is written in the meantime is buffered for the next post. A failed
+ * post is retried, and the receiver uses the offset to discard duplicate bytes.
  *
  * <p>Thread-safe. A dedicated mailbox owns the state.
  */
 public final class BatchSender implements DialedStream, StreamSink {
 
     /**
-     * Minimum batch size. The size adapts to the link speed, so that even a slow link delivers one acknowledgement per
-     * second.
+     * Minimum batch size. The batch size adapts to the link speed, so that the sender receives about one
+     * acknowledgement per second even on a slow link.
      */
     private static final int MIN_BYTES = 8 << 10;
 
@@ -40,16 +40,16 @@ public final class BatchSender implements DialedStream, StreamSink {
     private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(750);
 
     /**
-     * A proxy reload or a closed keep-alive connection can cause a single post to fail. Repeated failures mean that the
-     * peer is down.
+     * Maximum number of retries per post. A single post can fail because of a proxy reload or a closed keep-alive
+     * connection, but repeated failures mean that the peer is down.
      */
     private static final int MAX_RETRIES = 3;
 
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     /**
-     * Maximum polling interval under backpressure. With a rafthttp receiver the interval adds no delay, because the
-     * receiver holds each poll for longer than this.
+     * Maximum polling interval under backpressure. This adds no delay with a rafthttp receiver, which keeps each poll
+     * open for longer than this interval.
      */
     private static final long MAX_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
@@ -111,7 +111,9 @@ public final class BatchSender implements DialedStream, StreamSink {
 
     private @Nullable Post inFlight;
 
-    /** The write to complete once the pending bytes fall below the batch size. */
+    /**
+     * The callback of the pending write. It is invoked once fewer bytes than the batch size are waiting to be posted.
+     */
     private @Nullable WriteCompletion waiting;
 
     public BatchSender(
@@ -189,7 +191,7 @@ public final class BatchSender implements DialedStream, StreamSink {
                     stream == null ? Position.FIRST : backpressure || bytes > 0 ? Position.MIDDLE : Position.LAST;
             new Post(position, bytes).start();
         }
-        // Buffer at most one further batch, to bound the delay of urgent messages.
+        // Buffer at most one batch in addition to the one in flight, to limit how long urgent messages are delayed.
         WriteCompletion written = waiting;
         if (written != null && pendingBytes - (inFlight == null ? 0 : inFlight.bytes) < batchBytes) {
             waiting = null;
@@ -322,7 +324,8 @@ public final class BatchSender implements DialedStream, StreamSink {
         } else if (stream == null || retries == MAX_RETRIES) {
             end(cause);
         } else {
-            // Resend the same bytes, because the receiver may already have them and be applying backpressure.
+            // Retry with exactly the same bytes. The receiver may have received the failed post and may now be applying
+            // backpressure.
             startAfter(RETRY_NANOS * retries++, post, post.position, post.bytes);
         }
     }

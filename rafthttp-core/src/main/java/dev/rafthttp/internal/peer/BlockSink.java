@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * compressed on the executor, because the caller is a Raft thread or a thread shared by all lanes.
  *
  * <p>Supports one write at a time. Any thread may close the sink; the last thread to use the compressor frees it. The
- * compressor is user code, so it is never called under the lock.
+ * compressor is user code, so it is never called while holding the lock.
  */
 final class BlockSink implements StreamSink, StreamSink.WriteCompletion {
     private final StreamSink sink;

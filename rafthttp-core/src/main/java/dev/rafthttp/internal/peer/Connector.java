@@ -24,7 +24,7 @@ public interface Connector {
     /** Creates a push stream that is sent as a series of finite posts. */
     DialedStream newBatches(StreamType type, URI url, DialedStream.Listener listener);
 
-    /** How the network path to the peer treats a streaming request. */
+    /** Describes how the network path to the peer handles streaming requests. */
     enum Passage {
         /** Bytes are forwarded promptly in both directions. */
         CLEAR,
@@ -36,17 +36,18 @@ public interface Connector {
         UNKNOWN
     }
 
-    /** Tests the path with a separate stream, and reports the result once. */
+    /** Opens a separate stream to test whether the network path supports streaming, and reports the result once. */
     void tryStream(URI url, Consumer<Passage> result);
 
-    /** The certificates of both ends of a connection. Instances are equal if the certificates are. */
+    /** The certificates of both ends of a connection. Two instances are equal if they contain the same certificates. */
     interface Certificates {}
 
     /** Returns the certificates that a new connection would use; null without TLS. */
     @Nullable Certificates certificates(URI url);
 
     /**
-     * Checks over a new connection whether the peer accepts the current certificates. Reports the rejection, if any.
+     * Opens a new connection to check whether the peer accepts the current certificates. The callback receives the
+     * failure, or an empty value on success.
      */
     void verifyCertificates(URI url, Consumer<Optional<RaftTransportException>> result);
 }

@@ -13,8 +13,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One dial and the stream that it opens. The peer's mailbox owns the state and runs all events and timers. Events are
- * discarded once the dial has ended.
+ * A single dial attempt and the resulting stream. The peer's mailbox owns the state and runs all events and timers.
+ * Events are discarded once the dial has ended.
  */
 final class Dial {
     enum State {
@@ -47,7 +47,10 @@ final class Dial {
 
     @Nullable DialedStream stream;
 
-    /** In etcd's dialect, the dial that replaces this one. Also read by the stream's reader. */
+    /**
+     * The dial that replaces this one; used only in etcd's dialect. Volatile because the stream's reading thread also
+     * accesses it.
+     */
     volatile @Nullable Dial successor;
 
     private final Scheduler scheduler;
@@ -101,7 +104,7 @@ final class Dial {
         }
     }
 
-    /** Ends the dial and posts the final event, which receives the dial's previous state. */
+    /** Ends the dial in the mailbox, and then calls {@code event} with the dial's previous state. */
     void end(Consumer<State> event) {
         post(() -> {
             State last = state;

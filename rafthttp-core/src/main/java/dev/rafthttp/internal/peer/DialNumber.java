@@ -6,10 +6,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Orders the dials of one process. An abandoned dial may still arrive after its successor.
+ * Orders the dials of one process. This is needed because an abandoned dial may reach the peer after a newer one.
  *
  * @param instance the process's instance ID; empty if unknown
- * @param number increases with each dial; 0 if unknown
+ * @param number a number that increases with each dial; 0 if unknown
  */
 public record DialNumber(String instance, long number) {
 
@@ -31,7 +31,7 @@ public record DialNumber(String instance, long number) {
                 : NONE;
     }
 
-    /** Returns whether this dial repeats the other one, or precedes it. */
+    /** Returns whether this dial is a duplicate of {@code other} or an earlier dial by the same process. */
     boolean isSupersededBy(DialNumber other) {
         return !equals(NONE) && instance.equals(other.instance) && number <= other.number;
     }

@@ -22,7 +22,10 @@ public interface DialedStream {
         return false;
     }
 
-    /** Returns whether the failure suggests a proxy rather than the peer or a slow link. Valid after a failed dial. */
+    /**
+     * Returns whether the dial probably failed because of a proxy, rather than because of the peer or a slow link.
+     * Valid only after a failed dial.
+     */
     default boolean mayBeBlockedByProxy() {
         return false;
     }

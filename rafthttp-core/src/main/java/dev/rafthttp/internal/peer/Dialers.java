@@ -23,7 +23,7 @@ public final class Dialers {
                 .toList();
     }
 
-    /** Starts dialing, unless the coupler requests each dial. */
+    /** Starts dialing, unless dials are triggered on demand by the coupler. */
     public void start() {
         mailbox.execute(() -> lanes.forEach(StreamDialer::start));
     }
@@ -46,7 +46,7 @@ public final class Dialers {
     /**
      * Reopens a stream whose certificates are outdated. Only one lane is renewed at a time, so call this periodically.
      *
-     * @param maxDelay bounds a random delay that spreads out the renewals of many peers
+     * @param maxDelay the upper bound of a random delay, which prevents all peers from renewing at the same time
      */
     public void renew(Duration maxDelay) {
         mailbox.execute(() -> {

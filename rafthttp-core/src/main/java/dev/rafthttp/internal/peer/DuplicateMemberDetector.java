@@ -10,14 +10,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Chooses between two processes that use the same member ID. A new stream normally replaces the old one, so that a
- * restarted member connects at once. The exceptions rest on evidence that the other process exists:
+ * restarted member can connect immediately. The following exceptions apply when there is evidence that both processes
+ * are running:
  *
  * <ol>
- *   <li>The process that responds to probes at the peer's URL is always accepted, and its streams are never replaced by
- *       another's.
- *   <li>While a process sends on its message stream, all others are rejected.
- *   <li>A process that dials again after its stream was replaced has evidently not restarted. It regains its streams
- *       and keeps them. This covers etcd's dialect, where nothing else shows that a reader is alive.
+ *   <li>The process that responds to probes at the peer's URL is always accepted, and no other process can replace its
+ *       streams.
+ *   <li>While one process is sending on its message stream, all other processes are rejected.
+ *   <li>If a process dials again after its stream was replaced, it is still running. Its new streams are accepted and
+ *       are not replaced again. This rule is needed for etcd's dialect, which has no other way to detect a live reader.
  * </ol>
  *
  * <p>Thread-safe.
@@ -43,14 +44,16 @@ public final class DuplicateMemberDetector {
         this.isMessageStreamAlive = isMessageStreamAlive;
     }
 
-    /** Records the {@code X-Rafthttp-Instance-Digest} of a probe response; null if it had none. */
+    /** Records the {@code X-Rafthttp-Instance-Digest} header of a probe response, or null if the header was absent. */
     public synchronized void probed(@Nullable String instanceDigest) {
         probedDigest = instanceDigest;
     }
 
     /**
-     * Assigns a lane to the requesting process. If another process has priority, returns that process instead, and the
-     * request must be rejected.
+     * Assigns a lane to the requesting process, unless another process has priority.
+     *
+     * @return the process that has priority, in which case the caller must reject the request; empty if the lane was
+     *     assigned
      */
     public synchronized Optional<StreamOrigin> claimStream(StreamType type, StreamOrigin origin) {
         StreamOrigin holder = otherHolder(type, origin);

@@ -30,14 +30,14 @@ public record Extensions(
     public static final Extensions NONE = new Extensions(false, false, false, Optional.empty(), Optional.empty());
 
     /**
-     * In quiet mode, an idle msgapp stream multiplies its link heartbeat interval by this factor. The message stream
-     * still shows that the peer is alive.
+     * In quiet mode, an idle msgapp stream multiplies its link heartbeat interval by this factor. This is safe because
+     * peer failures are still detected on the message stream.
      */
     private static final int IDLE_FACTOR = 4;
 
     /**
-     * WIRE: the maximum interval on an idle stream. The value is fixed because neither end knows the other's stream
-     * timeout.
+     * WIRE: the maximum interval between link heartbeats or acknowledgements on an idle stream. The value is fixed
+     * because neither end knows the other's stream timeout.
      */
     private static final Duration MAX_IDLE = Duration.ofSeconds(2);
 
@@ -128,7 +128,7 @@ public record Extensions(
         return hasChecksums() || compression.isPresent();
     }
 
-    /** Returns the interval to use while the stream is idle, which may be longer in quiet mode. */
+    /** Returns the interval to use while the stream is idle. In quiet mode, it may be longer than {@code interval}. */
     long idleNanos(StreamType type, Duration interval) {
         long usual = interval.toNanos();
         long longest = Math.max(usual, MAX_IDLE.toNanos());

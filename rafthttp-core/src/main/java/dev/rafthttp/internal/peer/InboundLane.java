@@ -30,14 +30,14 @@ public final class InboundLane {
     private final PeerStats stats;
     private final Supplier<StreamLimits> limits;
 
-    /** Batched streams by ID. Closed ones are removed when the next one is accepted. */
+    /** Batched streams by ID. Closed streams are removed when the next batched stream is accepted. */
     private final Map<String, BatchReceiver> batches = new ConcurrentHashMap<>();
 
     private final DeliveryPermit permit = new DeliveryPermit();
 
     /**
-     * Groups whose drops have not been reported to the peer yet. The set is kept across streams, and is guarded by its
-     * own monitor.
+     * Groups with dropped messages that have not been reported to the peer yet. The set outlives individual streams,
+     * and is guarded by its own monitor.
      */
     private final Set<Long> droppedGroups = new LinkedHashSet<>();
 
@@ -134,17 +134,17 @@ public final class InboundLane {
         }
     }
 
-    /** Thread-safe. */
+    /** May be called from any thread. */
     StreamType type() {
         return type;
     }
 
-    /** Thread-safe. */
+    /** Returns the delivery permit that the lane's streams share. Thread-safe. */
     DeliveryPermit permit() {
         return permit;
     }
 
-    /** Records a drop from a group's backlog for the next acknowledgement. Thread-safe. */
+    /** Records that a group's backlog dropped a message, so that the next acknowledgement reports it. Thread-safe. */
     void groupDropped(long group) {
         synchronized (droppedGroups) {
             // Limit the size of the set, because the peer may never read the acknowledgements that drain it.
@@ -154,14 +154,14 @@ public final class InboundLane {
         }
     }
 
-    /** Thread-safe. */
+    /** Returns whether any dropped group messages have yet to be reported to the peer. Thread-safe. */
     boolean hasDroppedGroups() {
         synchronized (droppedGroups) {
             return !droppedGroups.isEmpty();
         }
     }
 
-    /** Removes and returns the dropped groups for one acknowledgement. Thread-safe. */
+    /** Removes and returns the groups to report in the next acknowledgement as having dropped messages. Thread-safe. */
     List<Long> takeDroppedGroups() {
         synchronized (droppedGroups) {
             List<Long> groups = droppedGroups.stream()
@@ -183,7 +183,7 @@ public final class InboundLane {
         StreamReceiver old = current;
         current = receiver;
         if (old != null) {
-            // Report the close now, so that listeners see it before the new stream opens.
+            // Report the old stream as closed now, so that listeners see this event before the new stream opens.
             stats.ended(type, old.closeOrCause(new PeerUnreachableException("replaced by a newer stream")));
         }
         if (closeCause != null) {

@@ -29,8 +29,9 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  *
  * <p>Backpressure from Raft normally pauses the stream or post that carried the message. Group messages and proposals
- * wait in a bounded backlog instead, so that reading continues. For proposals this mirrors etcd's {@code propc}: Raft
- * accepts none without a leader, and votes must not queue behind them.
+ * wait in a bounded backlog instead, so that reading continues. The proposal backlog corresponds to etcd's {@code
+ * propc}. Raft does not accept proposals while there is no leader, so waiting proposals must not block the votes that
+ * would elect one.
  */
 public final class Inbox {
     private final RaftCallback callback;
@@ -67,12 +68,12 @@ public final class Inbox {
     /**
      * Delivers a message from a stream. Called by the reading thread.
      *
-     * @return a stage that completes when reading may continue, and fails on a fatal error in Raft; null if the message
-     *     was rejected and counted
+     * @return a stage that completes when reading may continue, or fails if Raft throws a fatal error; null if the
+     *     message was rejected and counted as dropped
      */
     @Nullable CompletionStage<Void> take(Lane lane, Envelope envelope) {
-        // This also rejects messages after the peer has been closed, because its streams stay open until its mailbox
-        // runs. By then, a replacement peer may already have delivered newer messages.
+        // Messages are also rejected once this peer has been closed. Its streams stay open until its mailbox runs, and
+        // a replacement peer may already have delivered newer messages in the meantime.
         DropReason rejected = rejection(lane, envelope);
         if (rejected != null) {
             dropped(lane, envelope, rejected);
@@ -140,7 +141,8 @@ public final class Inbox {
         if (failure instanceof InterruptedException) {
             Thread.currentThread().interrupt();
         }
-        // When its node detaches, a sidecar fails the pending messages and counts them itself.
+        // Do not count the failure if the Raft node has detached. In that case, the sidecar fails the pending messages
+        // and counts them itself.
         if (receiving) {
             stats.processFailed(lane, type, failure);
         }
@@ -239,7 +241,7 @@ public final class Inbox {
     }
 
     /**
-     * Counts a posted message, with or without snapshot data, that the caller delivers itself.
+     * Counts a posted message as received. The caller is responsible for delivering the message and any snapshot data.
      *
      * @throws PeerUnreachableException if the peer is paused
      */
@@ -261,8 +263,8 @@ public final class Inbox {
     }
 
     /**
-     * Returns a number that changes whenever receiving stops. A snapshot must be delivered in the epoch in which it
-     * began.
+     * Returns the current epoch, which is incremented whenever receiving stops. A snapshot may be delivered only if the
+     * epoch has not changed since its transfer began.
      */
     public int epoch() {
         return epoch.get();

@@ -22,7 +22,8 @@ public final class Incarnation {
      * restart.
      */
     public @Nullable String get() {
-        // Streams in etcd's dialect do not announce the incarnation, so it would be stale after every restart.
+        // Streams in etcd's dialect do not announce the incarnation, so a stored value would be stale after the peer
+        // restarts.
         return dialect == Dialect.PUSH ? value : null;
     }
 

@@ -32,10 +32,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An outbound stream: its sink, encoder, current batch and acknowledgement state; etcd's {@code outgoingConn}.
+ * Holds the sink, encoder, current batch and acknowledgement state of an outbound stream. Corresponds to etcd's {@code
+ * outgoingConn}.
  *
- * <p>Public methods are thread-safe and post events. All others are called in the lane's mailbox, which owns the state.
- * Events are ignored once the stream has ended.
+ * <p>Public methods are thread-safe and post events. All other methods are called in the lane's mailbox, which owns the
+ * state. Events are ignored once the stream has ended.
  */
 public final class OutboundStream {
 
@@ -47,7 +48,8 @@ public final class OutboundStream {
     private static final int MAX_RETAINED_SNAPSHOT_BYTES = 16 << 10;
 
     /**
-     * In etcd's dialect, a write may stall for this multiple of the timeout, provided that the peer is still sending.
+     * In etcd's dialect, a write may stall for up to this many timeout periods, provided that the peer is still
+     * sending.
      */
     private static final int STALLED_TIMEOUTS = 12;
 
@@ -80,8 +82,8 @@ public final class OutboundStream {
     private final long idleAllowanceNanos;
 
     /**
-     * If a link heartbeat falls due within this time after a batch, it is deferred so that it can share a packet with
-     * the next batch. Zero unless the stream is in quiet mode.
+     * If a link heartbeat becomes due within this time after a batch, the heartbeat is deferred so that it can share a
+     * packet with the next batch. Zero unless the stream is in quiet mode.
      */
     private final long piggybackNanos;
 
@@ -89,7 +91,7 @@ public final class OutboundStream {
     /** Null if the stream carries no groups. */
     private final @Nullable GroupEncoder groups;
 
-    /** The MsgSnap messages of groups that have not been acknowledged yet, oldest first. */
+    /** The unacknowledged MsgSnap messages of groups, oldest first. */
     private final Queue<UnackedSnapshot> snapshots = new ArrayDeque<>();
 
     /** The peer's message size limit. */
@@ -137,15 +139,19 @@ public final class OutboundStream {
     private long batchStartNanos;
     private boolean heartbeatDue;
     private long lastHeartbeatNanos;
-    /** Initially true, because the reader considers the stream open only after its first bytes arrive. */
+    /**
+     * Starts as true so that the first link heartbeat is not delayed. The reader considers the stream open only after
+     * it has received some data.
+     */
     private boolean hasSentSinceHeartbeat = true;
 
     /**
-     * The time of the last acknowledgement. If the peer sends no acknowledgements, the start time of the last write.
+     * The time of the last acknowledgement, or the start time of the last write if the peer does not send
+     * acknowledgements.
      */
     private long lastProgressNanos;
 
-    /** @param acknowledged whether the peer sends acknowledgements, so that silence means failure */
+    /** @param acknowledged whether the peer sends acknowledgements. If so, the stream fails when they stop arriving */
     OutboundStream(
             Listener listener,
             Mailbox mailbox,
@@ -206,8 +212,6 @@ public final class OutboundStream {
         return state != State.NEW && state != State.ENDED;
     }
 
-    // Writing.
-
     boolean hasPiece() {
         return piece != null;
     }
@@ -220,7 +224,7 @@ public final class OutboundStream {
                 groups.flush(batch);
             }
         } finally {
-            // The count includes a message that failed to encode, because that message has left the queue and is now in
+            // A message that failed to encode is counted as well, because it has already been dequeued and is now in
             // doubt.
             sent.enter();
             counters.sent(batchMessages);
@@ -254,7 +258,10 @@ public final class OutboundStream {
         }
     }
 
-    /** Applies the stream's limits, which were unknown if the message was queued before the stream opened. */
+    /**
+     * Encodes a message, or drops it if it violates the stream's limits. The limits are checked here because the
+     * message may have been queued before they were known.
+     */
     private void encodeOrDrop(QueuedMessage message) {
         Envelope envelope = message.envelope();
         if (groups == null && envelope.group() != Envelope.NO_GROUP) {
@@ -300,8 +307,8 @@ public final class OutboundStream {
     }
 
     /**
-     * Strips a large MsgSnap down to its metadata. The message is retained until it is acknowledged, and is not charged
-     * to the memory budget during that time.
+     * Strips a large MsgSnap down to its metadata. This is necessary because the message is retained until it is
+     * acknowledged, without being charged to the memory budget.
      */
     private static Envelope withoutLargeData(Envelope snapshot) {
         Message message = snapshot.message();
@@ -335,7 +342,7 @@ public final class OutboundStream {
 
         private final Runnable written = OutboundStream.this::written;
 
-        /** An asynchronous completion runs on a selector thread, which must not be delayed. */
+        /** Defers the work, because asynchronous completions run on a selector thread, which must not be delayed. */
         @Override
         public void succeeded() {
             mailbox.executeLater(written);
@@ -367,16 +374,14 @@ public final class OutboundStream {
         return counters.inFlight();
     }
 
-    // Acknowledgements and liveness.
-
     /** Returns the time of the peer's last sign of life. Meaningful only if the peer sends acknowledgements. */
     long lastProgressNanos() {
         return lastProgressNanos;
     }
 
     /**
-     * Returns how much longer an idle stream may be silent, because link heartbeats and acknowledgements are less
-     * frequent on it.
+     * Returns the additional time for which an idle stream may be silent. Idle streams send link heartbeats and
+     * acknowledgements less often.
      */
     long idleAllowanceNanos() {
         return idleAllowanceNanos;
@@ -393,8 +398,9 @@ public final class OutboundStream {
     }
 
     /**
-     * Sets the earliest start time for round-trip measurements. This excludes the time that a link heartbeat waits for
-     * the preceding post, which would make a high-latency link look slow. Thread-safe.
+     * Records the start time of a confirmed post. Round trips are measured from this time at the earliest. Otherwise
+     * they would include the time that a link heartbeat spends waiting for the preceding post, and a high-latency link
+     * would appear slow. Thread-safe.
      */
     void posted(long nanos) {
         postedNanos = nanos;
@@ -420,8 +426,8 @@ public final class OutboundStream {
     }
 
     /**
-     * Reports the acknowledged snapshots. An acknowledgement does not identify rejected messages, so after a rejection
-     * all snapshots that it covers are reported as failed.
+     * Reports the outcome of the snapshots that an acknowledgement covers. The acknowledgement does not say which
+     * messages were rejected, so if there are new rejections, all of these snapshots are reported as failed.
      */
     private void reportAcknowledged(Acknowledgement ack) {
         boolean hasRejections = ack.rejected() > rejected;
@@ -458,18 +464,16 @@ public final class OutboundStream {
         } else if (now - lastHeartbeatNanos >= (hasSentSinceHeartbeat ? heartbeatNanos : idleHeartbeatNanos)) {
             lastHeartbeatNanos = now;
             heartbeatDue = true;
-            // On a busy stream, piggyback on the next message, but wait no longer than one tick.
+            // On a busy stream, send the heartbeat together with the next message, but delay it by at most one tick.
             if (!hasSentSinceHeartbeat || piggybackNanos == 0 || now - batchStartNanos >= piggybackNanos) {
                 listener.changed();
             }
         }
     }
 
-    // Closing.
-
     /**
      * Closes the stream gracefully: stops accepting messages, writes the current batch and ends the body. In the push
-     * dialect, the peer then acknowledges the rest and ends its response.
+     * dialect, the peer then acknowledges the remaining messages and ends its response.
      */
     public void finish() {
         post(this::finishNow);
@@ -496,8 +500,8 @@ public final class OutboundStream {
     }
 
     /**
-     * Handles a normal end of the response. The stream counts as lost unless this member has already ended the request
-     * body.
+     * Handles a normal end of the response. The stream is considered lost unless this member has already ended the
+     * request body.
      */
     public void responseEnded(Throwable otherwise) {
         post(() -> listener.ended(state == State.BODY_ENDED ? new Reopening() : otherwise));
@@ -527,7 +531,7 @@ public final class OutboundStream {
         }
         stats.finished(type, cause);
         if (!acknowledged) {
-            // Listeners must be notified first, because the reader redials immediately.
+            // End the body only after the listeners have been notified, because the reader redials immediately.
             sink.end();
         }
     }

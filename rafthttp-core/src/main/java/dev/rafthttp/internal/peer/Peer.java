@@ -38,9 +38,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Routes each message for one member to a lane; etcd's {@code peer} and, without streams, {@code remote}. It also
- * creates and closes the link's other components, which callers use directly. No component does I/O or has a thread, so
- * the same code runs on Jetty and in the simulation.
+ * Routes each message for one member to a lane. Corresponds to etcd's {@code peer}, or to its {@code remote} if there
+ * are no streams. This class also creates and closes the link's other components, which callers use directly. No
+ * component performs I/O or owns a thread, so the same code runs on Jetty and in the simulation.
  *
  * <p>Thread-safe. Attach, close, timer, acknowledgement and write completion are events, which a {@link Mailbox} runs
  * one at a time:
@@ -55,8 +55,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Peer {
     /**
-     * The largest MsgApp that falls back to the message lane. Larger ones use the pipeline, where they cannot delay
-     * heartbeats.
+     * Maximum size of a MsgApp that may fall back to the message lane. Larger messages use the pipeline, where they
+     * cannot delay heartbeats.
      */
     private static final int MAX_FALLBACK_BYTES = 64 << 10;
 
@@ -130,8 +130,6 @@ public final class Peer {
         this.incarnation = new Incarnation(dialect);
     }
 
-    // Routing.
-
     /** Queues a message and flushes its lane. Never blocks or throws. */
     public void send(Envelope envelope) {
         enqueue(envelope);
@@ -163,7 +161,7 @@ public final class Peer {
     }
 
     /**
-     * Starts writing the lane in which a message was queued, possibly on this thread. Group heartbeats may be delayed
+     * Starts writing the lane on which the message was queued, possibly on this thread. Group heartbeats may be delayed
      * so that they can be coalesced.
      */
     public void flush(Envelope envelope) {
@@ -215,7 +213,7 @@ public final class Peer {
             return Lane.inGroup(type);
         }
         if (isClosed()) {
-            // The lane only determines where the drop is counted.
+            // The message will be dropped, so the lane only determines which drop counter is incremented.
             return remote ? Lane.PIPELINE : Lane.of(type);
         }
         if (type == MessageType.MsgApp && msgApp.isUsable()) {
@@ -239,8 +237,8 @@ public final class Peer {
     }
 
     /**
-     * Returns the size limit for queuing on a lane. Streams check the peer's limit when writing, because it may change
-     * while a message is queued.
+     * Returns the maximum size of a message that can be queued on a lane. For streams, the peer's limit is checked
+     * later, when the message is written, because that limit may change while the message is queued.
      */
     int maxBytes(Lane lane) {
         int own = environment.config().maxMessageBytes();
@@ -260,14 +258,15 @@ public final class Peer {
         return writer.offer(queued);
     }
 
-    /** Records that a received group message did not fit in a backlog. Its lane reports the drop to the peer. */
+    /**
+     * Records that a received group message was dropped because the backlog was full. The inbound lane reports the drop
+     * to the peer.
+     */
     public void backlogFull(Envelope envelope) {
         Lane lane = Lane.inGroup(envelope.message().getType());
         (lane == Lane.MSGAPP ? inboundMsgApp : inboundMessage).groupDropped(envelope.group());
         stats.droppedReceived(lane, envelope.group(), envelope.message(), DropReason.BACKLOG_FULL);
     }
-
-    // Streams.
 
     /** Sets the peer's limits for streams that are attached from now on. */
     public void limitsAnnounced(StreamLimits limits) {
@@ -277,7 +276,7 @@ public final class Peer {
     /**
      * Attaches an outbound stream without extensions, replacing the lane's current one.
      *
-     * @param acknowledged whether the peer sends acknowledgements, so that silence means failure
+     * @param acknowledged whether the peer sends acknowledgements. If so, the stream fails when they stop arriving
      */
     public OutboundStream attach(StreamType type, StreamSink sink, boolean acknowledged) {
         return attach(type, sink, acknowledged, Extensions.NONE);
@@ -305,7 +304,7 @@ public final class Peer {
         return writer(type).isAttached();
     }
 
-    /** Lets a remote's lanes queue messages, because its streams are about to be dialed. */
+    /** Allows the lanes of a remote to queue messages. Called when its streams are about to be dialed. */
     public void expectStreams() {
         msgApp.expectDial();
         message.expectDial();
@@ -332,8 +331,6 @@ public final class Peer {
         return dialect == Dialect.PUSH ? inbound(type).isOpen() : isAttached(type);
     }
 
-    // Lifecycle.
-
     /** Starts link heartbeats and failure detection. Call once. */
     public void start() {
         stats.started(this::status);
@@ -347,8 +344,8 @@ public final class Peer {
     }
 
     /**
-     * Closes the inbound streams and discards the backlog before returning. {@link Inbox#startReceiving} resumes
-     * receiving.
+     * Closes the inbound streams and discards the backlog before returning. Call {@link Inbox#startReceiving} to
+     * resume.
      */
     public void stopReceiving() {
         inbox.stopReceiving();
@@ -413,8 +410,6 @@ public final class Peer {
                         ? Optional.empty()
                         : Optional.of(new MessageLimits(environment.config().maxMessageBytes(), peerMaxBytes)));
     }
-
-    // Components.
 
     public MemberId id() {
         return id;

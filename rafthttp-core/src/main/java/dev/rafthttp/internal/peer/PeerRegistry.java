@@ -17,10 +17,11 @@ public interface PeerRegistry {
     List<Peer> all();
 
     /**
-     * Makes an unknown sender a remote, if the policy and the limit allow it. Does nothing for a known member.
+     * Adds an unknown sender as a remote, if the remote policy and the limit on remotes allow it. Does nothing for a
+     * known member.
      *
      * @param urls valid URLs that the sender advertises
-     * @return false if another sender has introduced itself under this ID with other URLs, and has not expired
+     * @return false if a remote with this ID was already added with different URLs and has not expired
      */
     boolean introduced(MemberId id, List<URI> urls, Dialect dialect);
 
@@ -28,8 +29,8 @@ public interface PeerRegistry {
     int receiveEpoch();
 
     /**
-     * Records the valid URLs that a peer advertises. If the remote policy allows them, they are a fallback in case the
-     * peer has moved.
+     * Records the valid URLs that a peer advertises. If the remote policy allows these URLs, they are used as a
+     * fallback in case the peer has moved.
      */
     default void advertised(Peer peer, List<URI> urls) {}
 

@@ -24,9 +24,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends each message in its own post; etcd's {@code pipeline}. Used for MsgSnap, and for other messages while no stream
- * is attached. Posts may be reordered. The queue is discarded if the peer is unavailable, as for a lost stream. Urgent
- * messages are sent first, and one post is reserved for them.
+ * Sends each message in its own post, like etcd's {@code pipeline}. Used for MsgSnap, and for other messages while no
+ * stream is attached. Posts may be reordered. If the peer is unavailable, the queued messages are dropped, just as when
+ * a stream is lost. Urgent messages are sent first, and one of the concurrent posts is reserved for them.
  *
  * <p>Thread-safe. The mailbox owns the state.
  */
@@ -96,7 +96,7 @@ final class Pipeline {
             return false;
         }
         while (inFlight.get() < maxInFlight && queue.messages() > 0) {
-            // Count the message before dequeuing it, so that the status never misses it.
+            // Count the message as in flight before dequeuing it, so that a concurrent status query cannot miss it.
             inFlight.incrementAndGet();
             CompletableFuture<Throwable> aborted = new CompletableFuture<>();
             MessageQueue.Batch batch = queue.poll(0, bulkInFlight < Math.max(1, maxInFlight - 1), aborted::complete);
@@ -114,7 +114,7 @@ final class Pipeline {
         try {
             poster.post(post.url, post.message, post);
         } catch (RuntimeException | Error e) {
-            // The copy of a large message may not fit in the heap. Only this post is affected.
+            // Copying a large message may exhaust the heap. In that case, fail only this post.
             post.failed(e);
             LOG.error("cannot start post to {}", post.url, e);
         }

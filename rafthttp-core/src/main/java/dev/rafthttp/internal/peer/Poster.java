@@ -13,7 +13,7 @@ public interface Poster {
      * Starts a post. Never blocks or throws.
      *
      * @param base the peer's URL, {@code http://host:port}
-     * @param outcome notified on any thread if the post begins, and exactly once when it ends
+     * @param outcome receives the post's events on any thread. The final outcome is reported exactly once
      */
     void post(URI base, Message message, Outcome outcome);
 
@@ -34,7 +34,7 @@ public interface Poster {
         /** Called when the peer or a proxy responds with an error. */
         void rejected(RaftTransportException cause);
 
-        /** Called when no response was received. Nothing was written unless the post had {@linkplain #begun begun}. */
+        /** Called when the post fails without a response. If {@link #begun} was not called, nothing was written. */
         void failed(Throwable cause);
     }
 }

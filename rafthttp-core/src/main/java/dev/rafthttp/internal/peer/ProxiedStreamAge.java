@@ -3,17 +3,17 @@ package dev.rafthttp.internal.peer;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Tracks the maximum age of a proxied stream. If two streams are lost at the same age, a proxy timeout is assumed and
- * the maximum age is lowered. The lower limit expires, because the match may be a coincidence or the proxy may be
- * reconfigured. Owned by the peer's mailbox.
+ * Tracks the maximum age of a proxied stream. If two consecutive streams are lost at about the same age, this class
+ * assumes a proxy timeout and reduces the maximum age. The reduction is temporary, because the similar ages may be a
+ * coincidence or the proxy may be reconfigured. Owned by the peer's mailbox.
  */
 final class ProxiedStreamAge {
     /** Proxy timeouts are assumed to be longer than this. */
     private static final long MIN_AGE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * The learned limit expires after this time. The period doubles each time the limit is confirmed, because every
-     * confirmation costs a lost stream.
+     * How long a learned maximum age initially stays in effect. The period doubles each time the proxy timeout is
+     * detected again, because each detection requires losing a stream.
      */
     private static final long FIRST_EXPIRY_NANOS = TimeUnit.MINUTES.toNanos(5);
 

@@ -13,16 +13,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Chooses between a push stream and {@linkplain BatchSender batches} for one lane. While a proxy is suspected, it tests
- * whether streams pass, switches without losing messages, and closes each stream before the proxy would. The peer's
- * mailbox owns the state.
+ * Chooses between a push stream and {@linkplain BatchSender batches} for one lane. If a proxy is suspected, this class
+ * tests whether the proxy supports streaming, and switches between the two modes without losing messages. It also
+ * closes each proxied stream before the proxy's timeout expires. The peer's mailbox owns the state.
  */
 final class ProxyDetector {
     private static final Logger LOG = LoggerFactory.getLogger(ProxyDetector.class);
 
     /**
-     * The interval between trials doubles from this minimum. Frequent trials are pointless, because reconfiguring a
-     * proxy takes minutes.
+     * Initial interval between streaming trials; it doubles after each trial. More frequent trials would not help,
+     * because reconfiguring a proxy takes minutes.
      */
     private static final long MIN_TRIAL_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(15);
 
@@ -57,14 +57,14 @@ final class ProxyDetector {
         usesBatches = dial.isBatched;
         if (dial.isProxied()) {
             long nanos = maxAge.maxNanos(dial.openedNanos);
-            // Jitter keeps the two lanes from reopening together.
+            // Add jitter so that the two lanes do not reopen their streams at the same time.
             dial.schedule(nanos - environment.random().nextLong(nanos / 5 + 1), dial::finish);
         }
         if (dial.isBatched || dial.isProxied()) {
             scheduleTrial(dial);
         } else {
-            // Reset the trial schedule. If a slow dial later causes a fallback to batches, streams are then tested
-            // again promptly.
+            // Reset the trial schedule, so that streaming is retested promptly if a slow dial later causes a fallback
+            // to batches.
             nextTrialNanos = dial.openedNanos;
             trialIntervalNanos = MIN_TRIAL_INTERVAL_NANOS;
             recordPassage(dial.url, Passage.CLEAR);

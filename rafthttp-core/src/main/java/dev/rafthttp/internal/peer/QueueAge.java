@@ -3,9 +3,10 @@ package dev.rafthttp.internal.peer;
 import dev.rafthttp.internal.queue.MessageQueue;
 
 /**
- * Estimates the age of a queue's oldest message by sampling, so that messages need no timestamps. The estimate is at
- * most two sampling intervals too low, and is too high only if urgent messages overtake the oldest one. Group messages
- * are ignored, because one flooding group would make the peer look slow. Not thread-safe.
+ * Estimates the age of a queue's oldest message by sampling, so that messages do not need timestamps. The age may be
+ * underestimated by up to two sampling intervals. It is overestimated only if urgent messages overtake the oldest
+ * message. Group messages are ignored, because a single overloaded group would make the whole peer appear slow. Not
+ * thread-safe.
  */
 final class QueueAge {
     private final MessageQueue queue;
@@ -22,7 +23,10 @@ final class QueueAge {
         this.queue = queue;
     }
 
-    /** Returns the age of the oldest message in nanoseconds, or 0 if all messages from the last sample are gone. */
+    /**
+     * Returns the estimated age of the oldest message in nanoseconds, or 0 if all messages that were queued at the last
+     * sample have been dequeued.
+     */
     long at(long nowNanos) {
         if (queue.ungroupedRemoved() >= queuedAtMark) {
             queuedAtMark = queue.ungroupedAdded();

@@ -9,19 +9,22 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Detects requests that a proxy has retried or replayed, and remembers the responses to recent ones. It belongs to the
- * transport, so it outlives streams and peers. Thread-safe.
+ * Detects requests that a proxy has retried or replayed, and caches the responses to recent requests. The history is
+ * owned by the transport, so it outlives individual streams and peers. Thread-safe.
  *
- * @param <R> a response
+ * @param <R> the response type
  */
 public final class RequestHistory<R> {
     /**
-     * The number of sequence numbers tracked per sender process, which occupies 8 KiB. Requests older than this window
-     * are treated as duplicates.
+     * The number of sequence numbers tracked per sender process. Each window occupies 8 KiB. Requests older than the
+     * window are treated as duplicates.
      */
     static final int WINDOW = 1 << 16;
 
-    /** Maximum tracked sender processes, far more than any cluster has. The least recently active one is evicted. */
+    /**
+     * Maximum number of sender processes to track, which is far more than any cluster has. When the limit is exceeded,
+     * the least recently active sender is evicted.
+     */
     static final int MAX_SENDERS = 512;
 
     /**
@@ -44,7 +47,7 @@ public final class RequestHistory<R> {
     private final Map<Sender, Window> windows = new LinkedHashMap<>(16, 0.75f, true);
     private final Map<RequestId, CompletionStage<R>> responses = new LinkedHashMap<>();
 
-    /** @param unknown the placeholder for an evicted response */
+    /** @param unknown the response to return for a duplicate request whose original response has been evicted */
     public RequestHistory(R unknown) {
         this.unknown = CompletableFuture.completedStage(unknown);
     }

@@ -50,11 +50,11 @@ public final class SnapshotDelivery {
     private volatile URI url;
 
     /**
-     * Admits a snapshot, which the caller then transfers.
+     * Begins tracking a snapshot that the caller is about to transfer.
      *
      * @param inGroup the number of the group's snapshots that are already being sent to the peer
      * @param total the number of such snapshots across all groups
-     * @throws RaftTransportException if the snapshot is dropped, which has been counted and reported
+     * @throws RaftTransportException if the snapshot is dropped. The drop has already been counted and reported
      */
     public static SnapshotDelivery begin(Peer peer, long group, Message m, int inGroup, int total) {
         DropReason reason = peer.rejection(new Envelope(peer.id(), group, m), Lane.PIPELINE, MessageSize.of(m));
@@ -121,7 +121,7 @@ public final class SnapshotDelivery {
         }
     }
 
-    /** Releases the memory, and returns whether this is the first outcome. */
+    /** Marks the delivery as ended and releases its memory. Returns false if it had already ended. */
     private boolean markEnded() {
         boolean isFirst = ended.compareAndSet(false, true);
         charge.close();
@@ -149,14 +149,17 @@ public final class SnapshotDelivery {
         return url;
     }
 
-    /** Records that a connection exists. From now on, the message may have been partly written. */
+    /** Records that the connection has been established. From now on, the message may have been partly written. */
     public void begun() {
         if (begun.compareAndSet(false, true)) {
             stats.sent(Lane.PIPELINE, message.getType(), 1, message.getSerializedSize());
         }
     }
 
-    /** Records the encoding. An upload has checksums and optional compression; a single request has neither. */
+    /**
+     * Records the negotiated checksum and compression settings. Resumable uploads use checksums and optional
+     * compression, whereas single-request transfers use neither.
+     */
     public void negotiated(boolean checksums, Optional<String> compression) {
         stats.negotiated(Lane.PIPELINE, checksums, compression);
     }
@@ -185,7 +188,7 @@ public final class SnapshotDelivery {
         }
     }
 
-    /** Records a failure without a response. Nothing was written unless the transfer had {@linkplain #begun begun}. */
+    /** Records that the transfer failed without a response. If {@link #begun} was not called, nothing was written. */
     public void failed(RaftTransportException cause) {
         if (end(false)) {
             urls.unreachable(url);
@@ -193,7 +196,10 @@ public final class SnapshotDelivery {
         }
     }
 
-    /** Ends the delivery without counting or reporting it, because the caller sends the message another way. */
+    /**
+     * Ends the delivery without counting or reporting an outcome. Used when the caller sends the message by other
+     * means.
+     */
     public boolean withdraw() {
         boolean isFirst = markEnded();
         if (isFirst) {
@@ -202,7 +208,7 @@ public final class SnapshotDelivery {
         return isFirst;
     }
 
-    /** Records the end of the transfer, and returns whether this is the first outcome. */
+    /** Records the end of the transfer. Returns false if it had already ended. */
     private boolean end(boolean succeeded) {
         boolean isFirst = markEnded();
         if (isFirst) {

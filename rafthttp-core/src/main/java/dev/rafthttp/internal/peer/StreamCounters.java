@@ -7,8 +7,8 @@ import dev.rafthttp.internal.stats.PeerStats;
 /** Counts the sent, written and acknowledged messages of one stream. Owned by the lane's mailbox. */
 final class StreamCounters {
     /**
-     * The number of link heartbeat send times to keep. More heartbeats are in flight only under backpressure, in which
-     * case the round trips of the oldest ones are not measured.
+     * The number of link heartbeat send times to store. This is exceeded only under backpressure, in which case the
+     * round trips of the oldest heartbeats are not measured.
      */
     private static final int TIMED_HEARTBEATS = 16;
 
@@ -52,7 +52,7 @@ final class StreamCounters {
         written += messages;
     }
 
-    /** Records a link heartbeat, encoded after all messages sent so far. */
+    /** Records that a link heartbeat was encoded. In the stream, it follows all messages counted so far. */
     void linkHeartbeatSent(long nowNanos) {
         if (sent == sentAtHeartbeat) {
             sentAtSilence = sent;
@@ -91,14 +91,14 @@ final class StreamCounters {
 
     /** Returns the number of messages that would be in doubt if the stream closed now. */
     long inDoubt() {
-        // WIRE: etcd's dialect has no acknowledgements. Fully written messages count only as sent; the others are in
-        // doubt.
+        // WIRE: etcd's dialect has no acknowledgements, so only messages that were not fully written are in doubt.
+        // Fully written messages are counted as sent, but not as delivered.
         return sent - (acknowledged ? delivered : written);
     }
 
     /**
-     * Returns the number of messages in flight. If the peer does not report rejections, a rejected message is counted
-     * until the stream has been idle between two link heartbeats.
+     * Returns the number of messages in flight. If the peer does not report rejections, a rejected message is still
+     * counted as in flight until the stream has been idle for a full link heartbeat interval.
      */
     long inFlight() {
         return sent - (acknowledged ? Math.max(delivered + rejected, sentAtSilence) : written);

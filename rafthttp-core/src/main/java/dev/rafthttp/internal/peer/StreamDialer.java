@@ -35,7 +35,10 @@ import org.slf4j.event.Level;
 final class StreamDialer {
     private static final Logger LOG = LoggerFactory.getLogger(StreamDialer.class);
 
-    /** Limits a dial to 4 s by default, so that a peer that has moved is found within 5 s. */
+    /**
+     * Maximum value of the dial timeout multiplier. By default it limits a dial to 4 s, so that a peer that has moved
+     * is reached at its new address within 5 s.
+     */
     private static final int MAX_TIMEOUT_MULTIPLIER = 4;
 
     /**
@@ -68,8 +71,8 @@ final class StreamDialer {
     private Cancellable redialTimer = Cancellable.NONE;
 
     /**
-     * Doubles after a dial times out. With a fixed timeout, every dial to an overloaded peer could be aborted before it
-     * is accepted.
+     * Multiplier for the dial timeout; doubles each time a dial times out. With a fixed timeout, every dial to an
+     * overloaded peer could be aborted before it is accepted.
      */
     private int timeoutMultiplier = 1;
 
@@ -82,7 +85,7 @@ final class StreamDialer {
         this.peer = peer;
         this.type = type;
         this.mode = environment.coupler().isAutoDial(peer.id(), type) ? Mode.REDIAL : Mode.ON_REQUEST;
-        // Jitter can halve a delay, so double the minimum in etcd's dialect to avoid redialing faster than etcd.
+        // In etcd's dialect, never redial faster than etcd does. Jitter can halve the delay, so double the minimum.
         long min = peer.dialect() == Dialect.PUSH
                 ? timers.redial().min().toNanos()
                 : 2 * timers.redial().pull().toNanos();
@@ -91,7 +94,7 @@ final class StreamDialer {
         this.renewer = new StreamRenewer(environment, connector, peer, type, this::dialSuccessor);
     }
 
-    /** Starts dialing, unless the coupler requests each dial. */
+    /** Starts dialing, unless dials are triggered on demand by the coupler. */
     void start() {
         if (mode == Mode.REDIAL) {
             dial();
@@ -234,7 +237,10 @@ final class StreamDialer {
         }
     }
 
-    /** Retries with batches if a proxy may have blocked the stream. Messages stay queued meanwhile. */
+    /**
+     * Handles a failed dial. If a proxy may have blocked the stream, retries with batches and keeps the messages queued
+     * in the meantime.
+     */
     private void onRejected(Dial dial, State last, RaftTransportException cause) {
         long elapsed = environment.scheduler().nanoTime() - dial.startNanos;
         if (last == State.ABORTED || dial.stream == null || !dial.stream.mayBeBlockedByProxy()) {

@@ -22,8 +22,8 @@ public record StreamLimits(int maxMessageBytes, int groupSlots) {
     private static final int MIN_SLOTS = 16;
 
     /**
-     * The memory budget required for each slot. Each peer has four slot tables, a slot occupies about 256 bytes, and
-     * all tables together may use a quarter of the budget.
+     * The amount of memory budget needed to allow one slot per table. Each peer has four slot tables, a slot occupies
+     * about 256 bytes, and all tables together may use a quarter of the budget.
      */
     private static final int BUDGET_BYTES_PER_SLOT = 4 * 256 * 4;
 

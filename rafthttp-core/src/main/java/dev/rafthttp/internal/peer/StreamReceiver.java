@@ -30,16 +30,19 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decodes one inbound stream and delivers its messages to Raft in order; etcd's {@code streamReader}, without dialing.
+ * Decodes one inbound stream and delivers its messages to Raft in order. Corresponds to etcd's {@code streamReader},
+ * except that it does not dial.
  *
- * <p>The thread that reads the connection decodes and delivers, so there is no handoff. It never blocks. When it cannot
- * continue, {@link #receive} returns false, and the {@link State} records what will {@linkplain InboundStream#resume
- * resume} the stream. Opening, closing and ticks are events in the peer's mailbox.
+ * <p>The thread that reads the connection also decodes and delivers the messages, so there is no handoff. This thread
+ * never blocks. When it cannot continue, {@link #receive} returns false, and the {@link State} records which event will
+ * {@linkplain InboundStream#resume resume} the stream. Opening, closing and timer ticks are handled in the peer's
+ * mailbox.
  */
 public final class StreamReceiver implements FrameDecoder.FrameSink {
     /**
      * Maximum number of link heartbeats per second. The rate is limited because each heartbeat must be acknowledged
-     * (compare CVE-2019-9512). The limit allows for the burst that follows an hour-long hang.
+     * (compare CVE-2019-9512). The limit is high enough for the burst of heartbeats that arrives after an hour-long
+     * stall.
      */
     private static final int MAX_LINK_HEARTBEATS = 10_000;
 
@@ -50,13 +53,14 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     private static final int REPEATS_PER_STEP = 16_384;
 
     /**
-     * The minimum data rate, in bytes per second, for a stream that holds memory that other streams are waiting for.
+     * The minimum data rate, in bytes per second, that a stream must sustain while other streams are waiting for its
+     * memory.
      */
     private static final int MIN_CONTENDED_BYTES = 64 << 10;
 
     /**
-     * Such a stream must also fill its reserved memory within this time. The limit is shorter for message streams,
-     * because heartbeats may be waiting.
+     * While other streams are waiting for its memory, a stream must receive data fast enough to fill its reservation
+     * within this time. The limit is shorter for message streams, because heartbeats may be waiting.
      */
     private static final int CONTENDED_SECONDS_MSGAPP = 32;
 
@@ -90,8 +94,8 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     private final DecoderMemory.Reservation memory;
 
     /**
-     * Whether a message stays charged while it waits for Raft. False in a relay, which charges it to the next hop's
-     * queue.
+     * Whether a message remains charged to this stream while it waits for Raft. False in a relay, where the message is
+     * charged to the next hop's queue instead.
      */
     private final boolean retainsMessages;
 
@@ -106,7 +110,10 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     private final AtomicLong rejected = new AtomicLong();
     private final AtomicLong linkHeartbeats = new AtomicLong();
 
-    /** Also written by the thread that ends {@link State#AWAITING_RAFT}, while the reading thread is paused. */
+    /**
+     * Written by the reading thread. While that thread is paused in {@link State#AWAITING_RAFT}, also written by the
+     * thread that resumes the stream.
+     */
     private final AtomicLong delivered = new AtomicLong();
 
     // Owned by the reading thread.
@@ -152,14 +159,20 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         this.inputMark = heartbeatMark;
     }
 
-    /** Adds a return path for acknowledgements. Call once, before any input. */
+    /**
+     * Creates the writer that sends this stream's acknowledgements to {@code output}. Call once, before any input is
+     * received.
+     */
     public AckWriter acknowledgeTo(AckWriter.Output output, TransportConfig config) {
         AckWriter writer = new AckWriter(output, this, extensions, config, clock, mailbox);
         acks = writer;
         return writer;
     }
 
-    /** Marks the stream as in use. The first input does so implicitly. Called by the reading thread. */
+    /**
+     * Marks the stream as in use. This also happens automatically when the first input arrives. Called by the reading
+     * thread.
+     */
     public void begin() {
         if (!begun) {
             begun = true;
@@ -177,11 +190,11 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     }
 
     /**
-     * Decodes input and delivers the messages that it completes.
+     * Decodes the input and delivers each message as soon as it is complete.
      *
-     * @return whether to continue reading. If false, the caller passes the remaining input again after {@link
-     *     InboundStream#resume}, even if none remains
-     * @throws CorruptFrameException if the input is not a frame
+     * @return whether to continue reading. If false, the caller must call this method again after {@link
+     *     InboundStream#resume}, passing the remaining input or an empty buffer
+     * @throws CorruptFrameException if the input is not a valid frame
      * @throws FrameTooLargeException if a message exceeds the size limit
      * @throws PeerUnreachableException if the stream is closed
      */
@@ -314,9 +327,10 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     }
 
     /**
-     * Sends acknowledgements, retries a denied reservation, and closes a stream that is silent or too slow.
+     * Sends acknowledgements, retries a denied memory reservation, and closes the stream if it is silent or too slow.
      *
-     * @param mayClose false if this process has just been suspended, so that silence proves nothing
+     * @param mayClose false if this process has just resumed from a pause, in which case silence does not indicate a
+     *     failure
      */
     void tick(long nowNanos, boolean mayClose) {
         AckWriter writer = acks;
@@ -380,7 +394,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         }
     }
 
-    /** Closes the stream, and returns the cause of its first close. */
+    /** Closes the stream and returns {@code cause}, or returns the earlier cause if the stream was already closed. */
     Throwable closeOrCause(Throwable cause) {
         close(cause);
         return Objects.requireNonNull(closeCause.get());
@@ -414,7 +428,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         }
     }
 
-    /** Returns the next acknowledgement. Each dropped group is listed only once. */
+    /** Returns the next acknowledgement. A group that has dropped messages is listed in only one acknowledgement. */
     Acknowledgement acknowledgement() {
         // Read the heartbeat count first, so that acknowledging a link heartbeat also acknowledges all earlier
         // messages.

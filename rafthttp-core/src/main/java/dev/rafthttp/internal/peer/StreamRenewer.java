@@ -15,12 +15,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reopens a lane's streams when the TLS certificates have changed or the keys are nearly exhausted, without losing or
- * reordering messages (ADR 6). The old stream stays open unless the peer accepts the new certificates. The peer's
- * mailbox owns the state.
+ * Reopens a lane's streams when the TLS certificates have changed or the TLS keys approach their usage limit. No
+ * messages are lost or reordered (ADR 6). The old stream is closed only if the peer accepts the new certificates. The
+ * peer's mailbox owns the state.
  *
  * <p>A push stream is closed gracefully once a probe has verified the certificates. In etcd's dialect, only the peer
- * can close a stream without loss. The successor is therefore dialed first, which makes the peer close the old stream.
+ * can close a stream without losing messages. The new stream is therefore dialed first, which makes the peer close the
+ * old one.
  */
 final class StreamRenewer {
     private static final Logger LOG = LoggerFactory.getLogger(StreamRenewer.class);
@@ -41,13 +42,15 @@ final class StreamRenewer {
     /** Certificates of the last stream that this member dialed and the peer accepted. */
     private @Nullable Certificates dialed;
 
-    /** The certificates that are assumed to be in use on the stream that the peer dialed. */
+    /** The certificates presumed to be in use on the stream dialed by the peer. */
     private @Nullable Certificates served;
 
     private int backoffChecks;
     private int checksToSkip;
 
-    /** @param dialSuccessor dials the replacement of a stream in etcd's dialect, and reports if that fails */
+    /**
+     * @param dialSuccessor dials a replacement stream in etcd's dialect, and passes any failure to the given callback
+     */
     StreamRenewer(
             PeerEnvironment environment,
             Connector connector,
@@ -134,8 +137,8 @@ final class StreamRenewer {
             return;
         }
         served = dialed;
-        // etcd never renews its streams. Other readers do, but a relay must not wait for that, because a renewal by the
-        // reader would close both halves of the coupled stream.
+        // Close the stream from this side in two cases. If the reader is etcd, it never renews its streams. If this
+        // member is a relay, a renewal by the reader would close both halves of the coupled stream.
         if (peer.duplicates().isDialedByEtcd(type) || !environment.coupler().isAutoDial(peer.id(), type)) {
             LOG.info("closing the {} stream to peer {} so that it redials using {}", type.label(), peer.id(), dialed);
             peer.writer(type).finish();

@@ -22,19 +22,20 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Dequeues the messages of one lane, encodes them in batches and writes them to the attached stream; etcd's {@code
- * streamWriter}.
+ * Dequeues the messages of one lane, encodes them in batches and writes them to the attached stream. Corresponds to
+ * etcd's {@code streamWriter}.
  *
  * <p>Thread-safe: callers only enqueue a message or post an event, and the mailbox owns the state.
  *
  * <h2>Threading</h2>
  *
  * A sender that finds the lane idle writes on its own thread, for the lowest latency. While a write is in flight,
- * senders only enqueue, so batches form whenever the network is the bottleneck. On a fast network writes complete
- * immediately, so a recently written lane is handed to the {@link WriteScheduler}, and messages accumulate while its
- * thread wakes up.
+ * senders only enqueue, so batches form whenever the network is the bottleneck. On a fast network, writes complete
+ * immediately and no batches would form. A recently written lane is therefore handed to the {@link WriteScheduler}, and
+ * messages accumulate while the scheduler's thread wakes up.
  *
- * <p>A selector thread that sends in response to its reads does not hand off. It writes once, after all its reads.
+ * <p>If a selector thread sends messages while processing its reads, the lane is not handed off. Instead, the selector
+ * thread writes the lane once, after it has finished all its reads.
  */
 final class StreamWriter {
 
@@ -54,9 +55,9 @@ final class StreamWriter {
         /** Messages are written to the stream. */
         ATTACHED,
         /**
-         * New messages are rejected and queued ones are dropped. If the peer dials the lane's streams, the lane is in
-         * this phase whenever no stream is attached. After a graceful close, the lane waits for one dial timeout before
-         * entering this phase.
+         * New messages are rejected and queued messages are dropped. If the streams are dialed by the peer, the lane is
+         * in this phase whenever no stream is attached, except that it waits for one dial timeout after a graceful
+         * close.
          */
         DETACHED
     }
@@ -113,8 +114,6 @@ final class StreamWriter {
         this.phase = unattached;
         this.lastWriteNanos = clock.nanoTime() - WriteScheduler.BUSY_WITHIN_NANOS;
     }
-
-    // Messages.
 
     /** Returns whether the lane currently accepts messages. */
     boolean isUsable() {
@@ -211,7 +210,8 @@ final class StreamWriter {
                 flusher.signal();
                 return false;
             }
-            // Count the messages before dequeuing them, so that the status never misses them.
+            // Count the messages as in flight before dequeuing them, so that a concurrent status query cannot miss
+            // them.
             inFlight = stream.inFlight() + queue.messages();
             try {
                 stream.fill(queue);
@@ -237,13 +237,11 @@ final class StreamWriter {
         queue.clear(closeCause == null ? DropReason.STREAM_LOST : DropReason.CLOSED);
     }
 
-    // Streams.
-
     /**
      * Attaches a new stream, closing the current one first.
      *
      * @param encoder an unused encoder
-     * @param acknowledged whether the peer sends acknowledgements, so that silence means failure
+     * @param acknowledged whether the peer sends acknowledgements. If so, the stream fails when they stop arriving
      */
     OutboundStream attach(StreamSink sink, FrameEncoder encoder, boolean acknowledged) {
         return attach(sink, encoder, acknowledged, Extensions.NONE, StreamLimits.UNSTATED);
@@ -263,7 +261,7 @@ final class StreamWriter {
             return;
         }
         if (current != null) {
-            // CONNECTING keeps messages from falling back to another lane between the two streams.
+            // Use CONNECTING so that messages do not fall back to another lane while the stream is being replaced.
             end(current, new PeerUnreachableException("replaced by a newer stream"), Phase.CONNECTING);
         }
         current = stream;
@@ -312,8 +310,8 @@ final class StreamWriter {
             boolean isRenewal = cause instanceof Reopening;
             end(current, cause, isRenewal ? Phase.CONNECTING : unattached);
             if (!isRenewal) {
-                // The next stream may reach a restarted Raft node, which must not receive messages that were queued for
-                // its predecessor.
+                // Drop the queued messages. The peer's Raft node may restart before the next stream opens, and must not
+                // receive messages that were queued before the restart.
                 dropQueued();
             }
             flusher.resume();
@@ -328,7 +326,10 @@ final class StreamWriter {
         inFlight = 0;
     }
 
-    /** Switches to streams that this member dials. Messages then wait for the outcome of each dial. */
+    /**
+     * Tells the lane that this member will dial its streams from now on. While no stream is attached, messages are
+     * queued until the dial succeeds or fails.
+     */
     void expectDial() {
         mailbox.execute(() -> {
             unattached = Phase.CONNECTING;
@@ -377,8 +378,10 @@ final class StreamWriter {
     /**
      * Writes a link heartbeat if one is due, closes a silent stream, and samples the queueing delay.
      *
-     * @param nowNanos the time of this call. Earlier acknowledgements are processed first, however busy the mailbox is
-     * @param mayTimeOut false if this process has just been suspended, so that silence proves nothing
+     * @param nowNanos the time of this call. Acknowledgements that arrived before this time are processed first, even
+     *     if the mailbox is busy
+     * @param mayTimeOut false if this process has just resumed from a pause, in which case silence does not indicate a
+     *     failure
      * @param isPeerSending whether the peer's inbound streams are delivering data
      */
     void tick(long nowNanos, boolean mayTimeOut, boolean isPeerSending) {

@@ -7,14 +7,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides when to dial a peer at its advertised URL instead of a configured one. Thread-safe.
  *
- * <p>In the push dialect, a member that missed the leader's URL change sends its responses to the old URL, and so never
- * receives the entry with the new one. However, the URLs also differ if the peer is behind a proxy, which must not be
- * bypassed. The fallback is therefore disabled once a configured URL works, until the peer's advertised URLs change.
+ * <p>In the push dialect, a member that missed a change of the leader's URL keeps sending its responses to the old URL,
+ * and so never receives the log entry with the new URL. Falling back to the advertised URL solves this. However, the
+ * advertised and configured URLs also differ if the peer is behind a proxy, which must not be bypassed. Once a
+ * configured URL has worked, the fallback is therefore disabled until the peer's advertised URLs change.
  */
 final class UrlFallback {
     /**
-     * The number of failed dials that triggers the fallback. Each stream gets two attempts, because the peer may not
-     * have started yet at the first one.
+     * The number of failed dials that triggers the fallback. This allows two attempts per stream, because the first
+     * attempt may fail simply because the peer has not started yet.
      */
     static final int FAILURES = 4;
 
@@ -54,7 +55,7 @@ final class UrlFallback {
         }
     }
 
-    /** Returns to the configured URLs. */
+    /** Switches back to the configured URLs. */
     synchronized void reset() {
         active = null;
         failures = 0;

@@ -6,7 +6,8 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Picks the URL at which to dial a peer, advancing to the next one on failure; etcd's {@code urlPicker}. Thread-safe.
+ * Picks the URL at which to dial a peer, advancing to the next one on failure. Corresponds to etcd's {@code urlPicker}.
+ * Thread-safe.
  */
 public final class UrlPicker {
     private final AtomicReference<Choice> choice;

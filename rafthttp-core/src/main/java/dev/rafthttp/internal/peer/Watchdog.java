@@ -8,8 +8,8 @@ import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
 
 /**
- * A peer's only timer. It drives the link heartbeats, acknowledgements and timeouts of the streams, and reports the
- * peer as unreachable when all its streams are silent, well before they time out.
+ * The periodic timer of a peer. It drives the link heartbeats, acknowledgements and timeouts of the peer's streams. If
+ * all streams are silent, it reports the peer as unreachable well before the streams time out.
  *
  * <p>The peer's mailbox owns the state, except where noted.
  */
@@ -17,8 +17,8 @@ final class Watchdog {
     private static final int TICKS_PER_INTERVAL = 5;
 
     /**
-     * After this many consecutive late ticks, timeouts apply again. Otherwise a slow machine would never close a dead
-     * stream.
+     * Maximum number of consecutive late ticks for which timeouts are suspended. Without this limit, a slow machine
+     * would never close a dead stream.
      */
     private static final int MAX_LATE_TICKS = 10;
 
@@ -71,8 +71,8 @@ final class Watchdog {
 
     private void tick() {
         long now = environment.scheduler().nanoTime();
-        // A late tick means that this process was paused. The peer's bytes may be waiting in the socket, so nothing
-        // times out yet.
+        // A late tick means that this process was paused. Data from the peer may still be waiting in the socket buffer,
+        // so do not apply timeouts yet.
         lateTicks = now - lastTickNanos > 2 * periodNanos ? lateTicks + 1 : 0;
         lastTickNanos = now;
         boolean mayTimeOut = lateTicks == 0 || lateTicks > MAX_LATE_TICKS;
@@ -88,7 +88,7 @@ final class Watchdog {
             message.tick(now, mayTimeOut);
             peer.stats().evaluate();
         });
-        // Tick the msgapp lane last, because doing so may make this thread write entries.
+        // Tick the msgapp lane last, because its tick may write entries on this thread and would delay the other lanes.
         peer.writer(StreamType.MSGAPP).tick(now, mayTimeOut, isPeerSending);
     }
 

@@ -7,17 +7,21 @@ import java.util.Queue;
 import java.util.concurrent.Executor;
 
 /**
- * Decides whether a sender writes a lane on its own thread, and otherwise runs the mailboxes of all peers on a few
- * shared threads.
+ * Runs the mailboxes of all peers on a few shared threads, and decides when a sender may write a lane on its own thread
+ * instead.
  *
- * <p>A sender that broadcasts to many peers finds every lane idle, and would perform one write per message. It may
- * therefore write only a few lanes in a row. The remaining lanes wait here for a thread and accumulate messages.
+ * <p>A sender that broadcasts to many peers finds every lane idle, and would perform one write per message. To avoid
+ * this, a sender may write only a few lanes in a row. The remaining lanes wait for a shared thread, and accumulate
+ * messages in the meantime.
  *
  * <p>Urgent turns run first, so that heartbeats do not wait behind the entries for other peers. Thread-safe.
  */
 public final class WriteScheduler {
 
-    /** A lane written within this time is busy: its sender will probably send again before a write completes. */
+    /**
+     * A lane is considered busy if it was written within this time, because the sender will probably send another
+     * message before the next write completes.
+     */
     static final long BUSY_WITHIN_NANOS = 50_000;
 
     /**
@@ -51,8 +55,8 @@ public final class WriteScheduler {
     }
 
     /**
-     * Returns whether a sender may write an idle lane on its own thread. While many lanes are waiting, a gap between
-     * writes indicates CPU starvation rather than low load.
+     * Returns whether a sender may write an idle lane on its own thread. This is never allowed while many lanes are
+     * waiting for a thread, because a long gap between writes then indicates CPU starvation rather than low load.
      */
     synchronized boolean tryWriteInline(long nowNanos) {
         int before = nowNanos - lastWriteNanos < BUSY_WITHIN_NANOS ? senderWrites : 0;

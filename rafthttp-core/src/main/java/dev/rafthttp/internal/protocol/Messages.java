@@ -13,16 +13,17 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Validates, measures and parses Raft messages as the transport does, for programs that accept them from elsewhere. A
- * limit on encoded bytes alone does not protect the heap: an entry of two bytes becomes an object of sixty.
- * Thread-safe.
+ * Validates, measures and parses Raft messages in the same way as the transport. Intended for programs that receive
+ * messages from other sources. Limiting only the encoded length does not protect the heap, because a two-byte entry is
+ * decoded into a 60-byte object. Thread-safe.
  */
 public final class Messages {
     private Messages() {}
 
     /**
-     * Applies a peer's validation rules before sending. The type must not be local to Raft. For an ungrouped message,
-     * {@code from} must be the sender unless Raft forwards that type. Unknown types are allowed.
+     * Validates an outbound message with the rules that the receiving peer will apply. The type must not be local to
+     * Raft. For an ungrouped message, {@code from} must be the sender unless Raft forwards that type. Unknown types are
+     * allowed.
      *
      * @param group the message's group, or {@link Envelope#NO_GROUP}
      * @param isRemoved tests whether a member has been removed from the cluster
@@ -52,7 +53,7 @@ public final class Messages {
         CodedInputStream in = encoded.newCodedInput();
         in.enableAliasing(true);
         Message message = Message.parser().parsePartialFrom(in);
-        // The parser stops at a stray end-group tag, and leaves this check to its caller.
+        // The parser stops silently at a stray end-group tag, so check for one explicitly.
         in.checkLastTagWas(0);
         return MessageSize.compact(message, encoded.size());
     }

@@ -12,8 +12,8 @@ public final class Protocol {
     /** Accepts a {@code POST} with a snapshot message followed by its data. */
     public static final String SNAPSHOT_PATH = "/raft/snapshot";
     /**
-     * Extension: a {@code POST} to this path offers a resumable upload. The upload's own path appends a slash and the
-     * upload ID.
+     * Extension: a {@code POST} to this path offers a resumable upload. Each upload is then addressed by this path
+     * followed by a slash and the upload ID.
      */
     public static final String UPLOADS_PATH = SNAPSHOT_PATH + "/uploads";
 
@@ -101,9 +101,9 @@ public final class Protocol {
     public static final String INSTANCE_DIGEST = "X-Rafthttp-Instance-Digest";
 
     /**
-     * Response header for numbered requests: an opaque value that changes when the responder's process or Raft node
-     * restarts. Posts and batches include the last known value. The receiver rejects them if the value has changed,
-     * because they may be stale or duplicates.
+     * Response header for requests with a sequence number: an opaque value that changes when the responder's process or
+     * Raft node restarts. Posts and batches include the last value that the sender has seen. If that value is outdated,
+     * the receiver rejects the request, because it may be stale or a duplicate.
      */
     public static final String INCARNATION = "X-Rafthttp-Incarnation";
 
@@ -114,8 +114,8 @@ public final class Protocol {
     public static final String SEQUENCE = "X-Rafthttp-Sequence";
 
     /**
-     * Comma-separated push dialect extensions: those offered in the request, and those selected in the response.
-     * Unknown tokens are ignored.
+     * A comma-separated list of push dialect extensions. The request lists the offered extensions, and the response
+     * lists the selected ones. Unknown tokens are ignored.
      *
      * <p>WIRE: etcd neither sends nor reads this header.
      */

@@ -13,13 +13,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reasons for which a member or relay rejects a request, each with its HTTP status, response text and meaning to
- * the sender. Where etcd has an equivalent, the text is etcd's.
+ * The reasons for which a member or relay rejects a request. Each reason defines an HTTP status, a response text and
+ * its meaning to the sender. Reasons that also exist in etcd use etcd's text.
  *
- * <p>WIRE: 403 on a post means that the sender has been removed, and makes etcd stop. A {@link MessageRules} violation
- * therefore never yields 403, even if a forwarded message is {@code from} a removed member. etcd itself responds to a
- * wrong {@code to} with 500 and closes the connection. The sender treats all of these as failed posts; this
- * implementation keeps the connection open.
+ * <p>WIRE: a 403 response to a post means that the sender has been removed, and makes etcd stop. A {@link MessageRules}
+ * violation therefore never yields 403, even if a forwarded message is {@code from} a removed member. etcd responds to
+ * a wrong {@code to} with 500 and closes the connection, whereas this implementation keeps the connection open. In both
+ * cases, the sender treats the post as failed.
  */
 public enum RejectionReason {
     METHOD_NOT_ALLOWED(405, "Method Not Allowed"),
@@ -32,8 +32,8 @@ public enum RejectionReason {
     TO_FIELD_MISMATCH(412, "to field mismatch", Meaning.OTHER_MEMBER),
     DIALECT_MISMATCH(412, "dialect mismatch", Meaning.OTHER_DIALECT),
     CHECKSUMS_REQUIRED(412, "checksums required"),
-    // WIRE: must not use 403, which etcd interprets as its own removal. The error is considered transient, because a
-    // new URL or certificate can fix it.
+    // WIRE: certificate errors must not use 403, because an etcd member that receives 403 concludes that it has been
+    // removed. These errors are considered transient, because a new URL or certificate can fix them.
     CERTIFICATE_MISMATCH(412, "certificate of another member"),
     CERTIFICATE_NOT_TRUSTED(412, "certificate not trusted"),
     NOT_FOUND(404, "404 page not found"),
@@ -50,8 +50,8 @@ public enum RejectionReason {
     TOO_MANY_CONNECTIONS(503, "too many connections of this member"),
     // WIRE: etcd never applies a content encoding to a body, and would misinterpret an encoded one.
     BODY_ENCODED(415, "Unsupported Media Type"),
-    // WIRE: this is the only rejection with status 403. etcd rejects such a post in its server rather than its
-    // transport, and uses a different status and text.
+    // WIRE: this is the only rejection with status 403. etcd rejects posts from removed members in its server layer
+    // rather than in its transport, and uses a different status and text.
     POST_FROM_REMOVED_MEMBER(403, "cannot process message from removed member", Meaning.REMOVED),
     INVALID_BATCH(400, "invalid batch"),
     UNKNOWN_STREAM(409, "no such stream"),
@@ -135,9 +135,9 @@ public enum RejectionReason {
     }
 
     /**
-     * Interprets an error response. Any web server or proxy at the peer's address can return any status, so the result
-     * is {@link Meaning#UNREACHABLE} unless the response carries this cluster's ID or is a cluster ID mismatch from
-     * another cluster.
+     * Interprets an error response. A web server or proxy at the peer's address could return any status, so the
+     * response is trusted only if it carries this cluster's ID, or if it reports a cluster ID mismatch and carries a
+     * cluster ID. Otherwise the result is {@link Meaning#UNREACHABLE}.
      *
      * @param clusterId this member's cluster ID
      * @param header returns the value of a response header, or null
@@ -166,7 +166,10 @@ public enum RejectionReason {
         return clusterId.toString().equals(header.apply(Protocol.CLUSTER_ID));
     }
 
-    /** WIRE: returns whether etcd may interpret a status as its own removal, regardless of who sent it. */
+    /**
+     * WIRE: returns whether an etcd member that receives this status may conclude that it has been removed, regardless
+     * of who sent the response.
+     */
     public static boolean mayMeanRemoval(int status) {
         return status == REMOVED_MEMBER.status || status == POST_FROM_REMOVED_MEMBER.status;
     }
@@ -187,7 +190,7 @@ public enum RejectionReason {
 
     private boolean matches(RequestKind kind, String body) {
         return switch (this) {
-            // The status alone is sufficient.
+            // These rejections are identified by the status alone, regardless of the response text.
             case REMOVED_MEMBER -> kind == RequestKind.STREAM;
             case POST_TOO_LARGE -> true;
             case POST_FROM_REMOVED_MEMBER -> kind == RequestKind.POST && text.equals(body);
@@ -207,8 +210,8 @@ public enum RejectionReason {
     }
 
     /**
-     * Returns the rejection for a snapshot that could not be processed. In a relay, the cause is the next hop's
-     * outcome.
+     * Returns the rejection for a snapshot that could not be processed. In a relay, {@code cause} is the failure
+     * reported by the next hop.
      */
     public static RejectionReason ofSnapshot(Throwable cause) {
         RejectionReason own = cause instanceof RejectedExecutionException ? SNAPSHOT_CLOSING : SNAPSHOT_NOT_PROCESSED;
@@ -225,7 +228,9 @@ public enum RejectionReason {
                 .findFirst();
     }
 
-    /** Returns the rejection that forwards another member's response, or empty if there is no equivalent. */
+    /**
+     * Returns the rejection with which to pass on another member's error response, or empty if there is no equivalent.
+     */
     public static Optional<RejectionReason> of(RequestKind kind, Throwable cause) {
         if (cause instanceof RemovedMemberException) {
             return Optional.of(kind == RequestKind.STREAM ? REMOVED_MEMBER : POST_FROM_REMOVED_MEMBER);

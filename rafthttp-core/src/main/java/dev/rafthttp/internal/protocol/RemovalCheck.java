@@ -9,8 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks Raft whether a member has been removed. An exception is treated as "not removed", because a member that is
- * notified of its removal stops permanently. Thread-safe.
+ * Asks Raft whether a member has been removed. If the callback throws, the member is assumed not to be removed, because
+ * wrongly reporting a removal would stop that member permanently. Thread-safe.
  */
 public final class RemovalCheck implements Predicate<MemberId> {
     private static final Logger LOG = LoggerFactory.getLogger(RemovalCheck.class);
