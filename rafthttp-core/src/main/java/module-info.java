@@ -1,4 +1,6 @@
-/** The transport's API, Raft's messages, and everything that needs no HTTP library. */
+/**
+ * The transport API, the Raft message types, and the parts of the implementation that do not depend on an HTTP library.
+ */
 module dev.rafthttp.core {
     requires transitive com.google.protobuf;
     requires transitive org.jspecify;

@@ -7,21 +7,22 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Limits on the connections and requests that clients may use at a member's peer port.
+ * Limits the connections and requests that clients may make to a member's peer port.
  *
- * <p>Members and unauthenticated clients have separate limits. A connection counts as unauthenticated until a peer has
- * sent a request on it.
+ * <p>Members and unauthenticated clients have separate limits. A connection is considered unauthenticated until a peer
+ * has sent a request on it.
  *
  * @param connections the maximum total number of connections, at least 16. Unauthenticated clients may use a quarter of
- *     them, and at most an eighth from one address
+ *     the total, and those from a single address may use an eighth
  * @param connectionsPerMember the maximum number of connections per member, at least 8. This also limits the member's
  *     concurrent streams and posts
- * @param headerTimeout the time limit for a request's headers, measured from its first byte. For the first request, it
- *     is measured from the start of the connection and includes the TLS handshake
+ * @param headerTimeout the time limit for receiving a request's headers, measured from the request's first byte. For
+ *     the first request on a connection, it is measured from the start of the connection and includes the TLS handshake
  * @param bodyBytesPerSecond the minimum average data rate of a posted body after {@link #BODY_GRACE_PERIOD}, or 0 for
  *     no minimum. Streams are exempt
- * @param requestsPerSecond the maximum average rate of invalid requests per address, and of GET requests per
- *     connection, or 0 for no limit. Requests beyond a burst of 1,000 are delayed. Posts from members are exempt
+ * @param requestsPerSecond the maximum average request rate, or 0 for no limit. The limit applies to invalid requests
+ *     per address and to GET requests per connection. Requests beyond a burst of 1,000 are delayed. Posts from members
+ *     are exempt
  */
 public record AccessLimits(
         int connections,
@@ -29,7 +30,10 @@ public record AccessLimits(
         Duration headerTimeout,
         int bodyBytesPerSecond,
         int requestsPerSecond) {
-    /** The time before the minimum body rate applies, which lets a connection recover from packet loss. */
+    /**
+     * The grace period before the minimum body rate is enforced. It gives a connection time to recover from packet
+     * loss.
+     */
     public static final Duration BODY_GRACE_PERIOD = Duration.ofSeconds(10);
 
     /** Enough for a few dozen members, each with eight connections: two streams, four posts, a snapshot and a probe. */
@@ -42,7 +46,7 @@ public record AccessLimits(
 
     private static final int DEFAULT_BODY_RATE = 1 << 10;
 
-    /** Ten times the rate at which a rejected member redials. */
+    /** Ten times the rate at which a member redials after being rejected. */
     private static final int DEFAULT_REQUEST_RATE = 100;
 
     /** The lowest valid value of {@link #connections}. */
@@ -53,7 +57,7 @@ public record AccessLimits(
 
     /**
      * The default limits: 4,096 connections or half the process's open-file limit, whichever is lower; 80 connections
-     * per member; a 10 s header timeout; 1 KiB/s per body; and 100 requests per second.
+     * per member; a 10 s header timeout; a minimum body rate of 1 KiB/s; and 100 requests per second.
      */
     public static final AccessLimits DEFAULT = of(openFileLimit());
 

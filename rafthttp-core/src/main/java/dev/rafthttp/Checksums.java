@@ -8,8 +8,8 @@ public enum Checksums {
     /** Requests checksums unless the local end of the connection uses TLS. */
     AUTO,
     /**
-     * Requires checksums even with TLS, which a proxy may terminate. Streams, posts and snapshots without checksums are
-     * neither sent nor accepted, and {@link Dialect#ETCD} peers are rejected.
+     * Requires checksums even with TLS, because a proxy may terminate the TLS connection. Streams, posts and snapshots
+     * without checksums are neither sent nor accepted, and {@link Dialect#ETCD} peers are rejected.
      */
     ON,
     /** Uses checksums only if the peer requests them. */

@@ -10,8 +10,8 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * Derives member and cluster IDs as etcd does for a new cluster, in {@code membership.NewMember} and {@code genID}. The
- * ID of a member that joins later depends on the time, and cannot be derived.
+ * Derives the member and cluster IDs of a new cluster in the same way as etcd's {@code membership.NewMember} and {@code
+ * genID}. The ID of a member that joins later cannot be derived, because etcd includes a timestamp in it.
  */
 public final class ClusterIdentity {
     private ClusterIdentity() {}

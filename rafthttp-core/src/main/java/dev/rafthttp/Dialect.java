@@ -2,7 +2,10 @@ package dev.rafthttp;
 
 import java.util.Locale;
 
-/** Determines which member dials the streams between two members. Streams of the other dialect are rejected. */
+/**
+ * Determines whether the sender or the receiver dials a stream. A stream request is rejected if it does not use the
+ * dialect that is configured for the peer.
+ */
 public enum Dialect {
     /** The sender dials: each member opens the streams for its own messages. Use this for peers that run rafthttp. */
     PUSH,

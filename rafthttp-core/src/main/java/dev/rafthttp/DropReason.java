@@ -1,8 +1,8 @@
 package dev.rafthttp;
 
 /**
- * The reason for dropping a message. Every undelivered message is counted either under one of these reasons or as in
- * doubt.
+ * The reason for dropping a message. Every undelivered message is counted, either as dropped for one of these reasons
+ * or as in doubt.
  */
 public enum DropReason {
     /** The lane's queue was full. */
@@ -17,9 +17,12 @@ public enum DropReason {
     REFUSED("refused"),
     /** The message exceeded the local or the peer's size limit. */
     TOO_LARGE("too_large"),
-    /** The peer was paused. Applies to both directions. */
+    /** The peer was paused. Applies to both inbound and outbound messages. */
     PAUSED("paused"),
-    /** The recipient was not a peer. This includes the local member and ID 0. */
+    /**
+     * The recipient was not a known peer. Messages addressed to the local member or to ID 0 are also dropped for this
+     * reason.
+     */
     UNKNOWN_PEER("unknown_peer"),
     /** The queue of received proposals was full, because Raft did not keep up. */
     PROPOSALS_FULL("proposals_full"),
@@ -29,18 +32,20 @@ public enum DropReason {
     CLOSED("closed"),
     /** The {@code to} field did not match the receiving member. */
     TO_MISMATCH("to_mismatch"),
-    /** The {@code from} field did not match the sending member, and Raft does not forward the message's type. */
+    /**
+     * The {@code from} field did not match the sending member, and the message was not of a type that Raft forwards.
+     */
     FROM_MISMATCH("from_mismatch"),
     /** The message originated from a member that was removed from the cluster. */
     FROM_REMOVED("from_removed"),
     /** The message's type is local to a Raft node, such as MsgHup, MsgBeat or MsgUnreachable. */
     LOCAL_TYPE("local_type"),
     /**
-     * The message's type is not allowed on its stream or post. A msgapp stream carries only MsgApp, plus MsgProp and
-     * MsgSnap for groups. A snapshot post carries only MsgSnap.
+     * The message's type is not allowed on the stream or post that carried it. A msgapp stream carries only MsgApp,
+     * plus MsgProp and MsgSnap if they belong to a group. A snapshot post carries only MsgSnap.
      */
     WRONG_LANE("wrong_lane"),
-    /** The message's type is unknown, and the builder's {@code unknownTypes} is disabled. */
+    /** The message's type is unknown, and the builder's {@code unknownTypes} option is disabled. */
     UNKNOWN_TYPE("unknown_type"),
     /** The encoded message was empty. */
     EMPTY("empty"),
@@ -48,7 +53,10 @@ public enum DropReason {
     /** The message belongs to a group, but the peer does not support groups. */
     GROUPS_UNSUPPORTED("groups_unsupported"),
 
-    /** The message arrived while receiving was stopped, for example because a sidecar's node was detaching. */
+    /**
+     * The message arrived while the transport was not accepting messages, for example because the Raft node was
+     * detaching from its sidecar.
+     */
     NO_NODE("no_node"),
 
     /** A sidecar could not parse a message from its node. */
@@ -60,7 +68,7 @@ public enum DropReason {
      */
     MEMORY_LIMIT("memory_limit"),
 
-    /** A sidecar could not write a large MsgSnap from its node to the snapshot directory. */
+    /** A sidecar received a large MsgSnap from its node, but could not write it to the snapshot directory. */
     SPOOL_FAILED("spool_failed");
 
     private final String label;

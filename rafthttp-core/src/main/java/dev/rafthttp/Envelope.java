@@ -4,10 +4,11 @@ import dev.rafthttp.raftpb.Message;
 import java.util.Objects;
 
 /**
- * A Raft message with its group and its peer.
+ * A Raft message, together with its group and the peer that sends or receives it.
  *
- * <p>A member is a process with at most one replica of each group. Applications with a single Raft group use {@link
- * #NO_GROUP}. In other groups, the message's {@code from} and {@code to} are replica IDs, which the transport ignores.
+ * <p>A member is a process that hosts at most one replica of each group. Applications with a single Raft group use
+ * {@link #NO_GROUP}. In any other group, the message's {@code from} and {@code to} fields are replica IDs, which the
+ * transport ignores.
  *
  * @param peer the recipient of an outgoing message, or the authenticated sender of an incoming one
  * @param group the unsigned group ID, or {@link #NO_GROUP}
@@ -31,7 +32,7 @@ public record Envelope(MemberId peer, long group, Message message) {
     }
 
     /**
-     * Returns an envelope in {@link #NO_GROUP} for the member in the message's {@code to} field.
+     * Wraps an ungrouped message in an envelope that is addressed to the member in its {@code to} field.
      *
      * @throws IllegalArgumentException if {@code to} is 0
      */

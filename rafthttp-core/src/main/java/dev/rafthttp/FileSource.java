@@ -24,7 +24,10 @@ final class FileSource implements SnapshotSource {
         }
     }
 
-    /** Opens the file. If that fails, the first read throws the exception, so that Raft is notified of the failure. */
+    /**
+     * Opens the file. If it cannot be opened, the exception is deferred until the first read, so that the failure is
+     * reported to Raft.
+     */
     static SnapshotSource open(Path path) {
         try {
             return of(FileChannel.open(path));

@@ -4,13 +4,15 @@ import dev.rafthttp.raftpb.MessageType;
 
 /** One of the three paths to a peer, each with its own queue and connections. */
 public enum Lane {
-    /** The stream for MsgApp, and for MsgProp and MsgSnap in groups; etcd's {@code streamMsgAppV2}. */
+    /**
+     * The stream for MsgApp; etcd's {@code streamMsgAppV2}. Also carries MsgProp and MsgSnap if they belong to a group.
+     */
     MSGAPP("msgapp"),
     /** The stream for all other messages; etcd's {@code streamMessage}. */
     MESSAGE("message"),
     /**
-     * One {@code POST /raft} per message; etcd's {@code pipeline}. Carries MsgSnap, and other messages while no stream
-     * is attached.
+     * Sends each message in its own {@code POST /raft} request; etcd's {@code pipeline}. Carries MsgSnap, and serves as
+     * the fallback for other messages while no stream is attached.
      */
     PIPELINE("pipeline");
 
@@ -30,7 +32,8 @@ public enum Lane {
     }
 
     /**
-     * Returns the lane for a message type in a group. Groups never fall back to another lane, which preserves order.
+     * Returns the lane for a grouped message of the given type. To preserve their order, grouped messages never fall
+     * back to another lane.
      */
     public static Lane inGroup(MessageType type) {
         return type == MessageType.MsgApp || type == MessageType.MsgProp || type == MessageType.MsgSnap

@@ -25,8 +25,8 @@ public record MemberId(long value) implements Comparable<MemberId> {
         return new MemberId(HexId.parse("member ID", hex));
     }
 
-    // Written by hand because an ID is looked up for every message, and the generated record methods are slow until C2
-    // compiles them.
+    // equals() and hashCode() are written by hand, because they are called for every message and the generated record
+    // methods are slow until C2 compiles them.
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof MemberId id && id.value == value;

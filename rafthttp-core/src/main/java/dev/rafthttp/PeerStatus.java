@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The status of a peer. Counters start when the peer is added.
+ * The status of a peer. Counters start at zero when the peer is added.
  *
  * @param id the peer's ID
  * @param urls the peer's URLs, in configuration order
@@ -18,10 +18,11 @@ import java.util.Optional;
  * @param paused whether messages to and from the peer are dropped
  * @param lanes the status of each lane
  * @param received the number of messages from the peer that were passed to Raft
- * @param impersonated the number of requests in the peer's name that were rejected for lack of its certificate
+ * @param impersonated the number of requests that claimed to be from the peer, but were rejected because they did not
+ *     present its certificate
  * @param link the latency to the peer, or empty until there are enough samples
- * @param probe the result of the last probe, or empty before the first
- * @param snapshots the snapshot transfers in progress in both directions, oldest first
+ * @param probe the result of the last probe, or empty if there is none yet
+ * @param snapshots the inbound and outbound snapshot transfers in progress, oldest first
  * @param maxMessageBytes the message size limits of both members, or empty until the peer announces its limit
  */
 public record PeerStatus(
@@ -51,10 +52,10 @@ public record PeerStatus(
     /**
      * The status and message counters of a lane.
      *
-     * <p>{@code sent} is the sum of {@code delivered}, {@code inDoubt}, the messages in flight and, on the pipeline,
-     * the {@linkplain DropReason#REFUSED rejected} posts. Snapshots with data count toward the pipeline. {@link
-     * Dialect#ETCD} streams have no acknowledgements, so their messages count only as sent, or as in doubt if the write
-     * failed.
+     * <p>{@code sent} is the sum of {@code delivered}, {@code inDoubt} and the messages in flight. For the pipeline, it
+     * also includes {@linkplain DropReason#REFUSED rejected} posts. Snapshots with data are counted in the pipeline
+     * lane. {@link Dialect#ETCD} streams have no acknowledgements, so their messages are counted only as sent, or as in
+     * doubt if the write failed.
      *
      * @param attached whether a stream is attached; always false for the pipeline
      * @param batched whether the stream is sent as a series of finite posts, because a proxy buffers long requests
@@ -63,17 +64,17 @@ public record PeerStatus(
      * @param inFlight the number of dequeued but unacknowledged messages, excluding snapshots with data. Resets to 0
      *     when the stream is idle, because the peer never acknowledges messages that it drops. For {@link
      *     Dialect#ETCD}, the number of dequeued but unwritten messages
-     * @param sent the number of messages written to a stream or post, possibly in part. A post that could not connect
-     *     counts as {@link DropReason#UNREACHABLE} instead
-     * @param delivered the number of acknowledged messages, which excludes messages that the peer read and dropped
+     * @param sent the number of messages that were fully or partly written to a stream or post. A post that could not
+     *     connect is counted as {@link DropReason#UNREACHABLE} instead
+     * @param delivered the number of acknowledged messages. Excludes messages that the peer read and then dropped
      * @param inDoubt the number of messages that were unacknowledged when their stream or post failed, including
      *     messages that the peer had dropped
-     * @param dropped the number of dropped messages by reason: outbound messages that were never written, rejected
-     *     posts, and inbound messages that never reached Raft
-     * @param roundTripP50Nanos the median round-trip time of recent link heartbeats, or 0 before the first
+     * @param dropped the number of dropped messages by reason. Includes outbound messages that were never written,
+     *     rejected posts, and inbound messages that never reached Raft
+     * @param roundTripP50Nanos the median round-trip time of recent link heartbeats, or 0 if none has been measured
      * @param roundTripP99Nanos the 99th percentile of those round-trip times
      * @param lastFailure the last failure of a dial, stream or post, if any. Explains why a lane is detached
-     * @param encoding the lane's checksums and compression
+     * @param encoding the lane's checksum and compression status
      */
     public record LaneStatus(
             boolean attached,
@@ -91,12 +92,12 @@ public record PeerStatus(
             Encoding encoding) {}
 
     /**
-     * The checksums and compression of a lane. For the pipeline, describes outbound snapshots.
+     * The checksum and compression status of a lane. For the pipeline, the values refer to outbound snapshots.
      *
      * @param checksums whether the last outbound stream used checksums
      * @param compression the compression algorithm of that stream, if any
-     * @param bytesBefore the bytes written to compressed outbound streams, before compression
-     * @param bytesAfter those bytes after compression, including block headers and checksums but not HTTP framing
+     * @param bytesBefore the uncompressed size of the data written to compressed outbound streams
+     * @param bytesAfter the compressed size of that data, including block headers and checksums but not HTTP framing
      * @param checksumMismatches the number of inbound streams, posts and snapshot parts that were corrupted in transit
      */
     public record Encoding(
@@ -105,7 +106,7 @@ public record PeerStatus(
             long bytesBefore,
             long bytesAfter,
             long checksumMismatches) {
-        /** Neither checksums nor compression. */
+        /** The status of a lane that uses neither checksums nor compression. */
         public static final Encoding NONE = new Encoding(false, Optional.empty(), 0, 0, 0);
     }
 
@@ -121,13 +122,14 @@ public record PeerStatus(
      * The latency to a peer compared with its baseline. Updated twice per second.
      *
      * @param slow whether the peer is slow. Set when the score reaches 1, and cleared when it falls below 0.5
-     * @param score the greater of two ratios, rounded down to hundredths: the delay above the baseline divided by the
-     *     builder's {@code slowDelay}, and {@code lostStreams} divided by 3
-     * @param delayNanos the current time from queuing a message to its acknowledgement: the median of recent queue
-     *     waits and link heartbeat round trips on the slower lane. {@link Dialect#ETCD} uses probe round trips instead
+     * @param score the greater of {@code (delayNanos - baselineNanos) / slowDelay} and {@code lostStreams / 3}, rounded
+     *     down to two decimal places. {@code slowDelay} is a builder option
+     * @param delayNanos the current time from queuing a message to its acknowledgement. This is the median queueing
+     *     delay plus the median round-trip time of link heartbeats on the slower lane. For {@link Dialect#ETCD}, the
+     *     round-trip time is measured with probes instead
      * @param baselineNanos the lowest delay of the last 30 to 60 minutes
-     * @param lostStreams the number of streams lost with messages in doubt in the last 30 seconds, at most 3. Losses
-     *     within the same second count once
+     * @param lostStreams the number of streams that failed with messages in doubt during the last 30 seconds, capped at
+     *     3. Failures within the same second are counted once
      */
     public record LinkStatus(boolean slow, double score, long delayNanos, long baselineNanos, int lostStreams) {
         @Override

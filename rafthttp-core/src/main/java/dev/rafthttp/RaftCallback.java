@@ -18,34 +18,35 @@ import java.util.concurrent.CompletionStage;
 @FunctionalInterface
 public interface RaftCallback {
 
-    /** A completed stage that {@link #process} can return to avoid an allocation. */
+    /** An already completed stage, which {@link #process} can return to avoid an allocation. */
     CompletionStage<Void> ACCEPTED = CompletableFuture.completedFuture(null);
 
     /**
-     * Processes a received message. Must not block. Messages of one stream are processed in order, and messages of
-     * different streams, posts and peers concurrently.
+     * Processes a received message. Must not block. Messages from the same stream are processed in order. Messages from
+     * different streams, posts or peers may be processed concurrently.
      *
      * <p>To apply backpressure, return an incomplete stage, and complete it on any thread when Raft accepts the
-     * message. No thread blocks, and the sender still sees this member as alive. The effect depends on the group:
+     * message. No thread blocks, and the sender still considers this member alive. The effect depends on the group:
      *
      * <ul>
      *   <li>For {@link Envelope#NO_GROUP}, the transport stops reading the message's stream, or delays the response to
-     *       its post. MsgProp has a separate queue per peer, so a proposal that waits for a leader delays no other type.
-     *   <li>For other groups, only that group's messages from the same peer and {@linkplain Lane#inGroup lane} wait, in a
+     *       its post. MsgProp has a separate queue per peer, so a proposal that is waiting for a leader does not delay
+     *       other message types.
+     *   <li>For other groups, later messages with the same group, peer and {@linkplain Lane#inGroup lane} wait in a
      *       bounded backlog. Always complete the stage, at the latest when the replica is removed.
      * </ul>
      *
-     * <p>The transport drops message types that are local to a Raft node. Outside groups, it also verifies that {@code
-     * to} is the local member and that {@code from} is the sending peer. In MsgProp, MsgReadIndex and
+     * <p>The transport drops message types that are local to a Raft node. For ungrouped messages, it also verifies that
+     * {@code to} is the local member and that {@code from} is the sending peer. In MsgProp, MsgReadIndex and
      * MsgTransferLeader, {@code from} may be any member that has not been removed.
      *
      * @param envelope the message and its authenticated sender. If groups are enabled, the group may be unknown to the
      *     application; otherwise it is {@link Envelope#NO_GROUP}
      * @return a stage that completes when Raft accepts the message. Exceptional completion is equivalent to throwing
-     * @throws java.util.concurrent.RejectedExecutionException if Raft is shutting down. A stream logs the exception and
-     *     continues, and a post fails with status 503
-     * @throws Exception if Raft rejects the message. A stream logs the exception and continues, and a post fails with
-     *     status 500
+     * @throws java.util.concurrent.RejectedExecutionException if Raft is shutting down. On a stream, the exception is
+     *     logged and reading continues. A post fails with status 503
+     * @throws Exception if Raft rejects the message. On a stream, the exception is logged and reading continues. A post
+     *     fails with status 500
      */
     CompletionStage<Void> process(Envelope envelope) throws Exception;
 
@@ -67,8 +68,8 @@ public interface RaftCallback {
     }
 
     /**
-     * Reports that a peer is unreachable, which affects every group with a replica there. Called when an outage starts,
-     * and then at most once per second while messages to the peer are dropped or in doubt.
+     * Reports that a peer is unreachable. This affects every group that has a replica on the peer. Called when an
+     * outage starts, and then at most once per second while messages to the peer are dropped or in doubt.
      */
     default void reportUnreachable(MemberId id) {}
 
@@ -88,17 +89,18 @@ public interface RaftCallback {
 
     /**
      * Reports the result of sending a snapshot. Called exactly once for each MsgSnap passed to {@link
-     * RaftTransport#send} or {@link RaftTransport#sendSnapshot}. etcd's Raft sends the follower no entries until it
-     * receives this report.
+     * RaftTransport#send} or {@link RaftTransport#sendSnapshot}. etcd's Raft does not send entries to the follower
+     * until it receives this report.
      *
-     * @param snapshot the envelope that was sent. The message's {@code to} field identifies the follower. A large
-     *     message of a group is reduced to its type, sender, recipient, term, and the snapshot's term and index
+     * @param snapshot the envelope that was sent. The message's {@code to} field identifies the follower. If the
+     *     message is large and belongs to a group, only its type, sender, recipient and term, and the snapshot's term
+     *     and index, are retained
      */
     default void reportSnapshot(Envelope snapshot, SnapshotStatus status) {}
 
     /**
-     * Reports that the local member was removed from the cluster, according to a peer. The Raft node must stop. Called
-     * once; the details remain available in {@link TransportStatus#removed}.
+     * Called once when a peer reports that the local member was removed from the cluster. The Raft node must stop. The
+     * details remain available in {@link TransportStatus#removed}.
      */
     default void reportRemoved(RemovedMemberException cause) {}
 }

@@ -46,12 +46,12 @@ public interface RaftTransport extends AutoCloseable {
     void send(Envelope envelope);
 
     /**
-     * Sends a message of {@link Envelope#NO_GROUP} to the member in its {@code to} field, like {@link #send(Envelope)}.
-     * ID 0 is handled like the local member: the message is dropped and counted.
+     * Sends an ungrouped message to the member in its {@code to} field, like {@link #send(Envelope)}. A message
+     * addressed to ID 0 or to the local member is dropped and counted.
      */
     void send(Message message);
 
-    /** Sends messages of {@link Envelope#NO_GROUP} like {@link #sendAll}, addressed as in {@link #send(Message)}. */
+    /** Sends ungrouped messages like {@link #sendAll}. Each message is sent to the member in its {@code to} field. */
     void send(List<Message> messages);
 
     /**
@@ -70,7 +70,10 @@ public interface RaftTransport extends AutoCloseable {
      */
     boolean enqueue(Envelope envelope);
 
-    /** Starts writing the lane in which {@code envelope} was queued. Cheap if the lane is already flushed. */
+    /**
+     * Starts writing the messages in the lane where {@code envelope} was queued. This call is cheap if the lane has
+     * already been flushed.
+     */
     void flush(Envelope envelope);
 
     /**
@@ -169,15 +172,15 @@ public interface RaftTransport extends AutoCloseable {
     void updatePeer(MemberId id, List<URI> urls);
 
     /**
-     * Removes a peer or remote and closes its streams in both directions. The default remote policy then rejects the
-     * member until it is added again.
+     * Removes a peer or remote and closes its streams in both directions. The default remote policy then rejects
+     * requests from the member until it is added again.
      */
     void removePeer(MemberId id);
 
     /**
      * Adds a member that is not a peer yet but needs messages to catch up; etcd's {@code AddRemote}. A remote is not
-     * probed, and is dialed only for messages of groups. Does nothing if the member is already a peer or remote. Adding
-     * the member as a peer replaces the remote.
+     * probed, and is dialed only to send grouped messages. Does nothing if the member is already a peer or remote.
+     * Adding the member as a peer replaces the remote.
      *
      * @throws IllegalArgumentException under the same conditions as {@link #addPeer}
      */
@@ -223,16 +226,16 @@ public interface RaftTransport extends AutoCloseable {
 
     /**
      * Reports that the application dropped a group's message after accepting it in {@link RaftCallback#process}. The
-     * drop is counted as {@link DropReason#BACKLOG_FULL}, and the sending member reports it to its replica of the
-     * group.
+     * drop is counted as {@link DropReason#BACKLOG_FULL}. The sending member is notified, and reports the drop to its
+     * own replica of the group.
      */
     void reportBacklogFull(Envelope received);
 
     /**
-     * Closes one stream, or aborts its dial, as a network failure would. Unacknowledged messages on it are then in
-     * doubt, and the stream is dialed again. Does nothing if there is no such stream.
+     * Closes a stream as if the network had failed, or aborts the dial if the stream is not open yet. Unacknowledged
+     * messages are counted as in doubt, and the stream is dialed again. Does nothing if there is no such stream.
      *
-     * @param cause is logged and passed to listeners
+     * @param cause the reason, which is logged and passed to listeners
      */
     void closeStream(MemberId peer, StreamType type, Direction direction, Throwable cause);
 

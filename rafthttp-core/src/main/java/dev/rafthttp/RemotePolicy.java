@@ -4,8 +4,9 @@ import java.net.URI;
 import java.util.List;
 
 /**
- * Decides whether an unknown sender becomes a remote: a member that is not a peer but can exchange messages. Remotes
- * let a member catch up after it missed the addition of the current leader. See etcd's {@code addRemoteFromRequest}.
+ * Decides whether to accept an unknown sender as a remote, which is a member that can exchange messages without being a
+ * peer. This lets the local member catch up if it missed the configuration change that added the current leader. See
+ * etcd's {@code addRemoteFromRequest}.
  *
  * <p>The policy also decides whether a peer that appears to have moved may be dialed at its advertised URLs.
  *

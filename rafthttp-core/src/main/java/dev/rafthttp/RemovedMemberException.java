@@ -3,9 +3,9 @@ package dev.rafthttp;
 /**
  * Indicates that the local member was removed from the cluster and must stop.
  *
- * <p>A peer reports this with status 410 for a stream, or with status 403 and {@code cannot process message from
- * removed member} for a post. The response counts only if {@code X-Etcd-Cluster-ID} matches, which rules out proxies
- * and unrelated servers.
+ * <p>A peer reports the removal by rejecting a stream with status 410, or a post with status 403 and the text {@code
+ * cannot process message from removed member}. The response is trusted only if its {@code X-Etcd-Cluster-ID} header
+ * matches, which rules out proxies and unrelated servers.
  */
 public final class RemovedMemberException extends RaftTransportException {
     private final transient MemberId reportedBy;

@@ -50,7 +50,9 @@ public record SnapshotProgress(
         }
     }
 
-    /** The cause of a retry. Receivers distinguish only {@link #DAMAGED}, and count the rest as {@link #CONNECTION}. */
+    /**
+     * The cause of a retry. The receiving side reports every cause other than {@link #DAMAGED} as {@link #CONNECTION}.
+     */
     public enum RetryReason {
         /** A connection was refused or lost, or a proxy responded with an error. */
         CONNECTION,

@@ -54,12 +54,13 @@ public interface SnapshotSource extends Closeable {
     long size();
 
     /**
-     * Reads the next bytes. May block a thread of the transport's pool, and should return when the source is closed.
+     * Reads the next bytes. Runs on the transport's thread pool and may block, but should return when the source is
+     * closed.
      *
-     * @param position the end of the previous read, or 0 to rewind if {@link #canRewind} returned true
-     * @param target an array-backed buffer with at least one byte remaining, whose position must be advanced
-     * @return the number of bytes read, -1 at the end, or 0 if no data is available yet, in which case the transport
-     *     calls {@link #demand}
+     * @param position the offset at which the previous read ended, or 0 to rewind if {@link #canRewind} returned true
+     * @param target an array-backed buffer with at least one byte remaining. Implementations must advance its position
+     * @return the number of bytes read, -1 at the end of the data, or 0 if no data is available yet. After a result of
+     *     0, the transport calls {@link #demand}
      * @throws IOException to fail the snapshot
      */
     int read(long position, ByteBuffer target) throws IOException;

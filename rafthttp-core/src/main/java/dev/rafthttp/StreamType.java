@@ -1,6 +1,6 @@
 package dev.rafthttp;
 
-/** The type of a stream; etcd's {@code streamType}. Each lane except {@link Lane#PIPELINE} has one. */
+/** The type of a stream; etcd's {@code streamType}. There is one type for each lane except {@link Lane#PIPELINE}. */
 public enum StreamType {
     /** The stream of {@link Lane#MSGAPP}, which uses etcd's msgappv2 encoding. */
     MSGAPP(Lane.MSGAPP),

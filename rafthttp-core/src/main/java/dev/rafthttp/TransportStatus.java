@@ -19,7 +19,7 @@ public record TransportStatus(
     /**
      * The state of a memory budget.
      *
-     * @param usedBytes the memory for messages that are queued, being written or being decoded, and for buffers
+     * @param usedBytes the memory used by buffers and by messages that are queued, being written or being decoded
      * @param limitBytes the size of the budget
      * @param maxMessageBytes the transport's message size limit
      * @param pressure how long the budget has been under memory pressure, or zero if there is no pressure

@@ -4,13 +4,14 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * A compression algorithm for streams and snapshots. {@code rafthttp-zstd} implements the one that the protocol
- * defines.
+ * A compression algorithm for streams and snapshots. The {@code rafthttp-zstd} module implements Zstandard, the
+ * algorithm that the protocol defines.
  *
  * <p>Implementations must be thread-safe. Each compressor and decompressor is used by one thread at a time, without a
  * lock, and is never closed during a call.
  *
- * <p>Buffers may be direct or on the heap, and input buffers may be read-only. Each call must advance their positions.
+ * <p>Buffers may be direct or on the heap, and input buffers may be read-only. Each call must advance the positions of
+ * both buffers.
  */
 public interface Compression {
     /** Returns the lowercase HTTP token that identifies the algorithm during negotiation. */
@@ -22,7 +23,7 @@ public interface Compression {
     /** Creates a decompressor for one stream. Its memory use must be bounded regardless of the input. */
     Decompressor newDecompressor();
 
-    /** Returns the output space that a compressor is given for an input of the given size. */
+    /** Returns the size of the output buffer that a compressor needs for an input of the given size. */
     static int maxCompressedBytes(int inputBytes) {
         return inputBytes + inputBytes / 64 + 128;
     }
@@ -30,7 +31,8 @@ public interface Compression {
     /** Compresses consecutive blocks, using earlier blocks as context. */
     interface Compressor extends AutoCloseable {
         /**
-         * Compresses all input and flushes, so that the output so far decompresses to the input so far.
+         * Compresses all input and flushes the output, so that the receiver can decompress everything that has been
+         * written so far.
          *
          * @param output a buffer with at least {@link #maxCompressedBytes} remaining
          * @param isLast whether to end the compressed sequence. The next call then starts an independent one

@@ -22,12 +22,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Stores each received snapshot in an owner-only file, and then passes the message to Raft. Thread-safe. A directory
- * must not be shared between stores.
+ * Stores each received snapshot in a file that only its owner can read, and then passes the message to Raft.
+ * Thread-safe. A directory must not be shared between stores.
  *
- * <p>A file under its final name is complete and durable, and remains until {@link #delete} is called. A later snapshot
- * with the same group, term and index replaces it without affecting open readers. Because Raft may be about to read the
- * file, only the same sender or the leader of a later term may replace it.
+ * <p>Once a file has its final name, it is complete and durable, and it is kept until {@link #delete} is called. A
+ * later snapshot with the same group, term and index replaces the file without affecting open readers. Because Raft may
+ * be about to read the file, only the same sender or the leader of a later term may replace it.
  */
 public final class FileSnapshotStore implements SnapshotReceiver {
     private static final HexFormat HEX = HexFormat.of();
@@ -35,14 +35,18 @@ public final class FileSnapshotStore implements SnapshotReceiver {
             Pattern.compile("(?:group-([0-9a-f]{16})-)?([0-9a-f]{16})-([0-9a-f]{16})\\.snap\\.db");
 
     /**
-     * The number of files whose sender is remembered. Fewer snapshots than this can arrive while Raft is reading one.
+     * The maximum number of files for which the sender is tracked. This exceeds the number of snapshots that can arrive
+     * while Raft is reading one file.
      */
     private static final int MAX_SENDERS = 1024;
 
     private final Path directory;
     private final long maxBytes;
 
-    /** The senders of recent files, oldest first. Guarded by its own lock, which is also held to replace a file. */
+    /**
+     * The senders of recent files, oldest first. Guarded by the map's monitor, which is also held while a file is
+     * replaced.
+     */
     private final Map<Key, Sender> senders = new LinkedHashMap<>();
 
     /** @param term the term in which the member was the leader */
@@ -82,7 +86,7 @@ public final class FileSnapshotStore implements SnapshotReceiver {
     }
 
     /**
-     * Creates a store, and its directory if necessary.
+     * Creates a store. The directory is created if it does not exist.
      *
      * @param maxBytes the quota for all files in the directory. Each transfer in progress may exceed it by 8 MiB
      * @throws UncheckedIOException if the directory cannot be created
@@ -138,8 +142,8 @@ public final class FileSnapshotStore implements SnapshotReceiver {
     }
 
     /**
-     * Returns the space allowed by the disk and the quota. Lists the directory, because files may be deleted
-     * externally.
+     * Returns the free space on the disk or the remaining quota, whichever is less. The directory is listed on each
+     * call, because other code may delete files.
      */
     @Override
     public long freeBytes() throws IOException {

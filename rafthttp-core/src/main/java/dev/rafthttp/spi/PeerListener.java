@@ -52,7 +52,7 @@ public interface PeerListener {
     /**
      * Called when a message is dropped.
      *
-     * @param group the unsigned group ID, or 0 outside groups
+     * @param group the unsigned group ID, or 0 for an ungrouped message
      */
     default void dropped(Direction direction, Lane lane, long group, MessageType type, DropReason reason) {}
 
@@ -107,9 +107,10 @@ public interface PeerListener {
     default void snapshotEnded(Direction direction, boolean succeeded, long bytes, long nanos) {}
 
     /**
-     * Called before the result of sending any MsgSnap is reported to Raft.
+     * Called just before the result of sending a MsgSnap is reported to Raft, whether or not the snapshot had separate
+     * data.
      *
-     * @param group the unsigned group ID, or 0 outside groups
+     * @param group the unsigned group ID, or 0 for an ungrouped message
      * @param failure the cause of the failure in human-readable form, or empty on success
      */
     default void snapshotReported(long group, Optional<String> failure) {}

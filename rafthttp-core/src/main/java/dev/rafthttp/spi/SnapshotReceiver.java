@@ -53,7 +53,7 @@ public interface SnapshotReceiver {
 
     /**
      * Called before a snapshot is rejected for lack of space. Implementations may delete stored data, but should do so
-     * only if that frees enough. Does nothing by default.
+     * only if that frees enough space for the transfer to continue. Does nothing by default.
      *
      * @param neededBytes the value that {@link #freeBytes} must reach for the transfer to continue
      */

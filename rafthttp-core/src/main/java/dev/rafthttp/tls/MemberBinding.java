@@ -100,8 +100,9 @@ public final class MemberBinding {
     }
 
     /**
-     * Returns the reason why a server certificate does not authenticate a dialed member, or empty if it does. A URI
-     * that identifies the member replaces host verification, because SPIFFE certificates contain no host names.
+     * Returns the reason why a server certificate does not authenticate a dialed member, or empty if it does. If the
+     * certificate contains a URI that identifies the member, the host name is not verified, because SPIFFE certificates
+     * contain no host names.
      *
      * @param url the dialed URL. TLS has already verified its host, unless {@link #hasUriTemplate} is true
      */
@@ -120,7 +121,10 @@ public final class MemberBinding {
                                 + CertificateNames.shortened(host) + " nor a URI of member " + member);
     }
 
-    /** Returns whether a URI may replace host verification, in which case TLS must not verify the host. */
+    /**
+     * Returns whether any template is a URI. If so, a certificate does not have to contain the host name, and TLS host
+     * name verification must be disabled.
+     */
     public boolean hasUriTemplate() {
         return templates.stream().anyMatch(MemberBinding::isUri);
     }

@@ -32,7 +32,8 @@ public record PeerTls(
         Duration renewal) {
 
     /**
-     * The default renewal period, which is long enough to spread out reconnects and far below a certificate's lifetime.
+     * The default renewal period. It is long enough to spread out reconnects, and far shorter than a certificate's
+     * lifetime.
      */
     public static final Duration DEFAULT_RENEWAL = Duration.ofMinutes(1);
 
@@ -73,7 +74,10 @@ public record PeerTls(
                 DEFAULT_RENEWAL);
     }
 
-    /** Returns settings without a certificate, which verify dialed peers against the given CAs. Only for dialing. */
+    /**
+     * Returns client-only settings. The member has no certificate of its own, and verifies the peers that it dials
+     * against the given CAs.
+     */
     public static PeerTls trustOnly(Path trustedCaFile) {
         return of(NO_FILE, NO_FILE).withTrustedCa(trustedCaFile);
     }

@@ -11,7 +11,7 @@ import java.util.zip.CRC32C;
 
 /**
  * Computes checksums over the type and data of log entries. Uses CRC32C because it is hardware-accelerated. A collision
- * (probability 2^-32) can only hide a violation.
+ * (probability 2^-32) may hide a violation, but cannot cause a false positive.
  */
 final class EntryChecksum extends ByteOutput {
     /** Sentinel for an unknown checksum. */

@@ -6,7 +6,7 @@ import dev.rafthttp.raftpb.SnapshotMetadata;
 
 /** Checks each message of a Raft group against the group's history. Guarded by the {@link SafetyChecker} lock. */
 final class GroupChecker {
-    /** The history limits of a group: the number of entries, entries per segment, and terms. */
+    /** Limits on the history that is retained for a group: the number of entries, entries per segment, and terms. */
     record Limits(int entries, int segment, int terms) {
         /** Limits for multi-group clusters: about 10 KB per group when the log is full. */
         static final Limits SMALL = new Limits(256, 32, 8);
@@ -68,7 +68,9 @@ final class GroupChecker {
         terms.of(seen.term()).recordVote(seen.from(), seen.from(), seen, violations);
     }
 
-    /** Reports that a member's term went backward, which is evident from a log entry whose term is too high. */
+    /**
+     * Reports that a member's term has decreased: its log contains an entry from a later term than its current term.
+     */
     private void reportTermRegression(long index, long logTerm, Seen seen) {
         violations.add(
                 SafetyProperty.CURRENT_TERM,
@@ -107,7 +109,7 @@ final class GroupChecker {
         if (index <= 0) {
             return 0;
         }
-        // etcd sends term 0 for a compacted entry.
+        // etcd sends a log term of 0 if the previous entry has been compacted.
         if (message.getLogTerm() <= 0) {
             return SharedLog.UNKNOWN;
         }

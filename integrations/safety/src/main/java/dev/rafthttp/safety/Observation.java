@@ -9,7 +9,7 @@ import java.time.Instant;
  *
  * @param time when the message was observed
  * @param term the message's term
- * @param says the fact that the message asserts about its sender, such as "entry 7 has term 3"
+ * @param says what the message reveals about its sender, such as "entry 7 has term 3"
  */
 public record Observation(Instant time, MemberId from, MemberId to, MessageType type, long term, String says) {
     @Override

@@ -18,7 +18,7 @@ import java.util.function.Consumer;
  * <p>Pass messages exactly as they were sent, before any modification. Thread-safe.
  */
 public final class SafetyChecker {
-    /** The default number of recent log entries to retain for comparison. They occupy about 16 MB. */
+    /** The default number of recent log entries to retain for comparison. This many entries use about 16 MB. */
     public static final int DEFAULT_ENTRIES = 1_000_000;
 
     /** The maximum number of tracked groups. Beyond this limit, the least recently active group is evicted. */
@@ -62,8 +62,9 @@ public final class SafetyChecker {
     }
 
     /**
-     * Checks a message of a Raft group. Groups are checked independently, and the IDs in their messages identify
-     * replicas. The checker retains the last 256 entries and 8 terms per group, for up to 16,384 groups.
+     * Checks a message that belongs to a Raft group. Each group is checked independently, and the {@code from} and
+     * {@code to} fields are treated as replica IDs. The checker retains the last 256 entries and 8 terms per group, for
+     * up to 16,384 groups.
      *
      * @param group the unsigned group ID, or {@link Envelope#NO_GROUP}
      * @param timeMillis the observation time in epoch milliseconds, used only in reports

@@ -25,9 +25,10 @@ final class SharedLog {
     /**
      * Entry metadata that consecutive entries usually share.
      *
-     * @param leader the most recent leader that sent the entry, or the one under which it was first known to be
-     *     committed
-     * @param seen the first message with an entry of this origin; timestamps are stored per entry
+     * @param leader the most recent leader that sent the entry. For a committed entry, the leader at the time when the
+     *     entry was first known to be committed
+     * @param seen the first message that contained an entry with this origin. Timestamps are stored separately for each
+     *     entry
      */
     record Origin(Term leader, long term, long previousTerm, Seen seen) {
         boolean matches(ObservedEntry entry, long entryPreviousTerm) {
@@ -47,7 +48,7 @@ final class SharedLog {
     private static final class Segment {
         private long number;
 
-        /** Elements are null for unknown entries. */
+        /** The origin of each entry, or null if the entry has not been observed. */
         private final @Nullable Origin[] origins;
 
         private final int[] checksums;

@@ -3,7 +3,7 @@ package dev.rafthttp.safety;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** A bounded map of the most recent terms. Guarded by the checker's lock. */
+/** Tracks a bounded number of the most recent terms. Guarded by the checker's lock. */
 final class Terms {
     /**
      * The number of terms to retain. This is enough for hours of failed elections, or for years of normal operation.

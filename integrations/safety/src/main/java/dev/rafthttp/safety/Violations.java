@@ -12,7 +12,7 @@ import java.util.Set;
  * checker's lock.
  */
 final class Violations {
-    /** Only the earliest violations are retained, because they usually cause the later ones. */
+    /** The maximum number of violations to retain. The earliest are kept, because they usually cause the later ones. */
     static final int MAX_KEPT = 100;
 
     /** Bounds the deduplication set. Beyond this size, duplicates may be counted again. */

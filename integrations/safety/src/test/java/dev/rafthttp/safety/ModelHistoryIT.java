@@ -61,7 +61,8 @@ class ModelHistoryIT {
 
             for (Observed observed : history) {
                 checker.saw(observed.message(), observed.timeMillis());
-                // Also check the message as part of a group. Groups retain little history, so this exercises eviction.
+                // Also check the message as part of a group. The history limits are much lower for groups, so this
+                // exercises eviction.
                 checker.saw(7, observed.message(), observed.timeMillis());
             }
 

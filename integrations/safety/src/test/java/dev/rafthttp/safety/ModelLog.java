@@ -85,7 +85,7 @@ final class ModelLog {
         }
     }
 
-    /** Removes all entries from {@code index} on. */
+    /** Removes the entry at {@code index} and all later entries. */
     void truncate(long index) {
         entries.subList((int) Math.max(0, index - snapshotIndex - 1), entries.size())
                 .clear();

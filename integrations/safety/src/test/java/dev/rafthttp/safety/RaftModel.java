@@ -12,8 +12,8 @@ import java.util.function.ObjLongConsumer;
 
 /**
  * A seeded, virtual-time simulation of a five-member Raft cluster. Messages are dropped, delayed, duplicated and
- * reordered, both before and after the observer. Members restart, links fail in one direction, and voters are demoted
- * and promoted.
+ * reordered, both before and after they are observed. Members restart, links fail in one direction, and voters are
+ * demoted and promoted.
  */
 final class RaftModel {
     private static final int MEMBERS = 5;
@@ -68,7 +68,7 @@ final class RaftModel {
     }
 
     private void injectFault() {
-        // Prefer the leader, because elections expose the most bugs.
+        // Pick the leader more often than other members, because the resulting elections expose the most bugs.
         ModelMember member = members.stream()
                 .filter(any -> any.isLeader() && !oneIn(3))
                 .findAny()

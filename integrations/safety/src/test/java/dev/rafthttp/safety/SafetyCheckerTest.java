@@ -16,7 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests each property with a violating history and with similar legal histories. */
+/** Tests each safety property with a history that violates it and with similar histories that do not. */
 class SafetyCheckerTest {
     private static final long A = 0xa;
     private static final long B = 0xb;

@@ -5,11 +5,11 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Chooses the flows that lose messages when a {@link FairQueue} has to shrink.
+ * Selects the flows from which messages are dropped when a {@link FairQueue} has to free memory.
  *
- * <p>Dropping from the longest flow is not enough: thousands of stalled or flooding groups, each with a small backlog,
- * would displace one healthy group with large entries. Flows with recent drops are therefore chosen first. Among the
- * others, older backlogs are chosen before newer ones.
+ * <p>Always dropping from the longest flow would be unfair: thousands of stalled or flooding groups, each with a small
+ * backlog, would displace one healthy group with large entries. Flows with recent drops are therefore selected first.
+ * Among the remaining flows, older backlogs are selected before newer ones.
  */
 final class DropPolicy {
     private DropPolicy() {}
@@ -41,8 +41,8 @@ final class DropPolicy {
     }
 
     /**
-     * Returns the backlog's age relative to its average message size. Flows are served by bytes, so large messages wait
-     * longer even in a healthy flow.
+     * Returns the age of a flow's backlog divided by its average message size. Scheduling is based on bytes, so large
+     * messages wait longer even in a healthy flow.
      */
     private static double relativeAge(Flow flow, long sequence) {
         return (double) (sequence - flow.backlogStart) * flow.messages() / flow.bytes();

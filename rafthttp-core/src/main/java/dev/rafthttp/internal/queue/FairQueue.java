@@ -12,12 +12,13 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides the order in which the messages of many peers and Raft groups leave a queue. Not thread-safe, and unbounded:
- * the owner locks it and calls {@link #drop}.
+ * A queue that schedules the messages of many peers and Raft groups fairly. The queue is neither thread-safe nor
+ * bounded: its owner must provide locking, and call {@link #drop} to limit its size.
  *
- * <p>Each {@link Flow} stays in order. Flows of equal priority share the output by bytes, in deficit round robin
- * (Shreedhar and Varghese, 1995). Urgent flows go first. A flow that loses messages is demoted for a few seconds, so
- * that any number of such flows together get only a small share.
+ * <p>Messages within a {@link Flow} are dequeued in order. Flows of equal priority receive an equal share of bytes,
+ * using deficit round robin (Shreedhar and Varghese, 1995). Urgent flows are served first. A flow whose messages are
+ * dropped is demoted for a few seconds. All demoted flows together receive only a small share, regardless of their
+ * number.
  */
 public final class FairQueue {
     private static final int QUANTUM_BYTES = 4 << 10;
@@ -26,8 +27,8 @@ public final class FairQueue {
     static final int FRAME_BYTES = 16;
 
     /**
-     * The minimum number of idle flows whose loss scores and deficits are retained. The limit grows by one flow for
-     * each KiB of queued messages.
+     * The number of idle flows that may always be retained, to preserve their loss scores and deficits. One more idle
+     * flow is allowed for each KiB of queued messages.
      */
     private static final int MIN_IDLE_FLOWS = 64;
 
@@ -41,7 +42,7 @@ public final class FairQueue {
 
     private Map<Flow.Key, Flow> flows = new HashMap<>();
 
-    /** The most recently used flow, which saves a lookup for consecutive messages. */
+    /** Caches the most recently used flow, to avoid a map lookup when consecutive messages belong to the same flow. */
     private @Nullable Flow recent;
 
     private int flowsAfterSweep;
@@ -55,12 +56,14 @@ public final class FairQueue {
     private final class RoundRobin {
         private final Priority priority;
 
-        /** The cost of a byte, relative to the other priorities. */
+        /** The scheduling cost per byte. A priority with a higher weight receives a smaller share. */
         private final int weight;
 
         private Deque<Flow> turns = new ArrayDeque<>(1);
 
-        /** How much more service this priority has received than the others, in weighted bytes. */
+        /**
+         * The number of weighted bytes by which this priority is ahead of the others. The lowest lead is served next.
+         */
         private long lead;
 
         RoundRobin(Priority priority, int weight) {
@@ -95,7 +98,10 @@ public final class FairQueue {
         this.clock = clock;
     }
 
-    /** Adds a message, or records a loss and returns false if its flow already has {@code maxFlowMessages}. */
+    /**
+     * Adds a message. If its flow already contains {@code maxFlowMessages} messages, records a drop and returns false
+     * instead.
+     */
     public boolean offer(QueuedMessage message, int maxFlowMessages) {
         Flow flow = flowOf(message.envelope());
         if (flow.messages() >= maxFlowMessages) {
@@ -113,8 +119,8 @@ public final class FairQueue {
         if (flow.messages() == 0) {
             flow.backlogStart = sequence;
             if (flow.key.group() != Envelope.NO_GROUP) {
-                // Reset the deficit. Otherwise, after one large entry, a group would wait until thousands of other
-                // groups had sent as many bytes.
+                // Reset the deficit. Otherwise, a group that has sent one large entry would have to wait until each of
+                // the other groups, possibly thousands, had sent the same number of bytes.
                 flow.deficit = QUANTUM_BYTES;
             }
         }
@@ -170,8 +176,8 @@ public final class FairQueue {
     }
 
     /**
-     * Returns the ready priority that has received the least service. The urgent priority has zero cost, so it is
-     * always served first.
+     * Among the priorities with a ready flow, returns the one that has been served least. The urgent priority has a
+     * weight of zero, so it is always served first.
      */
     private @Nullable RoundRobin nextRound() {
         RoundRobin next = null;
@@ -200,10 +206,10 @@ public final class FairQueue {
     }
 
     /**
-     * Drops the newest messages of the flows that the {@link DropPolicy} chooses.
+     * Drops the newest messages from the flows selected by the {@link DropPolicy}.
      *
      * @param targetBytes the number of bytes to drop, if possible
-     * @param keptUrgentBytes the total size below which urgent messages are not dropped
+     * @param keptUrgentBytes urgent messages are dropped only while their total size exceeds this value
      */
     public List<QueuedMessage> drop(long targetBytes, long keptUrgentBytes) {
         long now = clock.getAsLong();
@@ -247,7 +253,10 @@ public final class FairQueue {
         }
     }
 
-    /** Skips the flow of a message until it is {@linkplain #resume resumed}. The flow must not be held already. */
+    /**
+     * Suspends delivery from the envelope's flow until the flow is {@linkplain #resume resumed}. The flow must not
+     * already be held.
+     */
     Flow hold(Envelope envelope) {
         Flow flow = flowOf(envelope);
         flow.held = true;
@@ -282,7 +291,7 @@ public final class FairQueue {
         return flow;
     }
 
-    /** Discards idle flows. Allocates new collections, because the existing ones would never shrink. */
+    /** Discards idle flows. The collections are reallocated, because they never shrink their backing arrays. */
     private void sweep() {
         Map<Flow.Key, Flow> active = new HashMap<>();
         flows.values().stream().filter(flow -> !flow.isIdle()).forEach(flow -> active.put(flow.key, flow));

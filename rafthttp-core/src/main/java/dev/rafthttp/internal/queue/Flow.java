@@ -6,8 +6,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An ordered queue of either the bulk or the urgent messages of one peer and group. Guarded by the lock of its {@link
- * FairQueue}.
+ * A FIFO queue of messages for one peer and group. Bulk and urgent messages use separate flows. Guarded by the lock of
+ * the enclosing {@link FairQueue}.
  */
 final class Flow {
     /** The half-life of the loss score. Raft retries several times within this period, so repeated drops accumulate. */
@@ -130,7 +130,9 @@ final class Flow {
         return lossScore;
     }
 
-    /** Records a dropped message and lowers the priority. Ungrouped urgent flows are never demoted. */
+    /**
+     * Records a dropped message and lowers the flow's priority. Flows of ungrouped urgent messages are never demoted.
+     */
     void recordLoss(Priority demoted, long nowNanos) {
         decayLosses(nowNanos);
         lossScore += SCORE_PER_LOSS;

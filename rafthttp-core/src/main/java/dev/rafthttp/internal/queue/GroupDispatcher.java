@@ -42,8 +42,8 @@ public final class GroupDispatcher {
     private final Flusher flusher;
 
     /**
-     * The number of messages being processed. Incremented before a message leaves the backlog, so that later messages
-     * of the same flow cannot overtake it.
+     * The number of messages being processed. It is incremented before a message is removed from the backlog, so that
+     * later messages in the same flow cannot overtake that message.
      */
     private final AtomicInteger inProgress = new AtomicInteger();
 
@@ -97,7 +97,7 @@ public final class GroupDispatcher {
             boolean hasMore = backlog.resume(flow);
             inProgress.decrementAndGet();
             if (hasMore) {
-                // Drain on the executor, because this thread belongs to Raft.
+                // Drain the backlog on the executor, to avoid occupying the Raft thread that completed the stage.
                 flusher.signalLater();
             }
         });
@@ -132,7 +132,7 @@ public final class GroupDispatcher {
         backlog.clear(reason);
     }
 
-    /** Drops the queued messages and all later ones. */
+    /** Drops all queued messages. Messages that are dispatched afterward are dropped as well. */
     public void close() {
         closed = true;
         backlog.close(null);

@@ -25,26 +25,26 @@ import org.jspecify.annotations.Nullable;
  * Queues messages for one consumer in {@linkplain FairQueue fair order}, and charges them to the {@link MemoryBudget}
  * until they are written.
  *
- * <p>A message is charged first, and the budget is enforced afterwards. So a new message competes for memory with
- * those that are already queued, here and in all other queues, and may be dropped in their place.
+ * <p>Each message is charged before the budget is enforced. When the budget is exceeded, either the new message or
+ * older messages in any queue may therefore be dropped.
  *
- * <p>Thread-safe. The queue's monitor guards all state. It is not held while the budget is enforced, a listener is
- * called or a stage is completed.
+ * <p>Thread-safe. All state is guarded by the queue's monitor. The monitor is not held while enforcing the budget,
+ * calling a listener or completing a stage.
  */
 public final class MessageQueue implements MemoryBudget.Reclaimable {
     /**
-     * A consumer that makes no progress for this long is considered stalled. Short, so that a stall is detected before
-     * many socket buffers fill up.
+     * A consumer that makes no progress for this long is considered stalled. The timeout is short, so that a stall is
+     * detected before many socket buffers fill up.
      */
     private static final long STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     /**
-     * A source is paused when its flow exceeds this size. The window is large enough to read one large message while
-     * others are being written.
+     * Backpressure is applied when a flow exceeds this size. The limit is high enough that the source can read one
+     * large message while earlier messages are being written.
      */
     private static final long WINDOW_BYTES = 4 << 20;
 
-    /** A flow may always hold this many bytes without pausing its source, so that heartbeats keep flowing. */
+    /** A flow may always buffer this many bytes without backpressure, so that heartbeats are not delayed. */
     private static final long MIN_WINDOW_BYTES = 16 << 10;
 
     private final MemoryBudget budget;
@@ -54,7 +54,7 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
     private final FairQueue queue;
     private final List<Batch> inFlight = new ArrayList<>(1);
 
-    /** Mirrors the number of queued messages, for readers without the lock. */
+    /** A copy of the queued message count that can be read without the lock. */
     private final AtomicInteger messages = new AtomicInteger();
 
     private long losslessBytes;
@@ -66,8 +66,12 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
     private boolean closed;
 
     /**
-     * @param maxFlowMessages the limit for the bulk messages of one peer and group, and for their urgent messages
-     * @param onDrop receives each message that is rejected or dropped, on any thread. Must not block
+     * Creates an empty queue.
+     *
+     * @param maxFlowMessages the maximum number of queued messages per peer and group. Bulk and urgent messages are
+     *     counted separately
+     * @param onDrop called for each message that is rejected or dropped. It may be called on any thread and must not
+     *     block
      */
     public MessageQueue(
             MemoryBudget budget, int maxFlowMessages, LongSupplier clock, BiConsumer<Envelope, DropReason> onDrop) {
@@ -113,8 +117,9 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
     }
 
     /**
-     * Like {@link #put}, but the message is never dropped for lack of memory. Backpressure begins earlier instead, and
-     * the paused source remains responsible for charging the message.
+     * Like {@link #put}, but the message is never dropped for lack of memory. Instead, backpressure is applied earlier
+     * when memory is low. If the message causes backpressure, the source rather than this queue must account for its
+     * memory.
      */
     public CompletionStage<Void> putLossless(QueuedMessage message) {
         message.droppable = false;
@@ -147,7 +152,7 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
 
     private void added(QueuedMessage message) {
         if (!registered) {
-            // Register on first use, so that an unused queue does not have to be closed.
+            // Register with the budget on first use, so that an unused queue does not have to be closed.
             registered = true;
             budget.register(this);
         }
@@ -160,7 +165,10 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
         messages.setRelease(queue.messages());
     }
 
-    /** Updates the counters for messages that have left the queue, and returns their charge. */
+    /**
+     * Updates the counters for messages that were removed from the queue, and returns the number of bytes charged for
+     * them.
+     */
     private long removed(List<QueuedMessage> removed) {
         long bytes = 0;
         for (QueuedMessage message : removed) {
@@ -174,11 +182,13 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
     }
 
     /**
-     * Dequeues messages until their size reaches {@code targetBytes}. A larger message gets a batch of its own.
+     * Dequeues messages until their total size reaches {@code targetBytes}. A message that exceeds this size is
+     * returned in a batch of its own.
      *
      * @param bulk false to dequeue only urgent messages
-     * @param abort stops writing the batch when its memory is reclaimed; null if that is impossible. Must not block
-     * @return null if no message is ready
+     * @param abort called to abort the write when the batch's memory is reclaimed, or null if the write cannot be
+     *     aborted. Must not block
+     * @return the batch, or null if no message is ready
      */
     public synchronized @Nullable Batch poll(int targetBytes, boolean bulk, @Nullable Consumer<Throwable> abort) {
         QueuedMessage next = queue.poll(Integer.MAX_VALUE, bulk);
@@ -196,7 +206,10 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
         return batch;
     }
 
-    /** Dequeued messages, which stay charged until the batch is released. Owned by the consumer. */
+    /**
+     * A batch of dequeued messages, owned by the consumer. The messages remain charged to the memory budget until the
+     * batch is released.
+     */
     public final class Batch {
         private final @Nullable Consumer<Throwable> abort;
         private final List<CompletableFuture<Void>> backpressure = new ArrayList<>();
@@ -228,7 +241,8 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
         }
 
         /**
-         * Returns the messages and clears this batch's references, so that they can be garbage collected once encoded.
+         * Returns the messages and removes them from this batch, so that they can be garbage collected as soon as they
+         * are encoded.
          */
         public List<QueuedMessage> takeMessages() {
             List<QueuedMessage> taken = messages;
@@ -296,9 +310,9 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
     }
 
     /**
-     * Drops all queued messages and all later ones. The consumer still releases its batches.
+     * Drops all queued messages and rejects new ones. The consumer must still release the batches that it has dequeued.
      *
-     * @param failure fails the stages of paused sources; null to complete them normally
+     * @param failure the exception with which pending backpressure stages fail, or null to complete them normally
      */
     public void close(@Nullable Throwable failure) {
         synchronized (this) {
@@ -331,13 +345,13 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
         groups.forEach(group -> queue.markStalled(new Flow.Key(peer.value(), group, lane == Lane.MSGAPP)));
     }
 
-    /** Returns whether the flow of a message satisfies a condition. False if the queue has no such flow. */
+    /** Returns whether the envelope's flow exists and satisfies the condition. */
     synchronized boolean hasFlow(Envelope envelope, Predicate<Flow> condition) {
         Flow flow = queue.find(Flow.Key.of(envelope));
         return flow != null && condition.test(flow);
     }
 
-    /** See {@link FairQueue#hold}. */
+    /** Suspends delivery from the envelope's flow; see {@link FairQueue#hold}. */
     synchronized Flow hold(Envelope envelope) {
         return queue.hold(envelope);
     }

@@ -33,7 +33,10 @@ public final class QueuedMessage {
         this.bytes = heapBytes + OVERHEAD_BYTES + FrameBuffer.copiedBesideOriginal(envelope.message());
     }
 
-    /** Adds the size of an encoded copy to the charge, for a message that is copied before it is written. */
+    /**
+     * Increases the memory charge to cover an encoded copy. Use this for messages that are copied before they are
+     * written.
+     */
     public QueuedMessage withEncodedCopy() {
         bytes += envelope.message().getSerializedSize();
         return this;
@@ -43,7 +46,7 @@ public final class QueuedMessage {
         return envelope;
     }
 
-    /** Returns the {@linkplain MessageSize size} to which message limits apply. */
+    /** Returns the {@linkplain MessageSize size} that is compared against the message size limit. */
     public int size() {
         return size;
     }

@@ -5,14 +5,14 @@ import dev.rafthttp.SnapshotSource;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Handles {@code POST /raft} and {@code POST /raft/snapshot} in place of Raft. The transport has already validated the
- * request and its message.
+ * Handles {@code POST /raft} and {@code POST /raft/snapshot} requests that would otherwise be passed to Raft. The
+ * transport has already validated the request and its message.
  *
- * <p>The returned stage determines the response. Normal completion yields 204. A failure caused by a {@link
- * RejectionResponse} yields that response. Any other failure closes the connection, as if the member behind the relay
- * were down.
+ * <p>The returned stage determines the response. If it completes normally, the status is 204. If it fails with a {@link
+ * RejectionResponse} as the cause, that response is sent. Any other failure closes the connection, as if the member
+ * behind the relay were down.
  *
- * <p>Called concurrently. Must not block.
+ * <p>Methods are called concurrently and must not block.
  */
 public interface PostForwarder {
     /**
@@ -26,7 +26,8 @@ public interface PostForwarder {
     /**
      * Like {@link #forward}, but streams the snapshot data as it arrives.
      *
-     * @param data applies backpressure to the sender until it is read. Closed at the latest when the stage completes
+     * @param data the snapshot data. The sender is subject to backpressure until the data is read. The source is closed
+     *     no later than when the stage completes
      */
     CompletionStage<Void> forwardSnapshot(Envelope snapshot, SnapshotSource data);
 }

@@ -19,7 +19,7 @@ public final class RejectionResponse extends Exception {
 
     /**
      * @param headers the end-to-end headers, in response order
-     * @param body the response text, truncated if it is longer than any that a member sends
+     * @param body the response text. A body that is longer than any valid response from a member is truncated
      */
     public RejectionResponse(int status, Map<String, List<String>> headers, String body) {
         super("status " + status, null, false, false);

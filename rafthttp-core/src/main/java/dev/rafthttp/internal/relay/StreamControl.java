@@ -10,27 +10,28 @@ import java.util.concurrent.CompletionStage;
 public interface StreamControl {
 
     /**
-     * Dials a lane's stream once. If a stream is open or being dialed, the dial starts after that stream ends. The
-     * coupler is always notified of the outcome, even if the peer is unknown.
+     * Makes one attempt to dial a lane's stream. If a stream is already open or being dialed, the attempt starts after
+     * that stream closes. The coupler is always notified of the outcome, even if the peer is unknown.
      */
     void dial(MemberId peer, StreamType type);
 
     /**
-     * Like {@code RaftTransport.send}, but an ungrouped message waits for space in a full queue instead of being
-     * dropped. The wait ends at the latest when the stream closes and the next dial fails.
+     * Like {@code RaftTransport.send}, but if the queue is full, an ungrouped message waits for space instead of being
+     * dropped. The message also stops waiting if the stream closes and the next dial fails.
      *
-     * @return {@code RaftCallback.ACCEPTED} if the message was queued or dropped, otherwise a stage that completes when
-     *     it is. Returning this stage to the source transport pauses its reading
+     * @return {@code RaftCallback.ACCEPTED} if the message was queued or dropped immediately, and otherwise a stage
+     *     that completes when the wait is over. Return this stage to the source transport to pause its reading
      */
     CompletionStage<Void> sendWithBackpressure(Envelope envelope);
 
     /**
-     * Posts an ungrouped message immediately, for a {@link PostForwarder}. The message bypasses queues and listeners,
-     * so the caller must limit and count these posts.
+     * Posts an ungrouped message immediately, on behalf of a {@link PostForwarder}. The message bypasses queues and
+     * listeners, so the caller must limit and count these posts.
      *
-     * @param writing runs once connected. If the post fails after that, the peer may have received the message
-     * @return a stage that completes when the peer's Raft node has accepted the message. On rejection, the exception's
-     *     cause is the {@link RejectionResponse}
+     * @param writing called when the connection is established. If the post fails after this call, the peer may have
+     *     received the message
+     * @return a stage that completes when the peer's Raft node has accepted the message. If the peer rejects the
+     *     message, the exception's cause is the {@link RejectionResponse}
      */
     CompletionStage<Void> post(Envelope envelope, Runnable writing);
 

@@ -12,23 +12,29 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * A listener that also controls when streams are dialed and accepted. In a relay, each stream is one half of a stream
- * between two other members, and the halves must open and close together.
+ * A listener that also controls when streams are dialed and accepted. A relay connects two other members by joining an
+ * inbound and an outbound stream, which must open and close together.
  *
- * <p>Called concurrently from any thread. Must not block.
+ * <p>Methods are called concurrently from any thread and must not block.
  */
 public interface StreamCoupler extends TransportListener {
-    /** The coupler for a Raft node. Every stream is dialed and accepted as soon as possible. */
+    /**
+     * The default coupler, used when the transport is not part of a relay. Every stream is dialed and accepted as soon
+     * as possible.
+     */
     StreamCoupler NONE = new StreamCoupler() {};
 
-    /** A peer's request for a stream. Any thread may respond; later responses are ignored. */
+    /**
+     * A peer's request to open a stream. It may be accepted or rejected on any thread, and only the first response has
+     * an effect.
+     */
     interface StreamRequest {
         /** Opens the stream. */
         void accept();
 
         /**
-         * Rejects the stream with etcd's status and text for the exception. If its cause is a {@link
-         * RejectionResponse}, that response is forwarded instead.
+         * Rejects the stream with the status and text that etcd uses for the given failure. If the exception's cause is
+         * a {@link RejectionResponse}, that response is forwarded instead.
          */
         void reject(RaftTransportException cause);
     }
@@ -50,8 +56,9 @@ public interface StreamCoupler extends TransportListener {
     }
 
     /**
-     * Returns whether the coupler logs outages itself in {@link #unreachable}. The transport then logs lost streams and
-     * failed dials below WARN, which avoids duplicates when a relay's transports share a peer. Defaults to false.
+     * Returns whether the coupler logs outages itself in {@link #unreachable}. If so, the transport logs lost streams
+     * and failed dials at a level below WARN. This avoids duplicate warnings when several transports of a relay have
+     * the same peer. Defaults to false.
      */
     default boolean logsOutages() {
         return false;

@@ -1,4 +1,4 @@
-/** Extension points with which a relay couples the streams of two transports. */
+/** Extension points that let a relay couple the streams of two transports. */
 @NullMarked
 package dev.rafthttp.internal.relay;
 

@@ -46,13 +46,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The receiving side of one upload: appends the parts in order, verifies the content and delivers it. Confined to the
- * executor of {@link Uploads}. Slow file operations run in the background, so that requests still get responses.
+ * The receiving side of one upload. Appends the parts in order, verifies the content and delivers the snapshot.
+ * Confined to the executor of {@link Uploads}. Slow file operations run in the background, so that they do not delay
+ * responses.
  */
 final class InboundUpload {
     private static final Logger LOG = LoggerFactory.getLogger(InboundUpload.class);
 
-    /** Maximum time that a request waits for background work. Well below sender and proxy timeouts. */
+    /**
+     * The maximum time that a response is delayed while background work is in progress. This is well below the timeouts
+     * of senders and proxies.
+     */
     private static final long HOLD_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private enum Phase {
@@ -75,7 +79,10 @@ final class InboundUpload {
     private final PartialFile file;
     private final SnapshotReceipt receipt;
 
-    /** Out-of-order parts by offset. Their responses are deferred until they are appended. */
+    /**
+     * Parts that arrived out of order, keyed by offset. The response to each part is deferred until the part is
+     * appended.
+     */
     private final NavigableMap<Long, EarlyPart> early = new TreeMap<>();
 
     private Phase phase = Phase.LOADING;
@@ -94,7 +101,7 @@ final class InboundUpload {
     /** The request that is waiting for the current phase to end. */
     private @Nullable HeldRequest held;
 
-    /** The response to every request after the upload has ended. */
+    /** The final result, which is sent in response to any request that arrives after the upload has ended. */
     private UploadResponse result = Status.PENDING;
 
     private record EarlyPart(Part part, Consumer<UploadResponse> responder) {}
@@ -159,7 +166,10 @@ final class InboundUpload {
         return received;
     }
 
-    /** Returns the time since the last request, or -1 during delivery, when the sender is allowed to be idle. */
+    /**
+     * Returns the time since the last request. Returns -1 while the snapshot is being delivered, because the idle
+     * timeout does not apply in that phase.
+     */
     long idleNanos() {
         return phase == Phase.COMPLETING ? -1 : environment.scheduler().nanoTime() - lastRequestNanos;
     }
@@ -200,7 +210,7 @@ final class InboundUpload {
         announced = offer.length();
         inline = offer.inline();
         directory.reserve(announced - file.length());
-        // The ID must be unguessable, because without TLS it is all that a client needs to write to the upload.
+        // The ID must be unguessable: without TLS, any client that knows the ID can write to the upload.
         id = UUID.randomUUID().toString();
         receipt.meter().setTotal(announced);
         receipt.meter().resumed(file.length());
@@ -217,7 +227,7 @@ final class InboundUpload {
         return UploadRequest.maxPartBytes(environment.memory().maxBytes() / 2);
     }
 
-    // Parts.
+    // Part handling.
 
     private void onPart(Part part, Consumer<UploadResponse> responder) {
         long end = part.offset() + part.bytes();
@@ -289,7 +299,7 @@ final class InboundUpload {
         }
     }
 
-    // Completion.
+    // Upload completion.
 
     private void complete(Complete request, HeldRequest waiting) throws IOException {
         if (request.length() != file.length()) {
@@ -313,7 +323,7 @@ final class InboundUpload {
 
     /** Delivers the snapshot. Runs on a background thread, which owns the file from now on. */
     private void handOver() {
-        // Use the unauthenticated quota, because without TLS anyone can upload in the sender's name.
+        // Charge the quota for unauthenticated clients, because without TLS any client can impersonate the sender.
         Quota.Charge charge =
                 environment.memory().requests().of(Optional.empty()).open();
         StagedSnapshot staged = staging.get();
@@ -339,7 +349,9 @@ final class InboundUpload {
         }));
     }
 
-    /** Splits the content into the message and a durable file with the snapshot data. */
+    /**
+     * Extracts the message from the uploaded content, and durably stores the remaining snapshot data in {@code target}.
+     */
     private Message extract(Quota.Charge charge, Path target) throws IOException {
         long end = file.length() - Long.BYTES;
         long bytes = end < 0 ? -1 : file.readBefore(file.length(), Long.BYTES).getLong();
@@ -353,7 +365,8 @@ final class InboundUpload {
         charge.reserve(bytes);
         Message message = parse(UnsafeByteOperations.unsafeWrap(file.readBefore(end, (int) bytes)), charge);
         try {
-            // Sync before renaming, so that the upload remains resumable after a crash during this slow step.
+            // Sync before renaming. The sync is slow, and if the process crashes during it, the upload can still be
+            // resumed from the original file.
             file.sync();
             if (sender.isClosed()) {
                 throw new SnapshotRejectedException(
@@ -508,7 +521,7 @@ final class InboundUpload {
         void run() throws IOException;
     }
 
-    /** @param then runs on the owner, unless the work fails or the upload has ended */
+    /** @param then runs on the owner executor after the work succeeds, unless the upload has ended */
     private void inBackground(FileWork work, Runnable then) {
         environment.executor().execute(() -> {
             try {
@@ -519,7 +532,7 @@ final class InboundUpload {
                     }
                 });
             } catch (IOException | RuntimeException | Error e) {
-                // During completion, handOver() detects the failed sync itself.
+                // If the upload is completing, handOver() detects and reports the sync failure.
                 owner.execute(() -> {
                     if (phase != Phase.COMPLETING) {
                         failOnDisk(e);

@@ -26,7 +26,7 @@ final class PartCompressor implements AutoCloseable {
         compressor = compression.newCompressor();
     }
 
-    /** Creates a part, compressing it only if that is worthwhile. */
+    /** Creates a part. The content is compressed if the policy allows it and the result is smaller. */
     Part partOf(String id, long offset, List<ByteBuffer> pieces) {
         int bytes = pieces.stream().mapToInt(ByteBuffer::remaining).sum();
         long start = clock.nanoTime();
@@ -72,7 +72,7 @@ final class PartCompressor implements AutoCloseable {
         if (!part.isCompressed()) {
             return part.body();
         }
-        // The extra byte detects output that exceeds the limit.
+        // Allocate one extra byte to detect output that exceeds the limit.
         ByteBuffer output = ByteBuffer.allocate(limit + 1);
         try (Compression.Decompressor decompressor = compression
                 .orElseThrow(() -> new IOException("compression is disabled"))

@@ -103,7 +103,7 @@ final class PartSender {
         }
         int wanted = pacing.pieceBytes(window.partBytes(), 2 * window.roundTripNanos() / UploadRequest.MAX_PARTS);
         long available = buffer.end() - nextOffset;
-        // Nagle's algorithm: a short part waits until nothing else is in flight.
+        // As in Nagle's algorithm, delay an undersized part until no other part is in flight.
         boolean waits = available < wanted && !buffer.isAllRead() && requests.inFlight() > 0;
         return waits ? 0 : (int) Math.min(wanted, available);
     }
@@ -132,7 +132,7 @@ final class PartSender {
         nextOffset = end;
         requests.send(part, (response, nanos) -> {
             window.confirmed(bytes, nanos);
-            // The receiver appends in order, so this also confirms the earlier parts.
+            // The receiver appends parts in order, so this response also confirms all earlier parts.
             long stored = Math.max(buffer.start(), end);
             delivery.meter().add(stored - buffer.start());
             buffer.release(stored);

@@ -13,8 +13,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The received content of an upload, and its running digest. The file is append-only, so its length is the resume
- * offset, even after a crash. The sender detects damage from a power failure by comparing digests.
+ * Stores the received content of an upload and maintains its running digest. The file is append-only, so its length is
+ * the resume offset, even after a crash. If a power failure corrupts the file, the sender detects this by comparing
+ * digests.
  *
  * <p>All methods may block. Not thread-safe, except for {@link #sync}.
  */

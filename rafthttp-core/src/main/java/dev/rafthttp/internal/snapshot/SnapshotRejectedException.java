@@ -14,7 +14,7 @@ public final class SnapshotRejectedException extends IOException {
         this.rejection = rejection;
     }
 
-    /** Wraps a storage failure, unless it already is a rejection. */
+    /** Converts a storage failure to a rejection. Returns {@code cause} unchanged if it is already a rejection. */
     static SnapshotRejectedException notSaved(IOException cause) {
         if (cause instanceof SnapshotRejectedException rejected) {
             return rejected;

@@ -18,21 +18,25 @@ import java.util.concurrent.TimeUnit;
  * <p>Thread-safe. The lock is not held while a snapshot is started.
  */
 public final class SnapshotScheduler {
-    /** Burst allowance, which lets a sender catch up after a late timer. */
+    /** The maximum burst duration. Bursts let a sender make up for a timer that fired late. */
     private static final long BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /**
-     * The time it takes to send one piece at the rate limit. Pieces are kept short, because each one is sent at full
-     * link speed and delays heartbeats.
+     * The default size of a piece, expressed as its send time at the rate limit. Pieces are small, because each one is
+     * sent at full link speed and delays heartbeats.
      */
     private static final long PIECE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     /**
-     * Maximum duration of a piece. High-latency links need larger pieces, because only a few can be in flight at once.
+     * The maximum size of a piece, expressed as its send time at the rate limit. High-latency links need larger pieces,
+     * because only a few can be in flight at once.
      */
     private static final long MAX_PIECE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-    /** Maximum time to send one piece of every running snapshot. WIRE: etcd aborts a body that stalls for 5 s. */
+    /**
+     * The maximum time for a round in which every running snapshot sends one piece. WIRE: etcd aborts a request if its
+     * body stalls for 5 s.
+     */
     private static final long MAX_ROUND_NANOS = TimeUnit.SECONDS.toNanos(4);
 
     private final Clock clock;
@@ -93,8 +97,8 @@ public final class SnapshotScheduler {
     }
 
     /**
-     * Returns the time needed to send a piece at the rate limit. The result is capped, so that a large piece created
-     * before the rate was lowered does not delay all others.
+     * Returns the time needed to send a piece at the rate limit. The result is capped, because a piece may have been
+     * sized before the rate was lowered, and would then delay all other pieces.
      */
     private long nanosOf(int bytes) {
         return Math.min(maxPieceNanos(), (long) (1e9 * bytes / bytesPerSecond));
@@ -112,7 +116,10 @@ public final class SnapshotScheduler {
     public final class Share {
         private final Set<Ticket> waiting = new LinkedHashSet<>();
 
-        /** Keyed by group. A group sends one snapshot at a time, so that it cannot occupy all slots. */
+        /**
+         * The running snapshots, keyed by group. Each group sends one snapshot at a time, so that it cannot occupy all
+         * slots.
+         */
         private final Map<Long, Ticket> slots = new HashMap<>();
 
         /** Starts a snapshot as soon as a slot is free. */
@@ -123,7 +130,7 @@ public final class SnapshotScheduler {
             assignNextSlot().ifPresent(Ticket::start);
         }
 
-        /** Removes a finished or canceled snapshot, and starts the next. */
+        /** Removes a finished or canceled snapshot, and starts the next queued one. */
         void release(Ticket ticket) {
             synchronized (SnapshotScheduler.this) {
                 waiting.remove(ticket);
@@ -162,11 +169,11 @@ public final class SnapshotScheduler {
         }
 
         /**
-         * Returns how many bytes to {@linkplain #reserve reserve} next. Running snapshots alternate piece by piece, so
-         * a peer with several snapshots gets smaller pieces.
+         * Returns the size of the next piece to {@linkplain #reserve reserve}. Running snapshots take turns sending one
+         * piece each. To keep the peers' shares equal, a peer with several running snapshots uses smaller pieces.
          *
          * @param wanted the largest piece that the sender can use
-         * @param atLeastNanos the minimum duration of a piece, for senders that can keep only a few in flight
+         * @param atLeastNanos the minimum send time of a piece, for senders that can have only a few pieces in flight
          */
         public int pieceBytes(int wanted, long atLeastNanos) {
             synchronized (SnapshotScheduler.this) {
@@ -196,7 +203,7 @@ public final class SnapshotScheduler {
             }
         }
 
-        /** Refunds reserved bytes that compression has saved. */
+        /** Returns reserved bandwidth that was not needed because the piece was compressed. */
         void refund(int bytes) {
             synchronized (SnapshotScheduler.this) {
                 if (bytesPerSecond > 0) {

@@ -41,8 +41,8 @@ public final class SnapshotSender {
     private final Set<Job> inFlight = new CopyOnWriteArraySet<>();
 
     /**
-     * The group of each snapshot that is in flight or being admitted. Guarded by itself. A snapshot is added before its
-     * limits are checked, because the check calls listeners and must run outside the lock.
+     * Contains one group ID for each snapshot that is in flight or being admitted. Guarded by the list's monitor. The
+     * entry is added before the limits are checked, because the check calls listeners and must run outside the lock.
      */
     private final List<Long> reserved = new ArrayList<>();
 
@@ -88,7 +88,7 @@ public final class SnapshotSender {
         }
     }
 
-    /** Closes the data of an unsent snapshot, and returns a failed stage. */
+    /** Closes the source of a snapshot that will not be sent, and returns a failed stage. */
     public static <T> CompletionStage<T> unsent(SnapshotSource source, RaftTransportException cause) {
         SourceReader.close(source);
         return CompletableFuture.failedStage(cause);
@@ -194,7 +194,8 @@ public final class SnapshotSender {
             } catch (RaftTransportException e) {
                 fail(e);
             } catch (RuntimeException | Error e) {
-                // Raft sends nothing else to the peer until the snapshot's outcome is reported.
+                // Always report the failure, because Raft stops sending to the peer until it learns the snapshot's
+                // outcome.
                 fail(new PeerUnreachableException(
                         "cannot start snapshot transfer to peer " + peer.id() + ": " + Failures.brief(e), e));
             }

@@ -53,8 +53,8 @@ final class SnapshotUpload implements SnapshotTransfer, UploadRequests.Listener 
     private static final int MAX_INITIAL_ATTEMPTS = 3;
 
     /**
-     * While the receiver reports that it is still working, the deadline is extended by up to this multiple of the
-     * snapshot timeout.
+     * The maximum deadline extension, as a multiple of the snapshot timeout. The deadline is extended while the
+     * receiver reports that it is still working.
      */
     private static final int MAX_EXTENSIONS = 19;
 
@@ -92,7 +92,7 @@ final class SnapshotUpload implements SnapshotTransfer, UploadRequests.Listener 
     private State state = State.OFFERING;
     private Completion completion = Completion.NOT_REQUESTED;
 
-    /** The sender for the last accepted offer; null before the first. */
+    /** Sends the parts for the last accepted offer. Null until an offer has been accepted. */
     private @Nullable PartSender parts;
 
     private Cancellable ticks = Cancellable.NONE;
@@ -102,8 +102,8 @@ final class SnapshotUpload implements SnapshotTransfer, UploadRequests.Listener 
     private @Nullable RaftTransportException lastError;
 
     /**
-     * @param fallback called before any data is read if the peer does not support uploads. This transfer then never
-     *     completes
+     * @param fallback called if the peer does not support uploads. In that case, no data has been read and this
+     *     transfer never completes
      */
     SnapshotUpload(
             PeerEnvironment environment,
@@ -120,7 +120,7 @@ final class SnapshotUpload implements SnapshotTransfer, UploadRequests.Listener 
         this.pacing = pacing;
         this.delivery = delivery;
         this.fallback = fallback;
-        // The buffer holds the parts in flight and the next one.
+        // The buffer must hold all parts in flight, plus the next part to send.
         int bufferParts = UploadRequest.MAX_PARTS + 1;
         int maxPartBytes =
                 UploadRequest.partBytes(pacing.bufferBytes(environment.memory().maxBytes() / 3) / bufferParts);
@@ -186,7 +186,7 @@ final class SnapshotUpload implements SnapshotTransfer, UploadRequests.Listener 
 
     private void onAccepted(Accepted accepted) {
         if (completion != Completion.NOT_REQUESTED && accepted.offset() != buffer.end()) {
-            // Uploading again could deliver the snapshot twice.
+            // Do not upload again, because that could deliver the snapshot twice.
             fail(error("the peer lost the upload while completing it, so its outcome is unknown", null));
             return;
         }
@@ -266,7 +266,7 @@ final class SnapshotUpload implements SnapshotTransfer, UploadRequests.Listener 
         }
     }
 
-    // Failures.
+    // Failure handling.
 
     @Override
     public void rejected(RejectionReason rejection, RaftTransportException cause) {
@@ -277,7 +277,8 @@ final class SnapshotUpload implements SnapshotTransfer, UploadRequests.Listener 
                 state = State.OFFERING;
                 retry(RetryReason.DAMAGED, cause);
             }
-            // A receiver that has restarted without compression rejects the encoding before it looks up the upload.
+            // BODY_ENCODED can also mean that the upload was lost: a receiver that has restarted with compression
+            // disabled rejects a compressed part before it looks up the upload ID.
             case UNKNOWN_UPLOAD, OFFSET_MISMATCH, BODY_ENCODED -> {
                 state = State.OFFERING;
                 retry(RetryReason.UPLOAD_LOST, cause);
@@ -286,8 +287,8 @@ final class SnapshotUpload implements SnapshotTransfer, UploadRequests.Listener 
                 retry(RetryReason.BUSY, cause);
             default -> {
                 delivery.begun();
-                // If a completion response was lost, the snapshot may have been delivered even though the retry is
-                // rejected.
+                // If the response to an earlier completion request was lost, the snapshot may have been delivered
+                // despite this rejection.
                 if (completion != Completion.RESPONSE_LOST) {
                     delivery.rejected(cause);
                 }
@@ -302,7 +303,8 @@ final class SnapshotUpload implements SnapshotTransfer, UploadRequests.Listener 
             stop();
             fallback.accept(cause);
         } else {
-            // A proxy may have no route while the peer restarts.
+            // The peer has already accepted an offer, so this response probably came from a proxy that has no route
+            // while the peer restarts.
             retry(RetryReason.CONNECTION, cause);
         }
     }

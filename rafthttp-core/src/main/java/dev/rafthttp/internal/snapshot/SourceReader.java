@@ -25,17 +25,17 @@ public final class SourceReader {
     private final SnapshotSource source;
     private final Executor executor;
 
-    // Set by the constructor. If reading the size fails, the first read reports the failure.
+    // The size, as read by the constructor. If the size cannot be read, the failure is reported by the first read.
     private long size = SnapshotSource.UNKNOWN_SIZE;
     private @Nullable IOException sizeFailure;
 
-    /** Accessed by the pending read, or by the transfer while no read is pending. */
+    /** Accessed only by the pending read or, if there is none, by the transfer. */
     private long position;
 
     // Guarded by this.
     private boolean isClosed;
 
-    /** Incomplete while a thread is in the source's {@code read} method. */
+    /** Completes when the current call to the source's {@code read} method returns. */
     private CompletionStage<Void> reading = CompletableFuture.completedFuture(null);
 
     SourceReader(SnapshotSource source, Executor executor) {
@@ -119,8 +119,8 @@ public final class SourceReader {
     }
 
     /**
-     * Closes the source, which should unblock a pending read. Runs {@code then} once the close and the read have
-     * returned.
+     * Closes the source, which should unblock a pending read. Runs {@code then} after the source has been closed and
+     * any pending read has returned.
      */
     void close(Runnable then) {
         CompletionStage<Void> last;

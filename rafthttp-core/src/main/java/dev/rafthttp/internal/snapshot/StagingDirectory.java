@@ -31,10 +31,11 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * Manages the files of inbound snapshots within the directory and space limit of a {@link SnapshotReceiver}. An unused
- * partial file is kept for resuming until it expires, its space is needed, or a later snapshot supersedes it.
+ * Manages the files of inbound snapshots in the directory of a {@link SnapshotReceiver}, and enforces the receiver's
+ * space limit. An unused partial file is kept so that its upload can resume. It is deleted when it expires, when its
+ * space is needed, or when a later snapshot supersedes it.
  *
- * <p>Thread-safe; all methods block. The lock only prevents a file from being deleted while it is acquired.
+ * <p>Thread-safe; all methods block. The only purpose of the lock is to prevent the deletion of files that are in use.
  */
 final class StagingDirectory {
     /**
@@ -63,7 +64,8 @@ final class StagingDirectory {
     }
 
     /**
-     * Returns the path of an upload's partial file. Paths are per sender, so that no member can alter another's upload.
+     * Returns the path of an upload's partial file. The path includes the sender, so that one member cannot modify
+     * another member's upload.
      */
     Path pathOf(MemberId sender, Offer offer) {
         String name = LongStream.of(sender.value(), offer.group(), offer.term(), offer.index())
@@ -72,7 +74,7 @@ final class StagingDirectory {
         return receiver.directory().resolve(name);
     }
 
-    /** Returns and acquires a new temporary path, from which no upload can resume. */
+    /** Returns a new temporary path and marks it as in use. Uploads never resume from temporary files. */
     Path newTemporary() {
         Path file = receiver.directory().resolve(PREFIX + UUID.randomUUID() + TEMPORARY_SUFFIX);
         acquire(file);
@@ -125,7 +127,7 @@ final class StagingDirectory {
         delete(unused().stream().filter(file -> file.group == group && Long.compareUnsigned(file.index, index) <= 0));
     }
 
-    /** Keeps only the newest partial files of a sender. */
+    /** Deletes a sender's oldest partial files if it has too many. */
     void deleteExcess(MemberId sender) throws IOException {
         delete(unused().stream()
                 .filter(file -> file.sender == sender.value())
@@ -143,10 +145,12 @@ final class StagingDirectory {
     }
 
     /**
-     * Frees space by deleting the oldest unused files, and asks the receiver for more if those are not enough.
+     * Ensures that there is space for the given number of bytes. If necessary, deletes the oldest unused files, and
+     * asks the receiver to reclaim space if those files are not enough.
      *
-     * @return the bytes that may be written before the next call, at most {@link #STRIDE_BYTES}
-     * @throws SnapshotRejectedException if deleting all unused files would not be enough. None are deleted in that case
+     * @return the number of bytes that may be written before the next call, at most {@link #STRIDE_BYTES}
+     * @throws SnapshotRejectedException if deleting all unused files would not free enough space. No files are deleted
+     *     in that case
      */
     long reserve(long bytes) throws IOException {
         long free = receiver.freeBytes();

@@ -10,10 +10,10 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
- * Reads an upload's content into a ring buffer, and keeps the digest of the bytes that have been released. This lets an
- * upload resume even if its data can be read only once.
+ * Reads an upload's content into a ring buffer, and maintains a digest of the bytes that have been released. This lets
+ * an upload resume even if its data can be read only once.
  *
- * <p>The upload's executor owns the state. A read fills an otherwise unused region on another thread.
+ * <p>Confined to the upload's executor. Reads run on another thread, but write only to an unused region of the buffer.
  */
 final class UploadBuffer {
     /**
@@ -130,10 +130,10 @@ final class UploadBuffer {
     }
 
     /**
-     * Moves toward an offset by rewinding or by skipping bytes. Call again after each read, until the buffer contains
-     * the offset.
+     * Moves the buffer toward an offset by rewinding the source or by skipping bytes. Call this method again after each
+     * read, until the buffer contains the offset.
      *
-     * @return false if the offset has been released and the data cannot be read again
+     * @return false if the offset has already been released and the source cannot be rewound
      */
     boolean seek(long offset) {
         if (offset < start && !isReading) {

@@ -19,13 +19,13 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Formats and parses upload headers. Those without the X-Rafthttp prefix are defined by the IETF resumable uploads
- * draft and RFC 9530, in RFC 8941 syntax.
+ * Formats and parses upload headers. Headers without the X-Rafthttp prefix are defined by the IETF draft on resumable
+ * uploads and by RFC 9530, and use the structured field syntax of RFC 8941.
  */
 public final class UploadHeaders {
     /**
-     * Offer request header: {@code [GROUP/]TERM-INDEX[;inline]}, in decimal. {@code inline} means that the data belongs
-     * in the message.
+     * Offer request header that identifies the snapshot: {@code [GROUP/]TERM-INDEX[;inline]}, with decimal numbers.
+     * {@code inline} means that the data is the message's {@code snapshot.data} field.
      */
     public static final String SNAPSHOT = "X-Rafthttp-Snapshot";
 
@@ -110,7 +110,9 @@ public final class UploadHeaders {
         return Objects.requireNonNullElse(header.apply(CONTENT_DIGEST), "");
     }
 
-    /** Returns whether a body fails its CRC32C in {@link #CONTENT_DIGEST}. Other algorithms are ignored. */
+    /**
+     * Returns whether a body does not match the CRC32C in {@link #CONTENT_DIGEST}. Other digest algorithms are ignored.
+     */
     public boolean isDamaged(List<ByteBuffer> body) {
         return hasChecksum()
                 && !(CRC32C.matcher(contentDigest()).matches()

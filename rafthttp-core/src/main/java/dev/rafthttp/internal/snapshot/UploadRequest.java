@@ -13,7 +13,7 @@ public sealed interface UploadRequest {
     /** Maximum part size. Proxies commonly limit bodies to 1 MB. */
     int MAX_PART_BYTES = 960 << 10;
 
-    /** A part of this size is always accepted. */
+    /** The lower bound of the part size limit. Every receiver accepts parts of this size. */
     int MIN_PART_BYTES = 16 << 10;
 
     /** Maximum parts in flight per upload. */

@@ -17,20 +17,21 @@ import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
 
 /**
- * The outstanding requests and timers of one upload, which are aborted together. The upload's executor owns the state.
+ * Tracks the outstanding requests and timers of one upload, so that they can be aborted together. Confined to the
+ * upload's executor.
  */
 final class UploadRequests {
     /**
-     * Minimum polling interval while the receiver is still working. With a rafthttp receiver the interval adds no
-     * delay, because the receiver holds each request for the maximum interval.
+     * The minimum interval between polls while the receiver is still working. This adds no delay with a rafthttp
+     * receiver, which already holds each request for the maximum polling interval before it responds.
      */
     private static final long MIN_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     private static final long MAX_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    /** Receives every outcome but success; see {@link SnapshotClient.Outcome}. */
+    /** Receives all request outcomes other than success; see {@link SnapshotClient.Outcome}. */
     interface Listener {
-        /** The receiver is still working. The request will be repeated. */
+        /** Called when the receiver is still working. The request will be repeated. */
         void pending();
 
         void rejected(RejectionReason rejection, RaftTransportException cause);
@@ -47,7 +48,10 @@ final class UploadRequests {
     private final Listener listener;
     private final Backoff polls;
 
-    /** Pending requests and timers. An event whose key is missing has been aborted and is ignored. */
+    /**
+     * The pending requests and timers. Aborting removes the entries, so that late responses and timer events are
+     * ignored.
+     */
     private final Map<Object, Cancellable> outstanding = new LinkedHashMap<>();
 
     private int inFlight;

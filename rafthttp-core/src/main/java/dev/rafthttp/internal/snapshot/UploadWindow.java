@@ -6,15 +6,19 @@ import static dev.rafthttp.internal.snapshot.UploadRequest.MIN_PART_BYTES;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Congestion window of an upload, which limits the bytes in flight and the part size. It doubles each round trip while
- * parts are confirmed quickly, and shrinks when they queue. This saturates high-latency links, and keeps parts short
- * enough on slow links to complete before a proxy timeout or connection reset. Confined to the upload's executor.
+ * The congestion window of an upload, which limits the bytes in flight and the part size. The window doubles with each
+ * round trip while parts are confirmed quickly, and shrinks when confirmations are delayed. This saturates high-latency
+ * links. On slow links, it keeps parts small enough to complete before a proxy times out or resets the connection.
+ * Confined to the upload's executor.
  */
 final class UploadWindow {
     private static final int MIN_BYTES = 2 * MIN_PART_BYTES;
     private static final int INITIAL_BYTES = MAX_PARTS * MIN_PART_BYTES;
 
-    /** The window grows if a part completes within this time plus the three round trips that a new connection needs. */
+    /**
+     * The tolerated queueing delay. The window grows if a part completes within this time plus three round trips, which
+     * allow for opening a new connection.
+     */
     private static final long QUEUE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private int maxPartBytes;

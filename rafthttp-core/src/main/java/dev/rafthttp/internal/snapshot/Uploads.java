@@ -42,14 +42,17 @@ public final class Uploads {
     private static final Logger LOG = LoggerFactory.getLogger(Uploads.class);
 
     /**
-     * Uploads below this size count as small. Their number is limited per sender and group, because each one may leave
-     * a file behind.
+     * Uploads below this size are considered small. The number of small uploads is limited per sender and group,
+     * because each one may leave a file behind.
      */
     private static final int SMALL_BYTES = 256 << 10;
 
     private static final int MAX_SMALL = 64;
 
-    /** Maximum small uploads per sender across all groups. A rejoining member receives a snapshot for each group. */
+    /**
+     * The maximum number of small uploads per sender across all groups. The limit is high, because a rejoining member
+     * receives a snapshot for each group.
+     */
     private static final int MAX_SMALL_OF_GROUPS = 2 * SnapshotDelivery.MAX_PER_PEER;
 
     private static final long EXPIRY_PERIOD_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -118,7 +121,8 @@ public final class Uploads {
     /**
      * Handles a request without blocking.
      *
-     * @param responder called once, and must not throw. The body of a part is retained until then
+     * @param responder called once with the response. Must not throw. If the request is a part, its body remains in use
+     *     until this call
      */
     public void handle(Peer sender, UploadRequest request, Consumer<UploadResponse> responder) {
         owner.execute(() -> dispatch(sender, request, responder));
@@ -151,7 +155,7 @@ public final class Uploads {
         if (closed) {
             throw new SnapshotRejectedException(RejectionReason.NOT_RUNNING, "closed");
         }
-        // Suspend the uploads of removed peers, which may have been added again since.
+        // Suspend uploads from removed peers first, because a peer with the same ID may have been added since.
         uploads.stream().filter(upload -> upload.sender().isClosed()).forEach(InboundUpload::suspend);
         uploads.forEach(InboundUpload::abortIfNodeDetached);
         if (request instanceof ToUpload named) {
@@ -213,8 +217,8 @@ public final class Uploads {
     }
 
     /**
-     * Suspends the sender's least recently active upload if all of the sender's slots are occupied. A sender never uses
-     * all slots at once, so it must have abandoned some uploads, for example by restarting.
+     * Suspends the sender's least recently active upload if the sender has reached its upload limit. A sender never
+     * runs this many uploads at once, so it must have abandoned some of them, for example by restarting.
      */
     private static void freeSlot(Peer sender, List<InboundUpload> active) throws SnapshotRejectedException {
         if (active.size() >= SnapshotDelivery.MAX_PER_GROUP) {

@@ -9,8 +9,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks when a peer became active; etcd's {@code peerStatus}. A peer is active while a stream is attached or,
- * without streams, from a successful post until the next failed one.
+ * Tracks when a peer became active; etcd's {@code peerStatus}. A peer is active while a stream is attached. If no
+ * stream is attached, a successful post makes the peer active and a failed post makes it inactive.
  *
  * <p>Thread-safe. Changes are reported in order and outside the lock. If another thread is already reporting, that
  * thread also reports the new change.
@@ -26,7 +26,7 @@ final class Activity {
     private boolean closed;
     private @Nullable Instant since;
 
-    /** @param changed must not throw */
+    /** @param changed called when the peer becomes active or inactive. Must not throw */
     Activity(Clock clock, Consumer<Boolean> changed) {
         this.clock = clock;
         this.changed = changed;

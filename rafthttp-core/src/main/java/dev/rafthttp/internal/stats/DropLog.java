@@ -37,7 +37,7 @@ final class DropLog {
         }
     }
 
-    /** Logs a message to the peer that exceeds a size limit, and returns the explanation. */
+    /** Logs an outbound message that exceeds a size limit, and returns a description of the error. */
     String tooLarge(Lane lane, Envelope envelope, int limit, boolean isPeersLimit) {
         String detail = ", the limit of member " + (isPeersLimit ? peer : local) + " is " + limit + " bytes"
                 + " (--max-message-bytes, or maxMessageBytes in Java)"

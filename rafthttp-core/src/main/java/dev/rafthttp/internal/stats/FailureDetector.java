@@ -5,17 +5,22 @@ import dev.rafthttp.internal.config.TransportConfig;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Computes the timeouts for one peer: the configured minimum plus a margin based on measured round trips.
+ * Computes the timeouts for one peer. Each timeout is the configured minimum plus a margin based on measured round-trip
+ * times.
  *
- * <p>Reporting a peer as unreachable is cheap, so it happens early and uses the lowest recent round trip. Queueing
- * delays acknowledgements but does not widen the gaps between them. Closing a stream puts messages in doubt, so it
- * happens late and allows for TCP retransmissions, estimated as in RFC 6298.
+ * <p>Reporting a peer as unreachable is cheap, so that timeout is short and is based on the lowest recent round-trip
+ * time. It needs no allowance for queueing, which delays acknowledgements but does not widen the gaps between them.
+ * Closing a stream leaves messages in doubt, so that timeout is longer and allows for TCP retransmissions, estimated as
+ * in RFC 6298.
  *
  * <p>Thread-safe. The lock is acquired only a few times per tick.
  */
 public final class FailureDetector {
 
-    /** A segment that is lost three times arrives after 1 + 2 + 4 retransmission timeouts. */
+    /**
+     * Allows a TCP segment to be lost three times. With exponential backoff, it then arrives after 1 + 2 + 4
+     * retransmission timeouts.
+     */
     private static final int RETRANSMISSION_TIMEOUTS = 7;
 
     /** Round trips for the TCP handshake, the TLS 1.2 handshake and the request. */
@@ -34,7 +39,7 @@ public final class FailureDetector {
         this.config = config;
     }
 
-    /** Records a round-trip time that was not inflated by queued entries. */
+    /** Records a round-trip time. The sample must not include time spent waiting behind queued entries. */
     synchronized void measured(long nanos) {
         recent.record(nanos);
         lowest = recent.quantile(0);
@@ -45,8 +50,8 @@ public final class FailureDetector {
     /** Returns how long the peer may be silent, in nanoseconds, before it is reported as unreachable. */
     public synchronized long reportNanos(Dialect dialect) {
         long floor = config.timers().unreachableTimeout().toNanos();
-        // WIRE: an idle batched stream is acknowledged once per link heartbeat. etcd sends three link heartbeats per
-        // read timeout.
+        // WIRE: the timeout must exceed the normal gap between frames. An idle batched stream is acknowledged only once
+        // per link heartbeat interval, and etcd sends a link heartbeat every third of its read timeout.
         long adjusted = dialect == Dialect.PUSH
                 ? Math.min(
                         Math.max(
@@ -59,7 +64,7 @@ public final class FailureDetector {
 
     /** Returns how long a stream or post may be silent, in nanoseconds, before it is closed. */
     public synchronized long closeNanos(long floorNanos) {
-        // Limit the effect of an outlier, such as a link heartbeat that waited for a suspended peer.
+        // Limit the effect of outliers, such as a link heartbeat that was delayed while the peer was suspended.
         long timeout = Math.min(smoothed + 4 * variation, 3 * lowest + TimeUnit.SECONDS.toNanos(1));
         return floorNanos + Math.min(MAX_MARGIN_NANOS, RETRANSMISSION_TIMEOUTS * timeout);
     }

@@ -89,7 +89,7 @@ final class LaneCounters {
         return Map.copyOf(counts);
     }
 
-    /** Returns the lane's status, combining the counters with the state that its owner supplies. */
+    /** Returns the lane's status, which combines these counters with the given stream and queue state. */
     LaneStatus status(boolean attached, int queuedMessages, long queuedBytes, long inFlight) {
         // Read these counters before the sent counter, so that a message never appears as delivered before it appears
         // as sent.

@@ -21,8 +21,8 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Logs one line when a peer becomes unreachable and one when it is back, however many streams, dials and messages fail
- * in between. The first line is a warning, unless the peer has shut down cleanly. Thread-safe.
+ * Logs one line when a peer becomes unreachable and one when it recovers, regardless of how many streams, dials and
+ * messages fail in between. The first line is a warning, unless the peer has shut down cleanly. Thread-safe.
  */
 final class OutageLog {
     private static final Logger LOG = LoggerFactory.getLogger(OutageLog.class);
@@ -30,19 +30,22 @@ final class OutageLog {
     /** Maximum outages logged per {@link LogLimiter} interval, in case a link flaps. */
     private static final int MAX_OUTAGES = 3;
 
-    /** Maximum distinct rejections logged per outage, because every response may have a different text. */
+    /**
+     * The maximum number of distinct rejections logged per outage. A limit is needed because every response may have a
+     * different text.
+     */
     private static final int MAX_REJECTIONS = 4;
 
     /**
-     * Delays the warning about a lost stream. A sidecar that is stopping closes its inbound streams just before it
-     * shuts down.
+     * How long to wait before warning about a lost stream. A sidecar closes its inbound streams just before it shuts
+     * down, and a clean shutdown should not cause a warning.
      */
     private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private enum State {
         STARTING,
         CONNECTED,
-        /** A stream was lost, and the warning is waiting for the grace period. */
+        /** A stream was lost. The warning is deferred until the grace period expires. */
         LOST,
         SHUT_DOWN,
         UNREACHABLE,
@@ -135,8 +138,8 @@ final class OutageLog {
             if (cause instanceof RejectionResponse response) {
                 return !RejectionReason.meansUnavailable(response.status());
             }
-            // Count only certificate errors and alerts. Other TLS errors also occur when a peer stops during the
-            // handshake.
+            // Treat only certificate errors and TLS alerts as rejections. Other TLS errors can also occur when a peer
+            // shuts down during the handshake.
             if (cause instanceof SSLException
                     && (cause.getCause() instanceof GeneralSecurityException
                             || String.valueOf(cause.getMessage()).contains("fatal alert"))) {

@@ -71,13 +71,16 @@ public class PeerStats {
     private final LogLimiter brokenStreamLog;
     private final Set<SnapshotMeter> snapshots = new CopyOnWriteArraySet<>();
 
-    /** Owned by the caller of {@link #evaluate}. */
+    /** Accessed only by the caller of {@link #evaluate}. */
     private boolean isSlowLogged;
 
     private volatile boolean closed;
     private volatile @Nullable ProbeStatus probe;
 
-    /** False for etcd's dialect, and for a peer whose acknowledgements do not count link heartbeats. */
+    /**
+     * Whether link heartbeats measure the round-trip time. False in etcd's dialect, and for peers that do not
+     * acknowledge link heartbeats.
+     */
     private volatile boolean hasStreamRoundTrips;
 
     /** @param dialect determines which member dials the peer's streams */
@@ -143,7 +146,9 @@ public class PeerStats {
         }
     }
 
-    /** Records a dropped outbound message. Group drops are reported per group, so that other groups are unaffected. */
+    /**
+     * Records a dropped outbound message. If the message belongs to a group, the drop is reported to that group only.
+     */
     public void dropped(Lane lane, long group, Message m, DropReason reason) {
         dropped(
                 lane,
@@ -190,12 +195,17 @@ public class PeerStats {
         dropped(lane, envelope.group(), envelope.message(), DropReason.TOO_LARGE, cause, false);
     }
 
-    /** Reports that the peer has dropped messages from a group's backlog. The peer counts them itself. */
+    /**
+     * Reports to Raft that the peer has dropped messages from a group's backlog. The drops are counted by the peer, not
+     * locally.
+     */
     public void droppedByPeer(long group) {
         reports.dropped(peer, group, DropReason.BACKLOG_FULL);
     }
 
-    /** Reports that the peer has rejected stream messages. The peer counts them itself. */
+    /**
+     * Reports to Raft that the peer has rejected stream messages. The rejections are counted by the peer, not locally.
+     */
     public void rejectedByPeer() {
         if (!closed) {
             outage.lost();
@@ -218,7 +228,7 @@ public class PeerStats {
 
     /** Records that an outbound stream was attached. */
     public void attached(StreamType type) {
-        // The peer may have restarted with another version.
+        // Reset the flag, because the peer may have restarted with a different version.
         hasStreamRoundTrips = false;
         LOG.debug("opened the {} stream to peer {}", type.label(), peer);
         if (dialect == Dialect.PUSH) {
@@ -236,7 +246,8 @@ public class PeerStats {
         activity.detached();
         if (!closed) {
             LOG.debug("closed the {} stream to peer {}: {}", type.label(), peer, cause.getMessage());
-            // In etcd's dialect this failure can surface long after the peer is back, so it does not start an outage.
+            // In etcd's dialect, this failure may be detected long after the peer has recovered, so do not log it as an
+            // outage.
             if (dialect == Dialect.PUSH) {
                 dialedStreamLost(type, cause);
             }
@@ -383,13 +394,13 @@ public class PeerStats {
         return meter;
     }
 
-    /** Records the end of a snapshot, and the bytes of message and data that were transferred. */
+    /** Records the end of a snapshot transfer. {@code bytes} includes both the message and the data. */
     public void snapshotEnded(SnapshotMeter meter, boolean succeeded, long bytes, long tookNanos) {
         snapshots.remove(meter);
         listeners.dispatch(each -> each.snapshotEnded(meter.direction(), succeeded, bytes, tookNanos));
     }
 
-    /** Forgets a snapshot transfer that never started. */
+    /** Stops tracking a snapshot transfer that never started. */
     public void snapshotWithdrawn(SnapshotMeter meter) {
         snapshots.remove(meter);
     }
@@ -458,7 +469,7 @@ public class PeerStats {
         }
     }
 
-    /** Records that an inbound stream is in use. */
+    /** Notifies the listeners that an inbound stream has opened. */
     public void begun(StreamType type) {
         listeners.dispatch(each -> each.streamOpened(type, Direction.INBOUND));
     }
@@ -479,8 +490,8 @@ public class PeerStats {
     }
 
     /**
-     * Logs the close of an inbound stream. Warns only about invalid content and errors, because other closes are
-     * routine or part of an outage.
+     * Logs that an inbound stream has closed. Logs a warning only if the cause is invalid content or an error, because
+     * other causes are either routine or part of an outage.
      */
     public void logInboundClosed(StreamType type, Object address, Throwable cause) {
         boolean isBroken = cause instanceof Error
@@ -497,7 +508,10 @@ public class PeerStats {
         listeners.dispatch(each -> each.streamCorrupted(type.lane()));
     }
 
-    /** Counts a request in the peer's name that was rejected for using another member's certificate. */
+    /**
+     * Counts a request that claimed to be from this peer, but was rejected because it used another member's
+     * certificate.
+     */
     public void impersonated() {
         impersonated.increment();
     }
@@ -546,7 +560,10 @@ public class PeerStats {
         counters(lane).negotiated(hasChecksums, compression);
     }
 
-    /** Records the sizes of outbound data before and after compression, including data that was left uncompressed. */
+    /**
+     * Records the size of outbound data before and after compression. Both sizes include data that was sent
+     * uncompressed.
+     */
     public void compressed(Lane lane, int before, int after) {
         counters(lane).compressed(before, after);
     }
@@ -566,7 +583,7 @@ public class PeerStats {
         probe = status;
         if (status.healthy()) {
             listeners.dispatch(each -> each.roundTrip(Lane.PIPELINE, status.roundTripNanos()));
-            if (!hasStreamRoundTrips) { // No other round-trip times are available.
+            if (!hasStreamRoundTrips) { // Use the probe only as a fallback.
                 delay.roundTrip(Lane.PIPELINE, status.roundTripNanos());
                 detector.measured(status.roundTripNanos());
             }
@@ -579,7 +596,7 @@ public class PeerStats {
     }
 
     private void onSlowChanged(LinkStatus now) {
-        // Do not warn during an outage, which makes every peer look slow and is logged separately.
+        // Do not warn during an outage. An unreachable peer always appears slow, and the outage is logged separately.
         if (now.slow() && !outageLog.isOngoing()) {
             isSlowLogged = true;
             LOG.warn("peer {} is slow: {}", peer, now);
@@ -609,7 +626,7 @@ public class PeerStats {
 
     // Queries.
 
-    /** Returns a lane's status, combining its counters with the state that the lane supplies. */
+    /** Returns a lane's status, which combines its counters with the given stream and queue state. */
     public LaneStatus status(Lane lane, boolean attached, int queuedMessages, long queuedBytes, long inFlight) {
         return counters(lane).status(attached, queuedMessages, queuedBytes, inFlight);
     }
@@ -629,7 +646,10 @@ public class PeerStats {
         return received.sum();
     }
 
-    /** Returns the number of requests in the peer's name that were rejected because of their certificates. */
+    /**
+     * Returns the number of requests that claimed to be from this peer, but were rejected because of their
+     * certificates.
+     */
     public long impersonations() {
         return impersonated.sum();
     }
@@ -639,7 +659,7 @@ public class PeerStats {
         return activity.since();
     }
 
-    /** Returns the result of the last probe, or empty before the first. */
+    /** Returns the result of the last probe, or empty if there is none yet. */
     public Optional<ProbeStatus> probe() {
         return Optional.ofNullable(probe);
     }

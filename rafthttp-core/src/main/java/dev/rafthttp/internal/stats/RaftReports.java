@@ -22,14 +22,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reports events to the Raft node. Reports always run on the executor, because the thread that detected the event may
- * be inside {@code send}. Exceptions from Raft are logged; JVM errors also go to the uncaught exception handler ({@link
- * FatalErrors}). Thread-safe.
+ * Invokes the Raft node's {@code report} callbacks. They always run on the executor, because the thread that detected
+ * the event may be inside {@code send}. Exceptions from Raft are logged, and JVM errors are also passed to the uncaught
+ * exception handler ({@link FatalErrors}). Thread-safe.
  *
- * <p>Peer state reports run serially. This preserves their order, and a fault that affects all peers does not occupy
- * one thread per peer.
+ * <p>Callbacks about a peer's state run one at a time. This preserves their order, and prevents a fault that affects
+ * all peers from occupying one thread per peer.
  *
- * <p>The removal of this member is reported only once, and remembered.
+ * <p>The removal of this member is reported only once, and its details are retained.
  */
 public final class RaftReports {
     private static final Logger LOG = LoggerFactory.getLogger(RaftReports.class);
@@ -43,7 +43,7 @@ public final class RaftReports {
 
     private record Drop(MemberId peer, long group, DropReason reason) {}
 
-    /** @param executor must not reject a report */
+    /** @param executor runs the callbacks. Must not reject tasks */
     public RaftReports(RaftCallback raft, Executor executor, Clock clock) {
         this.raft = raft;
         this.executor = executor;
@@ -65,13 +65,16 @@ public final class RaftReports {
     public void snapshot(Envelope snapshot, SnapshotStatus status) {
         String description = "a snapshot" + LogText.ofGroup(snapshot.group()) + " to peer " + snapshot.peer()
                 + " ended with " + status;
-        // Report group snapshots serially, because thousands can end at once and would otherwise occupy one thread
-        // each.
+        // Run the callbacks for group snapshots one at a time. Thousands of snapshots can finish at once, and each
+        // would otherwise occupy a thread.
         (snapshot.group() == Envelope.NO_GROUP ? executor : serial)
                 .execute(() -> run(description, () -> raft.reportSnapshot(snapshot, status)));
     }
 
-    /** Reports a dropped group message, unless an identical report is already pending. */
+    /**
+     * Reports that a group's message was dropped, unless a callback for the same peer, group and reason is already
+     * pending.
+     */
     public void dropped(MemberId peer, long group, DropReason reason) {
         Drop drop = new Drop(peer, group, reason);
         if (waitingDrops.add(drop)) {
@@ -82,7 +85,7 @@ public final class RaftReports {
         }
     }
 
-    /** Reports that this member has been removed, according to a peer. Only the first call has an effect. */
+    /** Notifies Raft that a peer has reported the removal of this member. Only the first call has an effect. */
     public void removed(RemovedMemberException cause) {
         Removal reported = new Removal(cause.reportedBy(), clock.now(), cause.getMessage());
         if (removal.compareAndSet(null, reported)) {

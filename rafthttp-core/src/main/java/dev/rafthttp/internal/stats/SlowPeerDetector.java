@@ -22,26 +22,33 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe. The lock is acquired a few times per link heartbeat, and never per message.
  */
 final class SlowPeerDetector {
-    /** A slow peer recovers below this score. The hysteresis prevents flapping around 1. */
+    /**
+     * A slow peer is considered recovered when its score falls below this value. The hysteresis prevents flapping when
+     * the score is close to 1.
+     */
     private static final double RECOVERY_SCORE = 0.5;
 
     /**
-     * The number of samples in the median. With one sample per link heartbeat, an increased delay is detected after 3.5
-     * s by default.
+     * The number of samples over which the median is computed. With one sample per link heartbeat, an increased delay
+     * is detected after 3.5 s by default.
      */
     private static final int SAMPLES = 13;
 
     /**
-     * The number of probe samples in the median. With one probe every 3 s, an increased delay is detected after 9 s.
+     * The number of probe samples over which the median is computed. With one probe every 3 s, an increased delay is
+     * detected after 9 s.
      */
     private static final int PROBE_SAMPLES = 5;
 
-    /** This many lost streams within {@link #LOSS_WINDOW_NANOS} make a peer slow. */
+    /** A peer is considered slow if this many streams are lost within {@link #LOSS_WINDOW_NANOS}. */
     private static final int MAX_LOST_STREAMS = 3;
 
     private static final long LOSS_WINDOW_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    /** Streams lost within this time count once, because they share a cause such as a peer restart. */
+    /**
+     * Streams that are lost within this interval are counted as one loss, because they probably have a common cause
+     * such as a peer restart.
+     */
     private static final long LOSS_MERGE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final long limitNanos;
@@ -128,8 +135,8 @@ final class SlowPeerDetector {
     }
 
     /**
-     * Reevaluates the peer, at most once per link heartbeat interval. Returns the status if it became slow or
-     * recovered.
+     * Reevaluates the peer, at most once per link heartbeat interval. Returns the new status if the peer has become
+     * slow or has recovered.
      */
     synchronized Optional<LinkStatus> evaluate(long nowNanos) {
         if (nowNanos - evaluatedNanos < intervalNanos) {
@@ -139,7 +146,7 @@ final class SlowPeerDetector {
         boolean isMeasured = measure(nowNanos);
         int recentlyLost = recentlyLost(nowNanos);
         if (!isMeasured && recentlyLost == 0) {
-            // No samples yet, because the stream is missing or new. Keep the last result.
+            // There are too few samples, because the stream is closed or has just opened. Keep the previous result.
             return Optional.empty();
         }
         double delayScore = (double) (delay - baseline.nanos()) / limitNanos;

@@ -32,7 +32,10 @@ public final class SnapshotMeter {
     private @Nullable String lastError;
     private long reportedNanos;
 
-    /** Bytes that count toward the rate, excluding those already stored when the transfer resumed. */
+    /**
+     * The byte count from which the transfer rate is computed. Excludes bytes that were already stored when the
+     * transfer resumed.
+     */
     private long transferred;
 
     private Sample older;

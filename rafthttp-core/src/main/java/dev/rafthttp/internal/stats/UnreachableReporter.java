@@ -18,9 +18,7 @@ final class UnreachableReporter {
     private final RaftReports reports;
     private final AtomicBoolean inOutage = new AtomicBoolean();
 
-    /**
-     * Whether a call to Raft is scheduled or imminent. The thread that sets this flag owns {@link #nextReportNanos}.
-     */
+    /** Whether a call to Raft is pending. Only the thread that sets this flag may access {@link #nextReportNanos}. */
     private final AtomicBoolean pending = new AtomicBoolean();
 
     private long nextReportNanos;

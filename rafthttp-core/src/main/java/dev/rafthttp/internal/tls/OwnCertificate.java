@@ -10,8 +10,9 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A key manager that presents this member's certificate in every handshake. The JDK's key manager presents none if the
- * server does not trust the issuer, so the server could only report a missing certificate. Immutable.
+ * A key manager that presents this member's certificate in every handshake. The JDK's key manager sends no certificate
+ * if the server does not trust its issuer, in which case the server reports a missing certificate instead of an
+ * untrusted one. Immutable.
  */
 final class OwnCertificate extends X509ExtendedKeyManager {
     private static final String ALIAS = "member";

@@ -144,8 +144,9 @@ final class PeerTrust extends X509ExtendedTrustManager {
     }
 
     /**
-     * Returns the leaf certificate and all its presented or trusted ancestors. The presented chain is not enough: it
-     * may omit trusted CAs or contain unrelated certificates, and the JDK stops at the first trusted CA.
+     * Returns the leaf certificate and all of its issuers, taken from both the presented chain and the trusted CAs. The
+     * presented chain cannot be used as is, because it may omit trusted CAs or contain unrelated certificates, and the
+     * JDK stops validating at the first trusted CA.
      */
     private List<X509Certificate> pathOf(X509Certificate[] chain) {
         List<X509Certificate> known = new ArrayList<>(List.of(chain));

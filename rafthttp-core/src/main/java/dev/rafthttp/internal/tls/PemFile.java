@@ -44,7 +44,8 @@ record PemFile(List<Block> blocks) {
                 throw new InvalidPemException("is truncated: missing END line");
             }
             String label = text.substring(begin + BEGIN.length(), labelEnd);
-            // The next END must match this block. Searching further would take quadratic time.
+            // The next END line must match this block's label. Searching further for a matching line could take
+            // quadratic time.
             if (!text.startsWith(label + DASHES, end + END.length())) {
                 throw new InvalidPemException("is truncated: missing END line for " + label);
             }

@@ -14,8 +14,8 @@ import java.util.List;
  * Reads the private key from a PEM file, and verifies that it matches a public key.
  *
  * <p>The JDK reads only PKCS#8, which is {@code SEQUENCE { 0, algorithm, OCTET STRING }}. OpenSSL's RSA PRIVATE KEY
- * (PKCS#1) and EC PRIVATE KEY (SEC1) contain only that octet string, so this class wraps them, using the public key's
- * algorithm.
+ * (PKCS#1) and EC PRIVATE KEY (SEC1) blocks contain only the contents of that octet string. This class converts them to
+ * PKCS#8, taking the algorithm from the public key.
  */
 final class PrivateKeys {
     private static final String LABEL = "PRIVATE KEY";
@@ -92,7 +92,8 @@ final class PrivateKeys {
     }
 
     /**
-     * Skips a DER tag and length. An algorithm is always shorter than 128 bytes, but its enclosing element may not be.
+     * Returns the offset after a DER tag and length. The algorithm identifier is always shorter than 128 bytes, but the
+     * enclosing sequence may need a multi-byte length.
      */
     private static int contentOffset(byte[] der, int offset) {
         int length = Byte.toUnsignedInt(der[offset + 1]);

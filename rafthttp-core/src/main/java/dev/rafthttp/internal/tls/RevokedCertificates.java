@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The revocation lists from a PEM or DER file. A certificate is revoked if a CRL of its issuer lists its serial number.
- * CRLs still apply after their nextUpdate time. Immutable.
+ * The revocation lists from a PEM or DER file. A certificate is revoked if its serial number appears in a CRL from its
+ * issuer. CRLs still apply after their nextUpdate time. Immutable.
  */
 final class RevokedCertificates {
     static final RevokedCertificates NONE = new RevokedCertificates(List.of());
@@ -30,7 +30,7 @@ final class RevokedCertificates {
         this.lists = lists;
     }
 
-    /** @param trusted the trusted CAs. A CRL that names one of them as its issuer must be signed by it */
+    /** @param trusted the trusted CAs. If one of them is the issuer of a CRL, the CRL's signature is verified */
     static RevokedCertificates read(byte[] content, List<X509Certificate> trusted) throws InvalidPemException {
         List<X509CRL> lists = new ArrayList<>();
         if (new String(content, StandardCharsets.ISO_8859_1).contains(PEM)) {
@@ -59,7 +59,10 @@ final class RevokedCertificates {
         }
     }
 
-    /** CRLs of intermediate CAs cannot be verified here, because their certificates arrive only in handshakes. */
+    /**
+     * Verifies the signature of a CRL that was issued by a trusted CA. CRLs from intermediate CAs cannot be verified,
+     * because their certificates are available only during a handshake.
+     */
     private static void checkSignature(X509CRL list, List<X509Certificate> trusted) throws InvalidPemException {
         List<X509Certificate> issuers = trusted.stream()
                 .filter(ca -> ca.getSubjectX500Principal().equals(list.getIssuerX500Principal()))

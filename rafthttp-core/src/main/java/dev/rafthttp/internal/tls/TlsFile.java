@@ -4,11 +4,11 @@ package dev.rafthttp.internal.tls;
 public enum TlsFile {
     /** This member's certificate, followed by those of intermediate CAs. */
     CERTIFICATE("certificate file", "a PEM file with this member's certificate, followed by any intermediate CAs"),
-    /** The private key of that certificate. */
+    /** The private key for this member's certificate. */
     KEY("key file", "a PEM file with the certificate's unencrypted private key"),
     /** The certificates of the CAs that may issue the peers' certificates. */
     TRUSTED_CA("trusted CA file", "a PEM file with the certificates of the CAs that issue the peers' certificates"),
-    /** The revocation lists of those CAs. */
+    /** The revocation lists issued by the trusted CAs. */
     CRL(
             "CRL file",
             "a PEM or DER file with certificate revocation lists of the CAs that issue the peers' certificates");

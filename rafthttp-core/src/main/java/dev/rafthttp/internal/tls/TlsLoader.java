@@ -63,7 +63,8 @@ final class TlsLoader {
     private <T> Optional<T> read(TlsFile file, Path path, Format<T> format) {
         try {
             byte[] content = content(path);
-            // If a file is read twice, keep the first version, so that a change in between triggers a reload.
+            // If the same file is read twice, keep the first content, so that a change between the two reads triggers a
+            // reload.
             contents.putIfAbsent(path, ByteString.copyFrom(content));
             return Optional.ofNullable(format.parse(content));
         } catch (NoSuchFileException e) {
@@ -81,7 +82,10 @@ final class TlsLoader {
                 .orElse(List.of());
     }
 
-    /** Returns null if there is no certificate, in which case only the key file's syntax is checked. */
+    /**
+     * Returns the key manager for this member's certificate. If there is no certificate, only checks the key file's
+     * syntax and returns null.
+     */
     private static @Nullable KeyManager own(List<X509Certificate> chain, byte[] keyFile) throws InvalidPemException {
         PemFile pem = PemFile.parse(keyFile);
         return chain.isEmpty()

@@ -65,12 +65,12 @@ public final class TlsMaterial {
         return trust.rejection(chain, false, false);
     }
 
-    /** Returns this member's certificate, which {@linkplain #hasCertificate must exist}. */
+    /** Returns this member's certificate. Call only if {@link #hasCertificate} returns true. */
     public X509Certificate certificate() {
         return certificate.orElseThrow();
     }
 
-    /** Returns false if TLS is used only to verify dialed peers. */
+    /** Returns whether this member has a certificate. It has none if TLS is used only to verify dialed peers. */
     public boolean hasCertificate() {
         return certificate.isPresent();
     }

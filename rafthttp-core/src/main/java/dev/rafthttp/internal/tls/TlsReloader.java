@@ -18,10 +18,11 @@ import org.slf4j.LoggerFactory;
 /**
  * Polls the TLS files, and publishes new contexts when they change.
  *
- * <p>It compares file contents, because file system events are unreliable: orchestrators swap mounts through symbolic
- * links, and network file systems send no events. Invalid files are logged once, and the previous ones remain in use.
+ * <p>Changes are detected by comparing file contents, because file system events are unreliable: orchestrators swap
+ * mounts through symbolic links, and network file systems send no events. If the new files are invalid, the error is
+ * logged once and the previous files remain in use.
  *
- * <p>Checks block, so they run on the executor. They never overlap, so their state needs no lock.
+ * <p>Checks run on the executor, because they block. They never overlap, so no lock is needed.
  */
 public final class TlsReloader {
     private static final Logger LOG = LoggerFactory.getLogger(TlsReloader.class);
@@ -66,9 +67,10 @@ public final class TlsReloader {
     }
 
     /**
-     * Provides a context now, and a new one on the executor whenever the files change.
+     * Passes a context to the consumer immediately, and a new one whenever the files change. Later calls run on the
+     * executor.
      *
-     * @param consumer receives its own, unshared contexts
+     * @param consumer receives contexts that are not shared with other consumers
      */
     public void follow(Consumer<SSLContext> consumer) {
         consumers.add(consumer);
@@ -148,8 +150,8 @@ public final class TlsReloader {
 
     private void replace(TlsMaterial loaded) {
         consumers.forEach(consumer -> consumer.accept(loaded.newContext()));
-        // Publish the material last, so that a connection with the old certificates is never mistaken for an up-to-date
-        // one.
+        // Update this field after the consumers have their new contexts. Otherwise, a connection that was opened with
+        // the old certificates could appear to be up to date.
         material = loaded;
         if (!loaded.hasCertificate()) {
             LOG.info("reloaded TLS trusted CAs and CRLs");

@@ -7,7 +7,7 @@ import java.nio.file.Path;
  *
  * @param file the file's role
  * @param path the file's location
- * @param problem a predicate such as "contains no certificate"
+ * @param problem a phrase that follows the file name in the error message, such as "contains no certificate"
  */
 public record TlsValidationError(TlsFile file, Path path, String problem) {
     @Override

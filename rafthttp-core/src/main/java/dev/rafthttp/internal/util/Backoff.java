@@ -3,8 +3,9 @@ package dev.rafthttp.internal.util;
 import java.util.random.RandomGenerator;
 
 /**
- * Exponential backoff with jitter. The ceiling doubles from a minimum to a maximum, and each delay is between half the
- * ceiling and the ceiling, so that members do not redial in lockstep. Not thread-safe.
+ * Exponential backoff with jitter. The ceiling starts at a minimum and doubles after each attempt, up to a maximum.
+ * Each delay is a random value between 50% and 100% of the ceiling, so that members do not redial in lockstep. Not
+ * thread-safe.
  */
 public final class Backoff {
     private final long minNanos;

@@ -31,7 +31,10 @@ public final class CertificateNames {
     /** Labels for the GeneralName types that the JDK returns as strings. */
     private static final Map<Integer, String> TEXTS = Map.of(1, "email", DNS, "DNS", URI, "URI", IP, "IP");
 
-    /** Maximum length of each certificate field in messages, because the fields are untrusted. */
+    /**
+     * The maximum length of a certificate field in log and error messages. Fields are truncated because they are
+     * untrusted input.
+     */
     private static final int SHOWN_CHARACTERS = 80;
 
     /** Matches an IPv4 address. Leading zeros are rejected, because some programs parse such numbers as octal. */
@@ -97,7 +100,7 @@ public final class CertificateNames {
         return alternatives(certificate).stream().anyMatch(each -> each.get(0).equals(URI) && uri.equals(each.get(1)));
     }
 
-    /** A leading {@code *} label in the certificate's name matches any single label. */
+    /** Returns whether a name from a certificate matches a host. A leading {@code *} label matches any single label. */
     private static boolean matches(String certified, String host) {
         String pattern = certified.toLowerCase(Locale.ROOT);
         String name = host.toLowerCase(Locale.ROOT);

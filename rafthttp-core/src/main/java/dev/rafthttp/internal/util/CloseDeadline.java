@@ -7,7 +7,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A shared deadline for closing the components of a transport. Each component may use half of the remaining time, so
- * that one that hangs leaves time for the others.
+ * that a hung component cannot prevent the others from closing.
  */
 public final class CloseDeadline {
     private static final Logger LOG = LoggerFactory.getLogger(CloseDeadline.class);
@@ -40,8 +40,8 @@ public final class CloseDeadline {
     }
 
     /**
-     * Stops a component on a dedicated thread, and waits for it with a timeout. Jetty waits indefinitely for its pool
-     * threads, which Raft may be blocking.
+     * Stops a component on a dedicated thread, and waits for it with a timeout. The separate thread is needed because
+     * Jetty waits indefinitely for its pool threads, which may be blocked in a Raft callback.
      *
      * @param name the component's name, for logging
      */

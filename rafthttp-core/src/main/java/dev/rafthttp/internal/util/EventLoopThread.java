@@ -3,8 +3,8 @@ package dev.rafthttp.internal.util;
 import java.util.concurrent.Executor;
 
 /**
- * Lets code on a selector thread defer its writes until all ready connections have been read. The resulting messages
- * share one write per destination, and no other thread has to wake up.
+ * Lets code on a selector thread defer its writes until all ready connections have been read. Messages to the same
+ * destination can then be combined into one write, without waking up another thread.
  */
 public final class EventLoopThread {
     private static final ThreadLocal<Executor> AFTER_READS = new ThreadLocal<>();
@@ -30,7 +30,10 @@ public final class EventLoopThread {
         return AFTER_READS.get() != null;
     }
 
-    /** Runs a task on the current thread after its reads. Must be called on a selector thread. */
+    /**
+     * Runs a task on the current thread after all ready connections have been read. Must be called on a selector
+     * thread.
+     */
     public static void defer(Runnable task) {
         Executor afterReads = AFTER_READS.get();
         if (afterReads == null) {

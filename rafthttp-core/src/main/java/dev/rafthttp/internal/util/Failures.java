@@ -19,7 +19,7 @@ public final class Failures {
     /** Matches Jetty messages that are object dumps, such as {@code HttpConnectionOverHTTP@5d2a1f3::…}. */
     private static final Pattern OBJECT_DUMP = Pattern.compile("\\w@\\p{XDigit}{4,8}(?![\\w.-])");
 
-    /** The first number in Jetty's "Idle timeout expired: 4001/4000 ms". */
+    /** Matches the elapsed time in Jetty's "Idle timeout expired: 4001/4000 ms". */
     private static final Pattern ELAPSED = Pattern.compile("\\d{1,19}/(?=\\d+ ms)");
 
     private Failures() {}

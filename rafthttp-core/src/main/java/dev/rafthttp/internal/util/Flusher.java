@@ -37,7 +37,7 @@ public final class Flusher {
     private final Runnable event = this::runStep;
     private final AtomicReference<State> state = new AtomicReference<>(State.IDLE);
 
-    /** Owned by the mailbox. */
+    /** Accessed only by events that run in the mailbox. */
     private boolean waiting;
 
     public Flusher(Mailbox mailbox, Step step) {
@@ -63,12 +63,12 @@ public final class Flusher {
         return state.get() != State.DUE && state.getAndSet(State.DUE) == State.IDLE;
     }
 
-    /** Returns whether a signal would post an event now. Thread-safe. */
+    /** Returns whether the step is neither running nor scheduled, so that a signal would schedule it. Thread-safe. */
     public boolean isIdle() {
         return state.get() == State.IDLE;
     }
 
-    /** Runs the step again, even if it is waiting for an asynchronous event. Called in the mailbox. */
+    /** Runs the step again, even if it is waiting for an asynchronous event. Must be called from a mailbox event. */
     public void resume() {
         if (waiting) {
             runStep();

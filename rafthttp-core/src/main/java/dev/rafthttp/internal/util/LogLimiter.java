@@ -54,7 +54,7 @@ public final class LogLimiter {
         }
         return count >= 0;
     }
-    /** Returns the note that ends a rate-limited line, or an empty string if no lines were suppressed. */
+    /** Returns a suffix that states the number of suppressed lines, or an empty string if there were none. */
     public static String suffix(long suppressed) {
         return suppressed == 0 ? "" : " (" + suppressed + " similar messages suppressed)";
     }

@@ -57,7 +57,7 @@ public final class LogText {
         return number.replace(".0", "") + " " + "KMG".charAt(unit - 1) + "iB";
     }
 
-    /** Returns a suffix such as {@code " of group 7"}, or an empty string outside of groups. */
+    /** Returns a suffix such as {@code " of group 7"}, or an empty string for ungrouped messages. */
     public static String ofGroup(long group) {
         return group == Envelope.NO_GROUP ? "" : " of group " + Long.toUnsignedString(group);
     }

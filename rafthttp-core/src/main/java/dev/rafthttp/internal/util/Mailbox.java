@@ -26,8 +26,8 @@ public final class Mailbox implements Executor {
     private static final Logger LOG = LoggerFactory.getLogger(Mailbox.class);
 
     /**
-     * Maximum number of events per turn. This is far more than a single call triggers, but low enough that a caller is
-     * not kept busy with other threads' events.
+     * The maximum number of events that a thread runs in one turn. The limit is far above the number of events that a
+     * single call triggers, but low enough that a caller does not spend long running other threads' events.
      */
     static final int TURN_EVENTS = 64;
 
@@ -39,7 +39,7 @@ public final class Mailbox implements Executor {
     /** Accessed only by the owning thread. */
     private int eventsLeft;
 
-    /** @param executor runs the turns that are not run by a posting thread. Must not throw */
+    /** @param executor runs the events that are not run by the posting thread. Must not throw */
     public Mailbox(Executor executor) {
         this.executor = executor;
     }
@@ -52,7 +52,7 @@ public final class Mailbox implements Executor {
         }
     }
 
-    /** Posts an event, which never runs on this thread directly. */
+    /** Posts an event. If the mailbox is idle, the event runs on the executor instead of the calling thread. */
     public void executeLater(Runnable event) {
         if (post(event)) {
             executor.execute(turn);
@@ -64,7 +64,7 @@ public final class Mailbox implements Executor {
         return pending.getAndIncrement() == 0;
     }
 
-    /** Hands the remaining events to the executor. Called by a long-running event. */
+    /** Ends the current turn, so that the remaining events run on the executor. Call this from a long-running event. */
     public void endTurn() {
         eventsLeft = 0;
     }
@@ -84,8 +84,7 @@ public final class Mailbox implements Executor {
         try {
             event.run();
         } catch (Throwable e) {
-            // Do not rethrow. This may be a sender's thread, and the failed event may have been posted by another
-            // thread.
+            // Do not rethrow, because the current thread may be an unrelated caller that did not post the failed event.
             FatalErrors.report(e);
             LOG.error("unexpected error in a peer event", e);
         }

@@ -8,8 +8,8 @@ import java.nio.channels.SocketChannel;
 
 /**
  * Detects TCP self-connections. If a process repeatedly dials a closed local port, the kernel eventually picks that
- * port as the source, and the socket connects to itself (simultaneous open, RFC 9293, section 3.5). The port's owner
- * then cannot restart. Go's dialer has the same check.
+ * port as the source, and the socket connects to itself (simultaneous open, RFC 9293, section 3.5). This prevents the
+ * server from binding the port when it restarts. Go's dialer has the same check.
  */
 public final class SelfConnection {
     private SelfConnection() {}

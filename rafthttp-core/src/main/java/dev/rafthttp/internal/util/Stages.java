@@ -3,7 +3,7 @@ package dev.rafthttp.internal.util;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Inspects the stages that signal backpressure. */
+/** Utility methods for the completion stages that signal backpressure. */
 public final class Stages {
     private Stages() {}
 

@@ -39,7 +39,7 @@ public final class SystemScheduler implements Scheduler, AutoCloseable {
         this.isOwned = false;
     }
 
-    /** Returns the underlying executor, for the timers of other libraries. */
+    /** Returns the underlying executor, so that other libraries can schedule their timers on it. */
     public ScheduledExecutorService executor() {
         return executor;
     }
@@ -78,7 +78,7 @@ public final class SystemScheduler implements Scheduler, AutoCloseable {
         }
     }
 
-    /** Must not throw, because the executor does not repeat a task that has thrown. */
+    /** Runs a task and logs any failure. Must not throw, because the executor stops repeating a task that throws. */
     private void run(Runnable task) {
         try {
             if (!closed) {

@@ -1,9 +1,9 @@
 package dev.rafthttp.internal.util;
 
 /**
- * Yields the CPU periodically during bulk transfers. When all cores are busy, Linux makes a newly woken thread wait
- * milliseconds for a time slice to end, which can delay a heartbeat. A yield returns immediately if no other thread is
- * waiting. See ADR 2.
+ * Yields the CPU periodically during bulk transfers. When all cores are busy, a newly woken thread on Linux may wait
+ * several milliseconds for another thread's time slice to end, which can delay a heartbeat. A yield returns immediately
+ * if no other thread is waiting. See ADR 2.
  *
  * <p>Confined to the thread that writes or reads the stream.
  */
@@ -12,7 +12,8 @@ public final class Yielder {
     static final int BYTES_BETWEEN_YIELDS = 1 << 20;
 
     /**
-     * Smaller pieces are ignored, because they indicate a lightly loaded stream whose thread will sleep soon anyway.
+     * Pieces below this size are not counted, because they indicate a lightly loaded stream whose thread will soon
+     * sleep anyway.
      */
     static final int SMALLEST_PIECE_BYTES = 16 << 10;
 
