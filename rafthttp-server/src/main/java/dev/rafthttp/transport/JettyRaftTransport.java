@@ -93,15 +93,17 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
     void mountOn(ServletContextHandler context);
 
     /**
-     * Returns executors for the threads that all peers share, by name: the timer, the pool, the writers and each
-     * selector. Intended for health checks: an executor that does not run a task within seconds is blocked, for example
-     * by a callback.
+     * Returns executors for the threads that all peers share: the timer, the pool, the writers and each selector. The
+     * map is keyed by name.
+     *
+     * <p>This method is intended for health checks. If an executor does not run a task within a few seconds, its
+     * threads are blocked, for example by a callback.
      */
     Map<String, Executor> threads();
 
     /**
-     * Returns the number of connections closed by {@link Builder#accessLimits}, by reason, such as {@code
-     * slow_headers}.
+     * Returns the number of connections that were closed to enforce the {@link Builder#accessLimits}. The map is keyed
+     * by reason, such as {@code slow_headers}.
      */
     SortedMap<String, Long> rejectedConnections();
 
@@ -193,8 +195,9 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Sets the URLs that the local member advertises, so that members that do not know it yet can reach it.
-         * Defaults to the {@link #listen} addresses, excluding wildcard addresses such as {@code 0.0.0.0}.
+         * Sets the URLs that the local member advertises. Other members use them to reach this member before they have
+         * added it as a peer. Defaults to the {@link #listen} addresses, excluding wildcard addresses such as {@code
+         * 0.0.0.0}.
          */
         public Builder advertisedUrls(List<URI> urls) {
             peerUrls = urls.isEmpty() ? List.of() : PeerUrls.check(urls);
@@ -208,7 +211,8 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Sets the etcd version to announce, at least 3.0.0. In an etcd cluster, use its version. Defaults to 3.6.0.
+         * Sets the etcd version that this member announces, which must be at least 3.0.0. When joining an etcd cluster,
+         * use the cluster's version. Defaults to 3.6.0.
          */
         public Builder serverVersion(ServerVersion version) {
             check(
@@ -219,8 +223,9 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Sets the policy for accepting unknown senders as remotes. At most 16 are accepted, and each expires within a
-         * minute of its last message or stream. By default, all senders except removed peers are accepted.
+         * Sets the policy for accepting unknown senders as remotes. By default, all senders except removed peers are
+         * accepted. The transport accepts at most 16 such remotes, and removes a remote within a minute after it
+         * becomes idle.
          */
         public Builder remotePolicy(RemotePolicy policy) {
             remotePolicy = requireNonNull(policy, "policy");
@@ -247,9 +252,9 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Sets how long a group's heartbeat or heartbeat response may wait to share a write with other groups, from 0
-         * to 1 s. Useful if groups tick at different times. Defaults to 0, which merges only messages that are already
-         * queued.
+         * Sets how long a group's heartbeat or heartbeat response may be delayed so that it can be written together
+         * with those of other groups. A delay is useful if groups tick at different times. The range is 0 to 1 s.
+         * Defaults to 0, which combines only messages that are already queued.
          */
         public Builder heartbeatCoalescing(Duration maxDelay) {
             heartbeatCoalescing =
@@ -269,7 +274,8 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Sets the initial {@linkplain RaftTransport#setSnapshotRate snapshot rate limit}. Defaults to 0, for no limit.
+         * Sets the initial {@linkplain RaftTransport#setSnapshotRate snapshot rate limit}. Defaults to 0, which means
+         * unlimited.
          */
         public Builder snapshotRate(long bytesPerSecond) {
             snapshotRate = SnapshotScheduler.checkRate(bytesPerSecond);
@@ -277,9 +283,14 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Sets how long a snapshot transfer may make no progress, including retries. The total duration is unlimited.
-         * The timeout is 20 times longer while the peer reports that it is syncing or waiting for Raft. A receiver
-         * keeps an idle upload open for this time, and retains its file for an hour. Defaults to 30 s.
+         * Sets the inactivity timeout for snapshot transfers. A transfer fails if it makes no progress for this long,
+         * including any time spent retrying. There is no limit on the total duration of a transfer. Defaults to 30 s.
+         *
+         * <p>The sender waits up to 20 times as long while the receiver reports that it is syncing the snapshot to disk
+         * or waiting for Raft to accept it.
+         *
+         * <p>The receiver closes an upload that has been idle for this timeout. It keeps the partial file for up to an
+         * hour, so that the sender can resume the upload.
          */
         public Builder snapshotTimeout(Duration timeout) {
             snapshotTimeout = inRange("the snapshot timeout", timeout, MIN_TIMEOUT, MAX_TIMEOUT);
@@ -332,7 +343,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
             return this;
         }
 
-        /** Enables TLS only for dialing like {@link #dialTls(PeerTls)}, with the application's own context. */
+        /** Like {@link #dialTls(PeerTls)}, but uses the application's own TLS context. */
         public Builder dialTls(SSLContext context) {
             tlsContext = new TlsContext(requireNonNull(context, "context"), false);
             onlyDialsWithTls = true;
@@ -374,10 +385,14 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Sets how long a peer may be silent before it is reported as unreachable. Its streams stay open. The transport
-         * adds three round-trip times, and waits at least 1.9 s for {@link Dialect#ETCD}. Raise the timeout for slow
-         * links or long pauses; the dial timeout (1 s) and the default {@link #streamTimeout} scale with it. Defaults
-         * to 1.5 s.
+         * Sets how long a peer may be silent before it is reported as unreachable. The peer's streams are not closed
+         * when this timeout expires. Defaults to 1.5 s.
+         *
+         * <p>The transport extends the timeout by three round-trip times. For {@link Dialect#ETCD} peers, the effective
+         * timeout is at least 1.9 s.
+         *
+         * <p>Increase the timeout if links are slow or processes can pause for a long time. The dial timeout (1 s by
+         * default) and the default {@link #streamTimeout} increase proportionally.
          */
         public Builder unreachableTimeout(Duration timeout) {
             unreachableTimeout = inRange("the unreachable timeout", timeout, MIN_TIMEOUT, MAX_TIMEOUT);
@@ -385,10 +400,12 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Sets how long a push stream may be silent before it is closed, which leaves its unacknowledged messages in
-         * doubt. The transport adds time for three retransmissions. Link heartbeats and acknowledgements are sent at a
-         * third of this timeout or of {@link #unreachableTimeout}, and at least every 500 ms, so lower these timeouts
-         * on all members together. Defaults to 5 s.
+         * Sets how long a push stream may be silent before it is closed. Any unacknowledged messages on the stream are
+         * then in doubt. The transport extends the timeout to allow for three retransmissions. Defaults to 5 s.
+         *
+         * <p>The interval between link heartbeats and between acknowledgements is at most a third of this timeout, a
+         * third of {@link #unreachableTimeout}, or 500 ms, whichever is shortest. Each member derives the interval from
+         * its own settings, so if you lower these timeouts, lower them on all members.
          */
         public Builder streamTimeout(Duration timeout) {
             streamTimeout = inRange("the stream timeout", timeout, MIN_TIMEOUT, MAX_TIMEOUT);
@@ -396,9 +413,9 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Sets the maximum age of a push stream that passes through an HTTP proxy. Streams are renewed before they
-         * reach this age, without losing messages, because proxies limit the duration of a request (30 s in cloud load
-         * balancers, 60 s in Traefik). Defaults to 25 s.
+         * Sets the maximum age of a push stream that passes through an HTTP proxy. Proxies limit the duration of a
+         * request (30 s in cloud load balancers, 60 s in Traefik), so the transport reopens each stream before it
+         * reaches this age. No messages are lost when a stream is reopened. Defaults to 25 s.
          */
         public Builder proxiedStreamAge(Duration age) {
             proxiedStreamAge = inRange("the maximum age of proxied streams", age, MIN_TIMEOUT, MAX_TIMEOUT);
@@ -406,8 +423,8 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Sets the threshold for reporting a peer as slow, as the amount by which its latency exceeds its baseline.
-         * Must be at least 1 ms. Defaults to 40 ms.
+         * Sets how far a peer's latency must rise above its baseline before the peer is reported as slow. Must be at
+         * least 1 ms. Defaults to 40 ms.
          */
         public Builder slowDelay(Duration delay) {
             slowDelay = inRange("the slow-peer threshold", delay, Duration.ofMillis(1), MAX_TIMEOUT);
@@ -421,11 +438,11 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Lowers the message size limit, which does not apply to streamed snapshot data. The size of a message is its
-         * encoded length, or more if it consists of many thousands of tiny entries.
+         * Lowers the message size limit. The limit does not apply to streamed snapshot data. A message is normally
+         * measured by its encoded length, but a message with many thousands of tiny entries is treated as larger.
          *
-         * @param bytes the limit, from 1 KiB to the default, which is a quarter of the {@linkplain #maxMemoryBytes
-         *     memory budget} and at most 512 MiB
+         * @param bytes the limit, between 1 KiB and the default. The default is a quarter of the {@linkplain
+         *     #maxMemoryBytes memory budget}, up to 512 MiB
          */
         public Builder maxMessageBytes(long bytes) {
             check(
@@ -453,8 +470,9 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Sets the connection and request limits of the transport's own server. Without {@link #listen}, only the
-         * minimum body rate may differ from the default, {@link AccessLimits#DEFAULT}.
+         * Sets the connection and request limits of the transport's own server. Defaults to {@link
+         * AccessLimits#DEFAULT}. If {@link #listen} is not called, the minimum body rate is the only limit that may be
+         * changed.
          */
         public Builder accessLimits(AccessLimits limits) {
             access = requireNonNull(limits, "limits");
@@ -492,7 +510,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         /**
          * Creates a transport, which is idle until {@link RaftTransport#start}.
          *
-         * @param callback receives messages and reports for the Raft node
+         * @param callback receives messages and notifications for the Raft node
          * @throws IllegalArgumentException if settings conflict
          * @throws IllegalStateException if the Jetty version is unsupported
          */
@@ -558,8 +576,8 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Parses a peer URL. Checks for user information first, because a {@link URI#create} error would reveal the
-         * password.
+         * Parses a peer URL. Rejects a URL with credentials before parsing it, because an exception from {@link
+         * URI#create} would include the password.
          */
         private static URI peerUrl(String text) {
             check(!text.contains("@"), "peer URL \"" + PeerUrls.redact(text) + "\" must not contain user information");

@@ -101,8 +101,8 @@ final class ListeningTransport extends PeerManager implements JettyRaftTransport
     }
 
     /**
-     * Binds all addresses before dialing, so that a duplicate process fails before it can replace the streams of the
-     * running one.
+     * Binds all addresses before dialing any peer. If this member is accidentally started twice, the second process
+     * then fails before it can replace the streams of the first.
      */
     @Override
     public void start() {

@@ -160,7 +160,7 @@ class BrokenStreamIT {
             violations.add("repeated on " + lane + ": " + number);
         }
         Long before = last.put(lane + " " + message.getType(), number);
-        // Posts may be reordered, but a lane must preserve order across streams.
+        // Posts may be reordered, but each stream lane must preserve message order, even across reconnects.
         if (lane != Lane.PIPELINE && before != null && before >= number) {
             violations.add("reordered on " + lane + ": " + number + " after " + before);
         }

@@ -29,7 +29,10 @@ class DeadPeerIT {
     private static final MemberId PEER = new MemberId(2);
     private static final int FLOOD = 100_000;
 
-    /** The limit on retained heap: twice the size of a full queue, and a tenth of the bytes sent. */
+    /**
+     * The maximum heap that may be retained. It is twice the size of a full queue, and a tenth of the total data that
+     * the test sends.
+     */
     private static final long KEPT_BYTES = 10L << 20;
 
     @Test
@@ -81,7 +84,10 @@ class DeadPeerIT {
                 .until(() -> sender.isAttached(PEER, Lane.MSGAPP) && sender.isAttached(PEER, Lane.MESSAGE));
     }
 
-    /** Asserts that the outage is detected while idle, and that memory stays bounded when the queue then overflows. */
+    /**
+     * Asserts that the sender detects the outage without sending any messages, and that its memory use stays bounded
+     * when the queue later overflows.
+     */
     private static void expectUnreachable(TestMember sender, long start, String what) {
         await().pollInterval(10, TimeUnit.MILLISECONDS)
                 .atMost(1, TimeUnit.MINUTES)

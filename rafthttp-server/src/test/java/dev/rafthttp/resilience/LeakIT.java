@@ -18,7 +18,10 @@ class LeakIT {
     private static final int CYCLES = 50;
     private static final int WARM_UP = 10;
 
-    /** The allowed growth in direct memory. Leaking one 64 KiB buffer per cycle would exceed it threefold. */
+    /**
+     * The allowed growth in direct memory. A leak of one 64 KiB buffer per cycle would add up to three times this
+     * amount.
+     */
     private static final long BUFFER_BYTES = 1 << 20;
 
     /** The number of polls between retransmissions. */
@@ -61,7 +64,7 @@ class LeakIT {
         }
     }
 
-    /** Retries like Raft until a message arrives, because dials can time out on a busy machine. */
+    /** Resends a message until it arrives, as Raft would, because dials can time out on a busy machine. */
     private void expectDelivery(TestMember from, long to) {
         long base = received.get();
         AtomicInteger polls = new AtomicInteger();

@@ -134,7 +134,8 @@ class MemberIdentityIT {
         assertThat(responses)
                 .allSatisfy(response -> assertThat(response)
                         .isEqualTo(REJECTED + "\ncertificate of another member (not valid for member 2)"));
-        // Without a sender header, the certificate could be checked only after buffering the body.
+        // Requests without a sender header must be rejected. Otherwise the server would have to buffer the body before
+        // it could check the certificate.
         assertThat(List.of(
                         exchange(one, three, "POST " + Protocol.PIPELINE_PATH + " HTTP/1.1\r\n", heartbeat),
                         exchange(one, three, "POST " + Protocol.SNAPSHOT_PATH + " HTTP/1.1\r\n", posted)))
@@ -170,7 +171,7 @@ class MemberIdentityIT {
                 .isEqualTo("HTTP/1.1 204 No Content");
     }
 
-    /** Writes files as spiffe-helper does, with neither a common name nor a host in the certificate. */
+    /** Writes TLS files like those of spiffe-helper. The certificate contains neither a common name nor a host name. */
     private PeerTls svid(long id) throws IOException {
         TestCa.Issued issued = ca.issueForUri("spiffe://example.org/member/" + id);
         Path own = Files.createDirectory(directory.resolve("m" + id));

@@ -267,7 +267,8 @@ class PeerTlsIT {
         one.transport().addPeer(three.id(), List.of(three.url()));
         three.transport().addPeer(one.id(), List.of(one.url()));
 
-        // The rejection is logged for inbound and outbound connections, and by the rejected peer.
+        // The rejecting member logs the reason for both its inbound and outbound connections. The rejected peer also
+        // logs the failure.
         String reason = "none of the allowed CNs [one, two] is in the certificate of \"CN=three\" (serial number ";
         awaitLine(handshakes, "client certificate is not allowed (" + reason);
         awaitLine(dials, "peer 3 cannot be reached at " + three.url() + ": SSLHandshakeException: " + reason);

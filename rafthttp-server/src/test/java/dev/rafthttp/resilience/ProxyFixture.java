@@ -117,7 +117,7 @@ abstract class ProxyFixture {
                 .toList();
     }
 
-    /** Returns the warnings about the receiver that report a detected proxy or a failed dial. */
+    /** Returns the logged warnings that report a detected proxy or a failed dial to the receiver. */
     List<String> warnings() {
         return Stream.concat(
                         log.warnings().stream(), outages.warnings().stream().filter(line -> line.endsWith("retrying")))

@@ -34,7 +34,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests remotes: member 2 has member 1 as a peer, but member 1 has missed the addition of member 2. */
+/**
+ * Tests remotes. Member 2 knows member 1 as a peer, but member 1 has missed the membership change that added member 2.
+ */
 class RemotesIT {
     private static final MemberId ONE = new MemberId(1);
     private static final MemberId TWO = new MemberId(2);
@@ -88,7 +90,10 @@ class RemotesIT {
         return received.stream().anyMatch(each -> each.peer().equals(from) && each.group() == group);
     }
 
-    /** The leader repeats its heartbeat, as Raft does. The follower's single response must arrive. */
+    /**
+     * Asserts that messages flow in both directions. The leader resends its heartbeat until it arrives, as Raft does,
+     * but the follower sends only one message.
+     */
     private void assertExchange(RaftTransport leader, RaftTransport follower, long group) {
         await().until(() -> {
             leader.send(heartbeat(TWO, ONE, group));

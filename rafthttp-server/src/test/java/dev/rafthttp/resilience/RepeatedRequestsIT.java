@@ -91,7 +91,7 @@ class RepeatedRequestsIT {
         proxy.close();
     }
 
-    /** Sends a copy first, so that the sender receives the response to a duplicate. */
+    /** Sends a copy of the request ahead of the original, so that the receiver treats the original as a duplicate. */
     private void duplicate(String headers, byte[] body) throws IOException {
         if (!headers.startsWith("GET ")) {
             recorded.add(request(headers, body));

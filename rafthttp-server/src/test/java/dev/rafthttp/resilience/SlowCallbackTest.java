@@ -15,7 +15,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/** Tests backpressure on the MsgApp lane that outlasts the stream timeout while the other lane continues. */
+/**
+ * Tests backpressure that blocks the MsgApp lane for longer than the stream timeout. The other lane must keep
+ * delivering messages.
+ */
 class SlowCallbackTest {
     /** Long enough to avoid spurious timeouts on a busy machine. */
     private static final Duration STREAM_TIMEOUT = Duration.ofSeconds(3);

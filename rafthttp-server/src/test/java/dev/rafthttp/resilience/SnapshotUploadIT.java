@@ -333,7 +333,8 @@ class SnapshotUploadIT {
 
     @Test
     void shouldShrinkPartsWhenProxyRespondsWith413() throws IOException {
-        // Make the proxy reject the initial part size, because later sizes depend on machine speed.
+        // Make the proxy reject the very first part, because the sizes of later parts depend on the speed of the
+        // machine.
         proxy.maxBodyBytes = 1_000;
         AtomicInteger largest = new AtomicInteger();
         proxy.filter = (headers, body) -> largest.accumulateAndGet(body.length, Math::max);

@@ -37,7 +37,7 @@ final class TestMember implements RaftCallback, AutoCloseable {
     /** Whether this thread's next message is a post. The listener is notified just before a post is processed. */
     private final ThreadLocal<Boolean> isPost = ThreadLocal.withInitial(() -> false);
 
-    /** The stream messages that this thread has processed but whose lane the listener has not reported yet. */
+    /** Stream messages that this thread has processed. They are held here until the listener reports their lane. */
     private final ThreadLocal<Deque<Message>> read = ThreadLocal.withInitial(ArrayDeque::new);
 
     /**

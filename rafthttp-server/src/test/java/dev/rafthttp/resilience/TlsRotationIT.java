@@ -213,7 +213,10 @@ class TlsRotationIT {
         assertThat(streams.warnings()).isEmpty();
     }
 
-    /** In etcd's dialect, the writer closes the old stream when the reader redials, possibly mid-message. */
+    /**
+     * Messages can be lost in etcd's dialect, because the writer closes the old stream as soon as the reader redials,
+     * even in the middle of a message.
+     */
     @Test
     void shouldCountLostMessagesDuringRotationInEtcdDialect() throws Exception {
         RotatingFiles first = new RotatingFiles(directory, "one", ca);

@@ -56,7 +56,8 @@ class JettyRaftTransportTest {
                     .isInstanceOf(UncheckedIOException.class)
                     .hasMessage("cannot listen on 127.0.0.1:" + taken.getLocalPort() + ": Address already in use");
 
-            // Any connection dialed before the failure would be in the backlog by now.
+            // A short timeout is enough, because any connection dialed before the failure would already be in the
+            // backlog.
             peer.setSoTimeout(1);
             assertThatThrownBy(peer::accept).isInstanceOf(SocketTimeoutException.class);
         }
@@ -89,7 +90,8 @@ class JettyRaftTransportTest {
         AppenderBase<ILoggingEvent> failing = new AppenderBase<>() {
             @Override
             protected void append(ILoggingEvent event) {
-                // Fail on this message, because the server logs it last, after it has started handling requests.
+                // Throw when this message is logged. Logging it is the last step of startup, so the server is already
+                // handling requests.
                 if (event.getFormattedMessage().contains("listening on")) {
                     throw failure;
                 }

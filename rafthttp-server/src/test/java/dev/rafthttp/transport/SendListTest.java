@@ -74,7 +74,10 @@ class SendListTest {
         }
     }
 
-    /** The test does not require any drops, because they depend on socket buffers and concurrent writers. */
+    /**
+     * The test does not assert that messages are dropped, because that depends on the socket buffer sizes and on
+     * concurrent writers.
+     */
     @Test
     void shouldAccountForAllMessagesWhenListOverflowsQueue() {
         List<Message> batch =

@@ -6,8 +6,8 @@ import org.eclipse.jetty.client.Response;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request that any thread may abort while another thread is sending it. Aborting a Jetty request during {@code send}
- * makes it throw without notifying its listener.
+ * A request that any thread may abort while another thread is sending it. This wrapper is needed because Jetty's {@code
+ * send} throws without notifying the listener if the request is aborted concurrently.
  */
 final class AbortableRequest {
     private final Request request;

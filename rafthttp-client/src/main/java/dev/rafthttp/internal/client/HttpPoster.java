@@ -74,8 +74,8 @@ final class HttpPoster implements Poster {
                         Response response = result.getResponse();
                         boolean accepted =
                                 ResponseErrors.isSuccess(headers.cluster(), response, HttpStatus.NO_CONTENT_204);
-                        // If the peer rejects the request before reading the whole body, the write fails. Report the
-                        // rejection instead of that failure.
+                        // The write fails if the peer rejects the request before reading the whole body. In that case,
+                        // report the rejection rather than the write failure.
                         if (result.getResponseFailure() != null || accepted && result.isFailed()) {
                             outcome.failed(result.getFailure());
                         } else if (accepted) {

@@ -51,7 +51,7 @@ final class OutboundSnapshot extends BufferingResponseListener implements Snapsh
     private final SnapshotScheduler.Share pacing;
     private final PeerEnvironment environment;
 
-    /** Owned by the read or write in progress; they never overlap. */
+    /** Shared by reads and writes. No lock is needed, because only one of them is in progress at a time. */
     private final ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
 
     private final AbortableRequest request;
@@ -76,15 +76,15 @@ final class OutboundSnapshot extends BufferingResponseListener implements Snapsh
         this.delivery = delivery;
         this.pacing = pacing;
         this.environment = environment;
-        // WIRE: like etcd, use chunked encoding even if the size is known. A body of the wrong size can then be aborted
-        // before it looks complete.
+        // WIRE: like etcd, use chunked encoding even if the size is known. If the data turns out to have the wrong
+        // size, the request can then be aborted before the receiver sees a complete body.
         this.request = new AbortableRequest(
                 request.onRequestBegin(begun -> delivery.begun()).body(body));
     }
 
     @Override
     public CompletionStage<Void> send() {
-        // Allocate before sending, so that an OutOfMemoryError does not leak the request.
+        // Allocate the prefix before sending the request, so that an OutOfMemoryError cannot leave the request open.
         ByteBuffer prefix = prefix();
         delivery.meter().resumed(0);
         request.send(this);
@@ -125,7 +125,7 @@ final class OutboundSnapshot extends BufferingResponseListener implements Snapsh
             delivery.meter().add(bytes);
             next.run();
         };
-        // A failed write fails the exchange, and onComplete() reports it.
+        // Ignore write failures here. They also fail the exchange, so onComplete() reports them.
         body.write(false, piece, Callback.from(Callback.InvocationType.NON_BLOCKING, written, cause -> {}));
     }
 
@@ -156,7 +156,10 @@ final class OutboundSnapshot extends BufferingResponseListener implements Snapsh
         super.onHeaders(response);
     }
 
-    /** Aborts the request body if the peer rejected it. A success counts only once the whole body has been sent. */
+    /**
+     * Aborts the request if the peer rejected it. A successful response is not acted on until the whole request body
+     * has been sent.
+     */
     @Override
     public void onSuccess(Response response) {
         if (isRejection(response)) {

@@ -44,7 +44,7 @@ final class PeerConnections {
             Dialect dialect,
             boolean remote) {
         this.environment = environment;
-        // etcd also applies its ConnReadTimeout to posts.
+        // Use the read timeout for posts, as etcd does with its ConnReadTimeout.
         poster = new HttpPoster(
                 http, headers, this::peer, environment.config().timers().readTimeout());
 
@@ -60,8 +60,9 @@ final class PeerConnections {
     }
 
     /**
-     * Returns the peer, ready to send the given message. Groups require streams, so the first group message to a remote
-     * triggers a dial. Remotes are not dialed earlier because their URLs may come from the network.
+     * Returns the peer to which the envelope should be sent. Group messages can only be sent on streams, so the first
+     * group message to a remote starts its dialers. Remotes are not dialed before then, because their URLs may have
+     * been received over the network.
      */
     Peer peerFor(Envelope envelope) {
         if (peer.isRemote()
@@ -141,7 +142,10 @@ final class PeerConnections {
         }
     }
 
-    /** Closes the streams and snapshots that no longer match the peer's URLs, expected name or TLS configuration. */
+    /**
+     * Closes any stream or snapshot transfer that is no longer valid after a change to the peer's URLs, its expected
+     * certificate name or the TLS configuration.
+     */
     void closeUntrusted() {
         peer.trustChecks().runAll();
         dialers.closeMoved();

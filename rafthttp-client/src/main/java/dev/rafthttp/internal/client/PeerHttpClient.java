@@ -25,28 +25,34 @@ import org.eclipse.jetty.util.thread.Scheduler;
  * acknowledgements continuously, and dispatching them to the pool would require a thread per peer.
  */
 final class PeerHttpClient {
-    /** Allows for two streams, 64 posts, the parts of all snapshot uploads, and one probe. */
+    /**
+     * The connection limit per peer, which is enough for two streams, 64 posts, all concurrent snapshot upload requests
+     * and one probe.
+     */
     private static final int MAX_CONNECTIONS_PER_PEER =
             2 + 64 + SnapshotDelivery.MAX_PER_GROUP * UploadRequest.MAX_PARTS + 1;
 
     /**
-     * Buffer size for reading streams in etcd's dialect; the largest size that Jetty pools. Idle streams hold no
-     * buffer.
+     * The buffer size for reading streams in etcd's dialect. This is the largest size that Jetty pools. Idle streams do
+     * not hold a buffer.
      */
     private static final int RESPONSE_BUFFER_BYTES = 64 << 10;
 
     /**
-     * Minimum idle timeout for pooled connections. Under load, a new connection can wait this long for its first
-     * request.
+     * The minimum idle timeout for pooled connections. With a shorter timeout, a new connection could expire before its
+     * first request when the machine is under load.
      */
     private static final Duration MIN_IDLE_TIMEOUT = Duration.ofSeconds(2);
 
-    /** WIRE: etcd closes connections that are idle for 5 s, which would fail a request sent at that moment. */
+    /**
+     * WIRE: etcd closes a connection after 5 s of inactivity, and a request sent at that moment would fail. The client
+     * therefore closes idle connections earlier.
+     */
     private static final Duration MAX_IDLE_TIMEOUT = Duration.ofSeconds(4);
 
     /**
-     * The connect timeout, as a multiple of the dial timeout. The default value allows for two lost SYN packets or a
-     * congested router.
+     * The connect timeout, as a multiple of the dial timeout. With the default dial timeout, this is long enough to
+     * tolerate two lost SYN packets or a congested router.
      */
     private static final int CONNECT_TIMEOUT_MULTIPLIER = 5;
 

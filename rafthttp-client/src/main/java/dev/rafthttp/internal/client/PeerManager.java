@@ -99,7 +99,10 @@ public class PeerManager implements RaftTransport, StreamControl {
         sendAll(messages.stream().map(this::address).toList());
     }
 
-    /** ID 0 is not a valid {@link MemberId}, so its messages are dropped and counted under the local member. */
+    /**
+     * Wraps a message in an envelope. ID 0 is not a valid {@link MemberId}, so a message to that ID is addressed to the
+     * local member instead, which causes it to be dropped and counted.
+     */
     private Envelope address(Message message) {
         return message.getTo() == 0
                 ? new Envelope(config.memberId(), Envelope.NO_GROUP, message)
@@ -129,7 +132,7 @@ public class PeerManager implements RaftTransport, StreamControl {
         try {
             envelopes.forEach(this::enqueue);
         } finally {
-            // Repeated flushes of a lane are no-ops.
+            // Several envelopes may share a lane. Flushing the same lane again has no effect.
             envelopes.forEach(this::flush);
         }
     }
@@ -336,7 +339,7 @@ public class PeerManager implements RaftTransport, StreamControl {
 
     @Override
     public final void close() {
-        // Closing calls user code, which may reenter this method.
+        // Shut down only once. The shutdown invokes user callbacks, which may call this method again.
         if (closing.compareAndSet(false, true)) {
             runtime.runShutdown(() -> {
                 peers.finishStreams();

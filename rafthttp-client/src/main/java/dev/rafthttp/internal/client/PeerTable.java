@@ -123,7 +123,7 @@ public final class PeerTable implements PeerRegistry {
         }
     }
 
-    /** Applies the differences between the current peers and {@code members}. Unlisted remotes are kept. */
+    /** Adds, updates and removes peers to match {@code members}. Remotes are kept even if they are not listed. */
     void set(Map<MemberId, List<URI>> members, Function<MemberId, Dialect> dialects) {
         Map<MemberId, List<URI>> wanted = new TreeMap<>(members);
         wanted.remove(config.memberId());
@@ -135,7 +135,7 @@ public final class PeerTable implements PeerRegistry {
                 continue;
             }
             List<URI> urls = wanted.get(peer.id());
-            // A peer's dialect is fixed, so a peer with a new dialect is replaced.
+            // The dialect of an existing peer cannot be changed, so remove the peer here and add it again below.
             if (urls == null || peer.dialect() != dialects.apply(peer.id())) {
                 remove(peer.id());
             } else if (!peer.urls().urls().equals(urls)) {
@@ -145,7 +145,10 @@ public final class PeerTable implements PeerRegistry {
         wanted.forEach((id, urls) -> add(id, urls, dialects.apply(id), false));
     }
 
-    /** Remotes do not count toward the peer limit, so that they cannot keep a member from being added. */
+    /**
+     * Decrements the peer count unless the entry is a remote. Remotes do not count toward the peer limit, so they
+     * cannot prevent a member from being added.
+     */
     private void uncount(PeerConnections connections) {
         if (!connections.peer().isRemote()) {
             environment.memory().peerRemoved();
@@ -157,7 +160,8 @@ public final class PeerTable implements PeerRegistry {
             throw new IllegalArgumentException("cannot add peer " + id + ": it is the local member");
         }
         PeerUrls.check(urls);
-        // A relay always uses etcd's dialect with its local member. Its checksum setting applies to the uplinks.
+        // Relays are exempt from this check. A relay always uses etcd's dialect with its local member, and its checksum
+        // setting applies only to the uplinks.
         if (dialect == Dialect.ETCD
                 && config.checksums() == Checksums.ON
                 && environment.coupler().equals(StreamCoupler.NONE)) {
@@ -171,8 +175,8 @@ public final class PeerTable implements PeerRegistry {
     }
 
     /**
-     * Returns whether an existing entry takes precedence over a new one. A peer replaces any remote, and any entry
-     * replaces an introduced remote.
+     * Returns whether the existing entry should be kept instead of a new one. A new peer replaces any remote. A new
+     * remote replaces only a remote that was added automatically.
      */
     private synchronized boolean isKept(MemberId id, boolean remote) {
         PeerConnections existing = peers.get(id);
@@ -236,7 +240,8 @@ public final class PeerTable implements PeerRegistry {
         if (changed) {
             LOG.info("updated the URLs of peer {} to {}", id, checked);
         }
-        // Check even if the URLs are unchanged, because the peer's expected certificate name may have changed.
+        // Recheck the connections even if the URLs are unchanged, because the peer's expected certificate name may have
+        // changed.
         Optional.ofNullable(peers.get(id)).ifPresent(PeerConnections::closeUntrusted);
     }
 
@@ -325,7 +330,7 @@ public final class PeerTable implements PeerRegistry {
     }
 
     void renewStreams(PeerTls tls) {
-        // Each of the two streams may delay its renewal by a quarter of the renewal period.
+        // Spread the renewals over two steps, which is a quarter of the renewal period.
         Duration within = tls.renewalStep().multipliedBy(2);
         peers.values().forEach(PeerConnections::closeUntrusted);
         peers.values().forEach(each -> each.dialers().renew(within));
@@ -348,7 +353,10 @@ public final class PeerTable implements PeerRegistry {
         }
     }
 
-    /** Calls the user's policy, so the lock must not be held. */
+    /**
+     * Returns whether the remote policy accepts the member. The policy is user code, so this method must be called
+     * without holding the lock.
+     */
     private boolean isAllowed(MemberId id, List<URI> urls) {
         try {
             return config.remotePolicy().map(policy -> policy.allows(id, urls)).orElseGet(() -> !removed.contains(id));

@@ -41,12 +41,13 @@ final class Prober {
     /** WIRE: the response is {@code {"OK":true,"Now":"2015-10-21T07:28:00.123456789Z"}}. Only {@code Now} is used. */
     private static final Pattern NOW = Pattern.compile("\"Now\"\\s*:\\s*\"([^\"]{1,64})\"");
 
-    /** As in etcd, larger differences are logged because they distort leases and log timestamps. */
+    /** Clock differences above this threshold are logged, as in etcd, because they affect leases and log timestamps. */
     private static final Duration MAX_CLOCK_DIFFERENCE = Duration.ofSeconds(1);
 
     /**
-     * Maximum number of consecutive probes to skip while the streams measure liveness and round-trip times. One probe
-     * in ten is enough to check the clock, and by default matches etcd's 30 s interval.
+     * The maximum number of consecutive probes to skip while open streams already provide liveness and round-trip
+     * times. The remaining probes only check the peer's clock. With the default settings, they run every 30 s, as in
+     * etcd.
      */
     private static final int MAX_SKIPPED = 9;
 

@@ -69,8 +69,8 @@ final class PullStream implements DialedStream, InboundStream, ContentReader.Sin
     private volatile boolean responseComplete;
 
     /**
-     * @param previousClosed completes when the previous stream has closed; reading starts only then. The peer closes
-     *     the previous stream once it has accepted this one
+     * @param previousClosed completes when the previous stream has closed. This stream is not read until then. The peer
+     *     closes the previous stream after accepting the new one
      */
     PullStream(
             HttpClient http,
@@ -94,7 +94,8 @@ final class PullStream implements DialedStream, InboundStream, ContentReader.Sin
                 .headers(headers)
                 .headers(fields -> fields.put(Protocol.RAFT_TO, peer.id().toString()))
                 .headers(fields -> peer.ownLimits().writeTo(fields::put, Extensions.NONE))
-                // The receiver enforces the read timeout, and suspends it during backpressure.
+                // Disable Jetty's idle timeout. The receiver enforces its own read timeout, which it suspends during
+                // backpressure.
                 .idleTimeout(0, TimeUnit.MILLISECONDS)
                 .onResponseHeaders(this::onHeaders)
                 .onResponseContentSource(this::read));
@@ -121,8 +122,8 @@ final class PullStream implements DialedStream, InboundStream, ContentReader.Sin
     }
 
     private void onHeaders(Response response) {
-        // Never reuse the connection. After a rejection the host should be resolved again, and after a stream the
-        // connection may be close to the TLS key limit.
+        // Never reuse this connection. If the peer rejected the stream, the host name should be resolved again. If it
+        // accepted the stream, the connection may end up close to the TLS key usage limit.
         AnyHostClient.closeAfter(response);
         if (response.getStatus() != HttpStatus.OK_200 || closeCause.get() != null) {
             return;
@@ -159,7 +160,7 @@ final class PullStream implements DialedStream, InboundStream, ContentReader.Sin
         } catch (RaftTransportException e) {
             close(e);
         } catch (RuntimeException | Error e) {
-            // Jetty would swallow the exception and leave the stream open.
+            // Handle the exception here, because Jetty would swallow it and leave the stream open.
             LOG.error("unexpected error on the {} stream from peer {} at {}", type.label(), peer.id(), url, e);
             close(e);
         }
@@ -214,7 +215,7 @@ final class PullStream implements DialedStream, InboundStream, ContentReader.Sin
     private void count(int bytes) {
         bytesUntilRenewal -= bytes;
         if (bytesUntilRenewal <= 0) {
-            // Retry at shorter intervals in case this renewal fails.
+            // Lower the threshold, so that the renewal is retried soon if this attempt fails.
             bytesUntilRenewal = KeyLimit.BYTES / 16;
             listener.nearKeyLimit();
         }

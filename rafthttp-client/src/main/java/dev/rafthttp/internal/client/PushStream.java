@@ -102,9 +102,9 @@ final class PushStream implements DialedStream, StreamSink {
                         .put(Protocol.DIAL, headers.nextDial())
                         .put(Protocol.EXTENSIONS, offer.header().orElse(""))
                         .put(HttpHeader.EXPECT, HttpHeaderValue.CONTINUE.asString()))
-                // WIRE: the body is sent after the 200, not the 100. Expect is still required, because Go's server
-                // otherwise drains the body before responding. There is no idle timeout: the acknowledgement timeout
-                // detects a silent stream.
+                // WIRE: the body is not sent until the peer responds with 200; a 100 response is not enough. The Expect
+                // header is still required, because without it Go's server drains the body before responding.
+                // The idle timeout is disabled, because the acknowledgement timeout already detects a silent stream.
                 .idleTimeout(0, TimeUnit.MILLISECONDS)
                 .body(body)
                 .onRequestCommit(committed -> isSent = true)
@@ -166,7 +166,7 @@ final class PushStream implements DialedStream, StreamSink {
         if (HttpStatus.isInterim(response.getStatus())) {
             return;
         }
-        // A fast response can complete the request before Jetty fires the commit event.
+        // Set the flag here too, because a fast response can arrive before Jetty fires the commit event.
         isSent = true;
         if (response.getHeaders().contains(Protocol.CLUSTER_ID)) {
             hasMemberResponded = true;
@@ -204,8 +204,8 @@ final class PushStream implements DialedStream, StreamSink {
     }
 
     /**
-     * Handles the end of the response: either a complete rejection, or the peer closing the stream, possibly in reply
-     * to {@link #finish}.
+     * Called when the response is complete. Either the peer has rejected the stream, or it has closed an accepted
+     * stream, possibly because {@link #finish} was called.
      */
     private void responseEnded(Response response) {
         if (response.getStatus() == HttpStatus.OK_200) {

@@ -60,7 +60,9 @@ final class RequestHeaders implements Consumer<HttpFields.Mutable> {
         headers.put(Protocol.SEQUENCE, sequence.incrementAndGet());
     }
 
-    /** Prepares a post, which only the peer's last known incarnation may accept. */
+    /**
+     * Prepares a POST request that is addressed to the peer's last known incarnation. Any other incarnation rejects it.
+     */
     Request preparePost(Request request, Peer peer) {
         return prepare(request, peer)
                 .method(HttpMethod.POST)
@@ -68,7 +70,10 @@ final class RequestHeaders implements Consumer<HttpFields.Mutable> {
                         fields.put(Protocol.INCARNATION, peer.incarnation().get()));
     }
 
-    /** Prepares a numbered request, whose outcome updates the peer's known incarnation. */
+    /**
+     * Prepares a request with a sequence number. The peer's known incarnation is updated from the outcome of the
+     * request.
+     */
     Request prepare(Request request, Peer peer) {
         return request.tag(peer.id())
                 .headers(this::addNumbered)

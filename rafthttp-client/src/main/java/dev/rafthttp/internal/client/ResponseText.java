@@ -6,7 +6,8 @@ import java.nio.charset.StandardCharsets;
 /** Accumulates the body of an error response. Accessed only by the thread that reads the response. */
 final class ResponseText {
     /**
-     * Large enough for any member's error. Longer bodies, such as proxy error pages, are truncated at a chunk boundary.
+     * The length limit, which is large enough for any error that a member sends. Longer bodies, such as proxy error
+     * pages, are truncated at a chunk boundary.
      */
     private static final int MAX_CHARACTERS = 1024;
 

@@ -83,7 +83,8 @@ final class StreamTrial {
                 .path(Protocol.PROBING_PATH)
                 .timeout(timeoutNanos, TimeUnit.NANOSECONDS)
                 .send(probe -> {
-                    // WIRE: a relay forwards probes to etcd, which omits the cluster ID. Only the echo must include it.
+                    // WIRE: do not require a cluster ID in the probe response. A relay forwards probes to etcd, which
+                    // does not send that header.
                     if (probe.isFailed() || probe.getResponse().getStatus() != HttpStatus.OK_200) {
                         result.complete(Passage.UNKNOWN);
                     } else if (!result.isDone()) {
@@ -147,7 +148,8 @@ final class StreamTrial {
         if (ResponseErrors.isSuccess(headers.cluster(), response, HttpStatus.OK_200)) {
             arrival.complete(now());
             InterimResponses.proceed(response.getRequest());
-            // Warm up first: a probe that needs a new connection is slow enough to mask a delayed echo.
+            // Send a warm-up probe first. A probe that has to open a new connection is so slow that it could hide a
+            // delayed echo.
             probe(() -> race(REQUIRED_OVERTAKES));
         } else {
             // A rejection from a member is inconclusive. Any other error response comes from a proxy.

@@ -13,7 +13,7 @@ record BorrowedPool(Executor executor) implements ThreadPool {
 
     @Override
     public void join() {
-        // The executor's owner shuts it down.
+        // Nothing to do, because the application is responsible for shutting down its executor.
     }
 
     @Override

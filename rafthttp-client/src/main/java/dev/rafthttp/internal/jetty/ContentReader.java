@@ -25,7 +25,10 @@ public final class ContentReader {
      */
     public static final int TURN_BYTES = 128 << 10;
 
-    /** Fixed cost charged per chunk, in bytes. It bounds the work for bodies that consist of one-byte chunks. */
+    /**
+     * The overhead in bytes that each chunk adds toward the turn limit. It bounds the time spent on a body that
+     * consists of tiny chunks.
+     */
     public static final int CHUNK_BYTES = 256;
 
     private final Content.Source source;
@@ -91,8 +94,9 @@ public final class ContentReader {
     }
 
     /**
-     * Creates a reader for a client response body, whose exchange any thread may abort. Jetty serializes aborts with
-     * callbacks but not with other reads, so this reader reads the source only inside callbacks; see docs/adr/0002.
+     * Creates a reader for the body of a client response. Any thread may abort the exchange. Jetty prevents an abort
+     * from running concurrently with a demand callback, but not with other reads, so this reader reads the source only
+     * from those callbacks. See docs/adr/0002.
      */
     public static ContentReader ofResponse(Content.Source source, Executor executor, Sink sink) {
         return new ContentReader(source, executor, sink, true);
@@ -130,12 +134,15 @@ public final class ContentReader {
         }
     }
 
-    /** @param mayReadSource false to offer only the unconsumed chunk and then demand a callback */
+    /**
+     * @param mayReadSource whether to read new chunks from the source. If false, only the pending chunk is passed to
+     *     the sink, and reading continues in the next demand callback
+     */
     private void read(long turnBytes, boolean mayReadSource) {
         try {
             long turn = turnBytes;
-            // Check the state, because an executor may still run a task that it has rejected. By then, the source may
-            // belong to another request.
+            // Check the state first, because an executor may still run a task that it has rejected. By that time, the
+            // source may have been reused for another request.
             while (turn > 0 && state.get() != State.DONE) {
                 Content.Chunk chunk = pending == null && mayReadSource ? source.read() : pending;
                 if (chunk == null) {
@@ -175,7 +182,7 @@ public final class ContentReader {
                 executor.execute(rest);
             }
         } catch (Throwable e) {
-            // Jetty would only log an Error and leave the body unread.
+            // Catch errors too, because Jetty would only log them and leave the body unread.
             fail(e);
         }
     }

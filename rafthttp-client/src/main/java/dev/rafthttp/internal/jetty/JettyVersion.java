@@ -22,8 +22,8 @@ final class JettyVersion {
     private static final int NEWEST_TESTED_PATCH = 14;
 
     /**
-     * The patch number is optional. If Jetty is repackaged without its manifest, it reports a version such as {@code
-     * 12.1.z-SNAPSHOT}.
+     * Matches a Jetty version. The patch number is optional, because Jetty reports a version such as {@code
+     * 12.1.z-SNAPSHOT} if it is repackaged without its manifest.
      */
     private static final Pattern RELEASE = Pattern.compile("(\\d+\\.\\d+)\\.(\\d{1,9})?.*");
 

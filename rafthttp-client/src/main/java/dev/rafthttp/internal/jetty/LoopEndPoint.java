@@ -17,12 +17,15 @@ import org.eclipse.jetty.util.thread.Scheduler;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A socket that does a bounded amount of work per <em>turn</em>, which lasts from one selection to the next.
+ * A socket endpoint that limits the work done per <em>turn</em>. A turn lasts from one selection to the next.
  *
- * <p>When the turn is used up, the socket appears empty to its reader, or full to its writer. The caller then waits for
- * the selector, which serves all other connections first. The limit is below TLS and HTTP, so it also covers input that
- * no handler sees, such as framing, pipelined requests and discarded bodies. It is a time limit because the cost of a
- * byte varies by orders of magnitude. A connection that used up its read time gets its next turn on the executor.
+ * <p>Once the limit is reached, reads and writes return without transferring any data. The caller then waits for the
+ * selector, which serves all other connections first. A connection that exceeded its read time runs its next turn on
+ * the executor.
+ *
+ * <p>The limit is enforced below TLS and HTTP, so it also covers input that never reaches a handler, such as framing,
+ * pipelined requests and discarded bodies. Reads are limited by time rather than size, because the processing cost per
+ * byte varies by orders of magnitude.
  */
 public class LoopEndPoint extends SocketChannelEndPoint {
     /** Read time per turn on the selector thread. Kept short because all other connections are waiting. */
@@ -31,7 +34,10 @@ public class LoopEndPoint extends SocketChannelEndPoint {
     /** Read time per turn on other threads. Long enough to amortize the round trip through the selector. */
     private static final long POOL_TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    /** Minimum read allowance per turn. Jetty closes a connection if it cannot discard a small unread body at once. */
+    /**
+     * The number of bytes that may always be read in a turn, regardless of the time limit. Jetty closes a connection if
+     * it cannot discard a small unread body immediately.
+     */
     private static final int MIN_TURN_BYTES = 16 << 10;
 
     /** Maximum number of bytes that selector threads may write per turn. */
@@ -42,8 +48,9 @@ public class LoopEndPoint extends SocketChannelEndPoint {
 
     private final Executor executor;
 
-    // There is at most one reader and one writer at a time. The selector's reset can race with either, but a lost reset
-    // only ends the turn early, which triggers another selection.
+    // There is at most one reader and one writer at a time. The selector resets these fields without locking, so a
+    // concurrent update may overwrite the reset. This is harmless: the turn ends early, and the next selection resets
+    // the fields again.
     private volatile long bytesRead;
     private volatile long bytesWritten;
     private volatile long firstReadNanos;
@@ -97,7 +104,8 @@ public class LoopEndPoint extends SocketChannelEndPoint {
         }
         int filled = super.fill(buffer);
         bytesRead = before + Math.max(0, filled);
-        // A short read has emptied the socket. Jetty would make four more system calls to confirm that.
+        // A short read means that the socket is empty. Record this, because Jetty would otherwise make four more system
+        // calls to confirm it.
         if (onLoop && buffer.limit() < buffer.capacity()) {
             drainedBy = Thread.currentThread();
         }

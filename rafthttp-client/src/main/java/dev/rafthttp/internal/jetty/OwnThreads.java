@@ -2,7 +2,7 @@ package dev.rafthttp.internal.jetty;
 
 /** Identifies the threads that run a transport's tasks. Closing the transport waits for these threads. Thread-safe. */
 final class OwnThreads {
-    @SuppressWarnings("ThreadLocalUsage") // Per transport: one transport's callback may close another.
+    @SuppressWarnings("ThreadLocalUsage") // Not static, because a callback of one transport may close another.
     private final ThreadLocal<Boolean> marked = ThreadLocal.withInitial(() -> false);
 
     /** Wraps a task so that its thread is marked while the task runs. */

@@ -5,8 +5,8 @@ import org.eclipse.jetty.io.ArrayByteBufferPool;
 import org.eclipse.jetty.io.ByteBufferPool;
 
 /**
- * The buffer pool shared by all Jetty servers and clients in the process. By default, each would have its own pool and
- * could retain a quarter of the heap size. A relay has three of them per member.
+ * The buffer pool shared by all Jetty servers and clients in the process. By default, each server and client has its
+ * own pool, which can retain up to a quarter of the heap size. A relay would have three such pools per member.
  */
 public final class SharedBufferPool {
     private static final int MAX_BUFFER_BYTES = 64 << 10;

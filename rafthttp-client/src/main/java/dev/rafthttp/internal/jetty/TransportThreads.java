@@ -48,8 +48,8 @@ final class TransportThreads implements Executor {
         } catch (RejectedExecutionException notRunning) {
             pooled.close();
         } catch (OutOfMemoryError noThread) {
-            // Callers cannot recover from this error. The task is not lost, because Jetty queues it before starting a
-            // thread.
+            // Report the error instead of throwing it, because callers cannot recover from it. The task is not lost:
+            // Jetty queues it before trying to start a thread.
             FatalErrors.report(noThread);
         }
     }

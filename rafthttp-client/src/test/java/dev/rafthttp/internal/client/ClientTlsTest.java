@@ -174,7 +174,7 @@ class ClientTlsTest {
                 .hasMessageContaining("localhost");
     }
 
-    /** etcd offers only h2, and would abort a handshake that requests any other protocol. */
+    /** etcd offers only h2 in ALPN, and aborts the handshake if the client requests a different protocol. */
     @Test
     void shouldNotOfferAlpnProtocols() throws Exception {
         try (SSLServerSocket server = (SSLServerSocket) TlsMaterial.load(files)

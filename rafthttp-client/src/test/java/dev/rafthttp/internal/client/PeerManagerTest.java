@@ -290,7 +290,7 @@ class PeerManagerTest {
 
         manager.removePeer(REMOTE);
 
-        // Each lane may still have a dial in flight.
+        // Allow two more connections, because each lane may still have a dial in flight.
         int dials = peer.accepted() + 2;
         await().during(Duration.ofMillis(300)).until(() -> peer.accepted() <= dials);
     }
@@ -630,7 +630,7 @@ class PeerManagerTest {
 
         manager.updatePeer(REMOTE, List.of(NOWHERE));
 
-        // Idle connections may remain in the pool.
+        // Check active requests rather than connections, because idle connections may remain in the pool.
         await().until(() -> peer.serving() == 0);
         assertThat(snapshot)
                 .failsWithin(Duration.ofSeconds(30))

@@ -43,7 +43,7 @@ class PullRefusalIT extends DialFixture {
     }
 
     private void awaitOneDialOfEachLane() {
-        // The normal retry interval would produce hundreds of dials in this time.
+        // At the normal retry interval, there would be hundreds of dials during this wait.
         await().during(Duration.ofMillis(500))
                 .until(() -> peer.requests(PULL_MESSAGE).size() == 1
                         && peer.requests(PULL_MSGAPP).size() == 1);
@@ -73,7 +73,7 @@ class PullRefusalIT extends DialFixture {
 
         await().until(() -> peer.requests(PULL_MSGAPP).size() >= 3
                 && peer.requests(PULL_MESSAGE).size() >= 3);
-        // The Raft callback is invoked asynchronously.
+        // Wait for the notification, because the Raft callback is invoked asynchronously.
         await().until(() -> !reports.removals().isEmpty());
         assertThat(reports.removals())
                 .singleElement()
@@ -125,7 +125,7 @@ class PullRefusalIT extends DialFixture {
 
         await().until(() -> peer.requests(PULL_MESSAGE).size() >= 5
                 && peer.requests(PULL_MSGAPP).size() >= 5);
-        // Jetty reports most of these malformed responses as status 400.
+        // Do not check the reason, because Jetty reports most of these malformed responses as status 400.
         assertThat(log.texts()).hasSize(1).allSatisfy(line -> assertThat(line).contains("peer b2 "));
     }
 

@@ -277,7 +277,10 @@ class PullStreamEndIT {
         assertPauses(dials, pause);
     }
 
-    /** Dials are timestamped before the response is sent, so machine load cannot shorten the measured intervals. */
+    /**
+     * Asserts that consecutive dials are separated by the given pause. Each dial is timestamped before its response is
+     * sent, so a busy machine cannot make the measured intervals shorter.
+     */
     private static void assertPauses(Iterable<Long> dials, Duration pause) {
         long before = Long.MIN_VALUE;
         for (long dial : dials) {

@@ -40,7 +40,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests dialing and reading an accepted stream in etcd's dialect. */
 class PullStreamTest {
-    /** Raft-local message types. The all-types capture includes them, although Raft never sends them to peers. */
+    /**
+     * Message types that Raft uses only locally and never sends to peers. They appear in the capture that covers all
+     * message types.
+     */
     private static final Set<MessageType> LOCAL_TYPES = EnumSet.of(
             MessageType.MsgHup,
             MessageType.MsgBeat,

@@ -56,7 +56,7 @@ class RefusedDialIT extends DialFixture {
         await().untilAsserted(() -> assertThat(log.texts())
                 .hasSize(1)
                 .allSatisfy(line -> assertThat(line).contains("peer b2 ").contains(logged)));
-        // The normal retry interval would produce hundreds of dials in this time.
+        // At the normal retry interval, there would be hundreds of dials during this wait.
         await().during(Duration.ofMillis(500))
                 .until(() -> peer.requests(STREAM_MESSAGE).size() == 1);
     }
@@ -82,7 +82,7 @@ class RefusedDialIT extends DialFixture {
                 .hasSize(1)
                 .allSatisfy(line -> assertThat(line)
                         .endsWith(" responded with " + status.substring(0, 3) + " \"" + body + "\"; retrying"));
-        // The Raft callback is invoked asynchronously.
+        // Wait for the notification, because the Raft callback is invoked asynchronously.
         await().until(() -> reports.unreachable().contains(REMOTE));
         assertThat(reports.removals()).isEmpty();
     }

@@ -53,7 +53,10 @@ final class ScriptedPeer implements AutoCloseable {
     /** Handles one request on its connection's thread. */
     @FunctionalInterface
     interface Script {
-        /** Reads the body and responds. Returning keeps the connection alive; throwing closes it. */
+        /**
+         * Reads the request body and writes a response. The connection stays open if this method returns, and is closed
+         * if it throws.
+         */
         void serve(ReceivedHeaders headers, InputStream in, OutputStream out) throws IOException;
     }
 

@@ -438,7 +438,7 @@ class SnapshotSenderIT {
                 .hasMessageContaining("TimeoutException");
 
         assertThat(snapshotData.isClosed()).isTrue();
-        // The sender reads no more than fits into both socket buffers and one write buffer.
+        // The sender must not read more data than the two socket buffers and one write buffer can hold.
         assertThat(snapshotData.position()).isLessThan(64 << 20);
         expectReported(SnapshotStatus.FAILURE);
     }

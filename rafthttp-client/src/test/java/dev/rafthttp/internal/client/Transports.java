@@ -30,7 +30,7 @@ final class Transports {
     static final MemberId REMOTE = MemberId.parse("b2");
     static final ClusterId CLUSTER = ClusterId.parse("c1");
 
-    /** A URL with no listener. The discard port is privileged, so no test can bind it by accident. */
+    /** A URL on which nothing listens. Port 9 is privileged, so no test can bind it by accident. */
     static final URI NOWHERE = URI.create("http://127.0.0.1:9");
 
     private Transports() {}

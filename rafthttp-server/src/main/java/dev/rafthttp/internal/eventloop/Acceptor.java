@@ -18,7 +18,10 @@ import org.jspecify.annotations.Nullable;
  * connections does not delay the open ones.
  */
 final class Acceptor implements ManagedSelector.Selectable, ManagedSelector.SelectorUpdate {
-    /** The pause after a failed accept, which prevents a busy loop on the pending connection. Matches Netty. */
+    /**
+     * How long to pause after a failed accept. Without a pause, the pending connection would cause a busy loop. Netty
+     * uses the same value.
+     */
     private static final Duration PAUSE = Duration.ofSeconds(1);
 
     private final RateLimitedLogger log = new RateLimitedLogger(Acceptor.class);

@@ -37,7 +37,8 @@ public final class EventLoop implements Executor {
     }
 
     /**
-     * Defers a task until the current thread has read all ready connections, so that their output can share one write.
+     * Defers a task until the current thread has read from all ready connections. This allows the output that those
+     * reads produce to be combined into one write.
      *
      * @param task the task, which must not block
      * @throws IllegalStateException if {@link #isCurrent} returns false
@@ -59,7 +60,7 @@ public final class EventLoop implements Executor {
         }
     }
 
-    /** Starts the selector for the first connector, and returns it. */
+    /** Registers a connector and returns the selector. Starts the selector if this is the first connector. */
     synchronized LoopSelector acquire() throws Exception {
         if (connectors == 0) {
             manager.start();

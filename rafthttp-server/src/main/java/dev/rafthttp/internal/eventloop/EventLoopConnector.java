@@ -49,7 +49,7 @@ public final class EventLoopConnector extends AbstractConnector {
         this.loop = loop;
     }
 
-    /** Sets {@code SO_SNDBUF} for accepted connections. The default, 0, leaves it to the system. */
+    /** Sets {@code SO_SNDBUF} for accepted connections. Defaults to 0, which uses the operating system's default. */
     public void setSendBufferBytes(int bytes) {
         sendBufferBytes = bytes;
     }
@@ -118,8 +118,8 @@ public final class EventLoopConnector extends AbstractConnector {
         if (running != null) {
             selector = null;
             CountDownLatch closed = new CountDownLatch(1);
-            // The first task runs once all accepted sockets are registered. The latch opens after the next select,
-            // which releases the closed sockets.
+            // Queue the cleanup behind the pending registrations, so that it sees every accepted socket. Count down the
+            // latch only after the next select, which is when the JDK releases the closed sockets.
             running.execute(() -> running.submit(keys -> {
                 running.execute(closed::countDown);
                 keys.keys().forEach(this::closeIfOwn);
@@ -167,8 +167,8 @@ public final class EventLoopConnector extends AbstractConnector {
             }
             loop.register(accepted, this);
         } catch (IOException e) {
-            // Some systems reject socket options after a connection reset. Rethrowing would let any client pause the
-            // acceptor.
+            // Some systems reject socket options after a connection reset. Do not rethrow the exception, because any
+            // client could then pause the acceptor by resetting its connection.
             LOG.debug("failed to configure {}", accepted, e);
             IO.close(accepted);
         }

@@ -13,10 +13,11 @@ import org.eclipse.jetty.util.Callback;
 /**
  * An error handler that prevents a malformed request from corrupting the input of other connections. Thread-safe.
  *
- * <p>Jetty (as of 12.1.15) responds to a parse error on a second thread. Completing that exchange reads from the
- * connection again, even if the first thread is still reading. One thread can then release the input buffer to the
- * pool, and so to another connection, while the other fills it. This handler therefore never completes such an
- * exchange. It closes the connection after the response, as the second read would have done.
+ * <p>Jetty (as of 12.1.15) responds to a parse error on a second thread. When that exchange completes, Jetty reads from
+ * the connection again, even if the first thread is still reading. One thread can then return the input buffer to the
+ * pool while the other is still filling it, and another connection can acquire the same buffer. This handler therefore
+ * never completes such an exchange. Instead, it closes the connection after writing the response, as the second read
+ * would have done.
  */
 final class MalformedRequestGuard implements Request.Handler {
     private static final String PARSED = MalformedRequestGuard.class.getName() + ".parsed";
@@ -46,7 +47,7 @@ final class MalformedRequestGuard implements Request.Handler {
         HttpConfiguration http = factory.getHttpConfiguration();
         if (!http.getCustomizers().contains(MARK_PARSED)) {
             List<HttpConfiguration.Customizer> customizers = new ArrayList<>(http.getCustomizers());
-            // Run first, because other customizers may reject the request.
+            // Add this customizer first, because the other customizers may reject the request.
             customizers.add(0, MARK_PARSED);
             http.setCustomizers(customizers);
         }

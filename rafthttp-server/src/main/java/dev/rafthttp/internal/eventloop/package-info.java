@@ -1,5 +1,6 @@
 /**
- * One selector thread for the transport's ports and an application's own, so that a message needs no thread handoff.
+ * An event loop that serves both the transport's ports and the application's ports on one selector thread, which avoids
+ * a thread handoff for each message.
  */
 @NullMarked
 package dev.rafthttp.internal.eventloop;

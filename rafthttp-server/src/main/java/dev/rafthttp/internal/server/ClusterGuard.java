@@ -265,8 +265,8 @@ final class ClusterGuard {
     }
 
     /**
-     * Rejects a stream whose dialect differs from the peer's configured dialect. If the sender could choose, any client
-     * that knows a member's ID could read the messages for that member with one GET.
+     * Rejects a stream whose dialect differs from the peer's configured dialect. Without this check, any client that
+     * knows a member's ID could open a pull stream and read the messages addressed to that member.
      */
     static void checkDialect(Peer peer, Dialect requested) throws RejectedException {
         if (peer.dialect() != requested) {
@@ -291,7 +291,7 @@ final class ClusterGuard {
         }
     }
 
-    /** Rejects a sender while another process with the same member ID holds the peer's streams. */
+    /** Rejects the request if another process with the same member ID already has streams open. */
     void checkNotDuplicate(Peer peer, StreamType type, HttpServletRequest request) throws RejectedException {
         StreamOrigin origin = origin(request);
         rejectIfDuplicate(peer, origin, peer.duplicates().claimStream(type, origin));
@@ -308,8 +308,8 @@ final class ClusterGuard {
     private static void rejectIfDuplicate(Peer peer, StreamOrigin origin, Optional<StreamOrigin> existing)
             throws RejectedException {
         if (existing.isPresent()) {
-            // Omit the ports from the response, because they change with every dial and the sender logs every distinct
-            // response.
+            // Omit the ports from the response. They change with every dial, and the sender would log each changed
+            // response as a new error.
             throw new RejectedException(
                     RejectionReason.DUPLICATE_MEMBER,
                     "two processes claim to be member " + peer.id() + ": at " + existing.get() + " and " + origin,
@@ -357,7 +357,10 @@ final class ClusterGuard {
         return sender;
     }
 
-    /** Opens a memory charge for a post. Only senders authenticated by a certificate have their own quota. */
+    /**
+     * Opens a memory charge for a post. The sender's own quota is used only if the sender is authenticated by a
+     * certificate.
+     */
     Quota.Charge charge(Optional<Peer> sender) {
         Optional<MemberId> authenticated = binding.templates().isEmpty() ? Optional.empty() : sender.map(Peer::id);
         return environment.memory().requests().of(authenticated).open();
@@ -462,7 +465,8 @@ final class ClusterGuard {
     }
 
     /**
-     * Returns the sender's advertised URLs. With TLS, only https URLs are used, so that its certificate is verified.
+     * Returns the URLs that the sender advertises. If TLS is enabled, only https URLs are returned, so that the
+     * sender's certificate is verified when it is dialed.
      */
     private List<URI> advertisedUrls(MemberId id, HttpServletRequest request) {
         String header = request.getHeader(Protocol.PEER_URLS);
@@ -525,8 +529,8 @@ final class ClusterGuard {
     }
 
     /**
-     * Ends an exchange whose body could not be read. A rejection is sent to the sender. Any other failure aborts the
-     * exchange, so that the sender retries.
+     * Ends an exchange whose body could not be read. If the cause is a rejection, sends it as the response. Otherwise,
+     * aborts the exchange so that the sender retries.
      */
     void rejectOrAbort(AsyncContext exchange, Throwable cause) {
         if (cause instanceof RejectedException rejection) {

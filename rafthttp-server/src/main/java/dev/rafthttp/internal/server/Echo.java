@@ -50,7 +50,7 @@ final class Echo implements ContentReader.Sink {
         }
         writing = true;
         ByteBuffer copy = ByteBuffer.allocate(chunk.remaining()).put(chunk).flip();
-        // If the write fails, the next read also fails.
+        // A write failure needs no separate handling, because the next read also fails.
         Exchanges.response(exchange)
                 .write(false, copy, Callback.from(InvocationType.NON_BLOCKING, this::written, cause -> written()));
         return false;

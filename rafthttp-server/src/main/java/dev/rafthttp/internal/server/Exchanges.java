@@ -80,7 +80,7 @@ final class Exchanges {
             try {
                 then.run();
             } catch (RuntimeException | Error e) {
-                // Jetty would only log the exception, leaving the client waiting forever.
+                // Abort the request, because Jetty would only log the exception and the client would wait forever.
                 abort(exchange);
                 throw e;
             }
@@ -92,9 +92,9 @@ final class Exchanges {
     }
 
     /**
-     * Returns a task that aborts a request, so that the client notices immediately and pending reads and writes fail.
-     * The task closes an HTTP/1 connection (docs/adr/0002), but resets only the stream of an HTTP/2 connection. It may
-     * run on any thread, even after the request has completed.
+     * Returns a task that aborts a request. Pending reads and writes fail, and the client notices the abort
+     * immediately. With HTTP/1, the task closes the connection (see docs/adr/0002); with HTTP/2, it resets only the
+     * request's stream. The task may run on any thread, even after the request has completed.
      */
     static Runnable aborter(AsyncContext exchange) {
         ServletContextRequest request = core(exchange);
@@ -107,7 +107,10 @@ final class Exchanges {
         return reset;
     }
 
-    /** Fails a request that is still in flight. Jetty recycles completed requests, so they must not be touched. */
+    /**
+     * A task that fails a request if it is still in flight. A completed request must not be accessed, because Jetty
+     * recycles it.
+     */
     private static final class StreamReset implements Runnable {
         private @Nullable ServletContextRequest request;
 

@@ -36,8 +36,8 @@ final class InboundPushStream implements ContentReader.Sink {
     private final ContentReader reader;
 
     /**
-     * Whether the response headers have been flushed. Input is not consumed until then, because a message could close
-     * the stream.
+     * Whether the response headers have been flushed. The body is not consumed until then, because processing a message
+     * could close the stream before it has been accepted.
      */
     private volatile boolean opened;
 
@@ -69,8 +69,8 @@ final class InboundPushStream implements ContentReader.Sink {
      */
     void open() {
 
-        // WIRE: a sender or proxy may wait for 100 Continue, which the first read triggers. Only 200 accepts the
-        // stream.
+        // WIRE: start reading first, because the first read sends the 100 Continue that a sender or proxy may be
+        // waiting for. The stream is not accepted until the 200 response is sent.
         reader.start();
         // If the commit fails, the reader also fails and completes the request.
         Exchanges.commit(exchange, () -> {

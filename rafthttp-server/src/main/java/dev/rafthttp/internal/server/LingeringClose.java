@@ -17,11 +17,12 @@ import org.eclipse.jetty.util.IO;
  * expires. Closing a connection with unread bytes resets it, so a client that writes its entire body before reading
  * would lose the response.
  *
- * <p>Reads are non-blocking. The exchange is completed once, and only on the reading thread: Jetty reads when an
- * exchange completes, and a concurrent read would release a pooled buffer twice, so that two connections share it.
+ * <p>Reads are non-blocking. The exchange is completed once, and only on the reading thread, because Jetty reads from
+ * the connection when an exchange completes. Two concurrent reads could release a pooled buffer twice, and two
+ * connections would then share that buffer.
  */
 final class LingeringClose implements ContentReader.Sink {
-    /** The number of bytes to read between pauses, which limits the rate to about 1 Gbit/s. */
+    /** The number of bytes to read between pauses. This value limits the read rate to about 1 Gbit/s. */
     static final int BYTES_PER_PAUSE = 1 << 20;
 
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);

@@ -47,9 +47,9 @@ final class MemberEndpoints {
     }
 
     /**
-     * Serves {@code GET /version}. The actual cluster version is in the Raft log, which the transport cannot read, and
-     * a joining etcd member rejects a cluster newer than itself. The response therefore reports a lower bound: the
-     * minimum supported peer version.
+     * Serves {@code GET /version}. The transport does not know the actual cluster version, which is stored in the Raft
+     * log. It reports the minimum supported peer version instead, because an etcd member will not join a cluster whose
+     * version is newer than its own.
      */
     String version(HttpServletResponse response) {
         response.setContentType("application/json");
@@ -59,8 +59,8 @@ final class MemberEndpoints {
     }
 
     /**
-     * Serves {@code GET /members}: the local member and its peers, sorted by ID. Remotes may not be members and are
-     * omitted.
+     * Serves {@code GET /members}, which lists the local member and its peers, sorted by ID. Remotes are omitted,
+     * because they might not be cluster members.
      */
     String members(HttpServletResponse response) {
         response.setHeader(Protocol.CLUSTER_ID, config.clusterId().toString());

@@ -104,7 +104,8 @@ final class MessagePost implements ContentReader.Sink {
         if (drain != null) {
             drain.end();
         } else if (body.size() > ContentReader.TURN_BYTES) {
-            // Decode off the selector thread, because a megabyte of small entries takes tens of milliseconds.
+            // Decode large messages on the executor, because decoding a megabyte of small entries would block the
+            // selector thread for tens of milliseconds.
             environment.executor().execute(this::process);
         } else {
             process();

@@ -98,7 +98,8 @@ final class OutboundPullStream implements StreamSink, Callback {
             try {
                 aborter.run();
             } finally {
-                // Complete the request only after the abort, or the response would appear to end normally.
+                // Complete the request only after aborting it. Otherwise the peer would see a normal end of the
+                // response.
                 if (!state.compareAndSet(State.CLOSING, State.ABORTED)) {
                     complete();
                 }

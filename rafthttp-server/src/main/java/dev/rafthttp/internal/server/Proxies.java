@@ -19,7 +19,10 @@ import org.jspecify.annotations.Nullable;
 final class Proxies {
     private Proxies() {}
 
-    /** Detects a proxy by forwarding headers, or by lowercase header names as sent by HAProxy and HTTP/2 proxies. */
+    /**
+     * Returns whether a request passed through a proxy. A proxied request has forwarding headers, or has header names
+     * that were converted to lowercase by HAProxy or an HTTP/2 proxy.
+     */
     static boolean isProxied(HttpFields headers) {
         return headers.contains(HttpHeader.X_FORWARDED_FOR)
                 || headers.contains(HttpHeader.FORWARDED)
@@ -33,8 +36,11 @@ final class Proxies {
     }
 
     /**
-     * WIRE: HAProxy 2.6 often truncates a chunked response if it reads the headers together with {@code 100 Continue}.
-     * Suppresses the 100 if the client may be HAProxy. Call before the first read of an accepted request.
+     * Suppresses the {@code 100 Continue} response if the client may be HAProxy. Must be called before the body of an
+     * accepted request is read.
+     *
+     * <p>WIRE: HAProxy 2.6 often truncates a chunked response if it receives the final headers in the same read as the
+     * {@code 100 Continue}.
      */
     static void omitContinueForHaproxy(Request request, Response response) {
         if (request.getConnectionMetaData().getHttpVersion() != HttpVersion.HTTP_1_1

@@ -165,7 +165,8 @@ public final class RaftHttpServer implements AutoCloseable {
             String host = address.getHostString();
             EventLoopConnector connector = connectors.open(server, loop, host, address.getPort());
             server.addConnector(connector);
-            // The multi-argument URI constructor follows RFC 2396 and would reject some valid peer host names.
+            // Build the URI from a string, because the multi-argument URI constructor follows RFC 2396 and rejects some
+            // valid peer host names.
             return URI.create(connectors.scheme() + "://" + (host.indexOf(':') < 0 ? host : "[" + host + "]") + ":"
                     + connector.getLocalPort());
         } catch (IOException e) {
@@ -185,7 +186,10 @@ public final class RaftHttpServer implements AutoCloseable {
         return bound;
     }
 
-    /** Returns the number of connections closed by {@link TransportConfig#access}, by reason. */
+    /**
+     * Returns the number of connections that were closed to enforce the {@link TransportConfig#access} limits, keyed by
+     * reason.
+     */
     public SortedMap<String, Long> rejectedConnections() {
         return connectors.rejectedConnections();
     }
@@ -229,7 +233,8 @@ public final class RaftHttpServer implements AutoCloseable {
         }
         // Stop outside the lock, because stopping waits for application callbacks.
         if (running != null) {
-            // Wait at most half the remaining time, so that a blocked post leaves time for the other components.
+            // Wait for at most half of the remaining time, so that the other components still have time to stop if a
+            // post is blocked.
             inFlightPosts.await(deadline.leftMillis() / 2);
             stop(running, deadline);
         }
@@ -239,7 +244,7 @@ public final class RaftHttpServer implements AutoCloseable {
         deadline.stop(
                 "rafthttp-" + config.memberId() + "-stop", "the server of member " + config.memberId(), server::stop);
         for (Connector connector : server.getConnectors()) {
-            // Stopping a server that never started does not close its bound connectors.
+            // Unbind the connectors explicitly, because stopping a server that was never started does not close them.
             ((EventLoopConnector) connector).unbind();
         }
     }

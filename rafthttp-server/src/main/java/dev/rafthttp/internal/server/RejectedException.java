@@ -72,7 +72,8 @@ final class RejectedException extends Exception {
         if (!(cause.getCause() instanceof RejectionResponse response)) {
             return new RejectedException(rejection, cause.getMessage(), cause);
         }
-        // WIRE: etcd treats any 403 or 410 as its own removal, and any 2xx as acceptance by its peer.
+        // WIRE: etcd interprets any 403 or 410 to mean that it has been removed from the cluster, and any 2xx to mean
+        // that the peer accepted the request.
         boolean wouldMislead = HttpStatus.isSuccess(response.status())
                 || (RejectionReason.mayMeanRemoval(response.status()) && !(cause instanceof RemovedMemberException));
         if (!wouldMislead) {

@@ -16,8 +16,9 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
 /**
- * Passes each request with a sequence number to its servlet at most once. A duplicate receives the original response,
- * even if that was a rejection. Only authentication precedes this check. Thread-safe.
+ * Ensures that a request with a sequence number reaches the wrapped servlet at most once. A duplicate request receives
+ * the original response, even if that response was a rejection. This check runs after authentication but before all
+ * other validation. Thread-safe.
  */
 final class ReplayGuard extends HttpServlet {
     private static final Pattern SEQUENCE = Pattern.compile("\\d{1,18}");

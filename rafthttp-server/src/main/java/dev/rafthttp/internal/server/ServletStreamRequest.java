@@ -123,7 +123,10 @@ final class ServletStreamRequest implements StreamRequest {
         }
     }
 
-    /** Accepts a stream whose messages arrive in subsequent posts, each of which is validated like this one. */
+    /**
+     * Accepts a stream whose messages arrive as batches in later POST requests. Each of those requests is validated
+     * separately.
+     */
     private void acceptBatches(String id) {
         try {
             Extensions extensions = extensions();

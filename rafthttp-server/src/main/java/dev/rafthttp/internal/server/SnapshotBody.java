@@ -78,7 +78,7 @@ final class SnapshotBody extends InputStream {
         while (count < length) {
             if (count == read.length) {
                 int capacity = (int) Math.min(length, Math.max(INITIAL_CAPACITY, 2L * count));
-                // Both arrays are live during the copy.
+                // Reserve memory for both the old and the new array, because both are in use during the copy.
                 charge.reserve((long) capacity + count);
                 read = Arrays.copyOf(read, capacity);
             }
@@ -96,7 +96,10 @@ final class SnapshotBody extends InputStream {
         return new EOFException(bytes == 0 ? "EOF" : "unexpected EOF");
     }
 
-    /** Reports the bytes read so far, and all later reads, to the listener. */
+    /**
+     * Registers a progress listener. The listener is notified immediately of the bytes read so far, and again after
+     * each read.
+     */
     void reportTo(LongConsumer listener) {
         progress = listener;
         listener.accept(bytes);

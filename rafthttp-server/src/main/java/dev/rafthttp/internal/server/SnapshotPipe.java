@@ -27,7 +27,10 @@ final class SnapshotPipe implements SnapshotSource {
         this.size = size;
     }
 
-    /** Copies the body, blocking until it ends or fails or the pipe is closed. Failures propagate to the consumer. */
+    /**
+     * Copies the body into this pipe. Blocks until the body ends, a read fails, or the pipe is closed. Read failures
+     * are passed to the consumer.
+     */
     void fillFrom(InputStream body) {
         byte[] buffer = new byte[BUFFER_BYTES];
         try {

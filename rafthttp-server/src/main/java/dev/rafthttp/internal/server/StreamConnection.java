@@ -23,10 +23,7 @@ final class StreamConnection implements InboundStream {
     private final Peer peer;
     private final AtomicReference<State> state = new AtomicReference<>(State.OPEN);
 
-    /**
-     * Set by whichever finishes first: the closing thread or the reader. The one that finishes second completes the
-     * request.
-     */
+    /** Set by the closing thread or the reader, whichever finishes first. The other one then completes the request. */
     private final AtomicBoolean firstFinished = new AtomicBoolean();
 
     private volatile Runnable completion = () -> {};
@@ -79,7 +76,10 @@ final class StreamConnection implements InboundStream {
         }
     }
 
-    /** Returns the connection to Jetty unless it is closed. Subsequent calls to {@link #close} have no effect. */
+    /**
+     * Allows Jetty to reuse the connection, unless it has already been closed. Subsequent calls to {@link #close} have
+     * no effect.
+     */
     void release() {
         state.compareAndSet(State.OPEN, State.RELEASED);
     }

@@ -36,7 +36,7 @@ final class UploadServlet extends HttpServlet {
     private static final long serialVersionUID = 1;
     private static final Logger LOG = LoggerFactory.getLogger(UploadServlet.class);
 
-    /** WIRE: senders match these response bodies exactly, so no cause may be appended. */
+    /** WIRE: senders compare the bodies of these rejections with fixed strings, so the cause must not be appended. */
     private static final Set<RejectionReason> WITHOUT_CAUSE = EnumSet.of(
             RejectionReason.POST_FROM_REMOVED_MEMBER,
             RejectionReason.INCOMPATIBLE_VERSION,

@@ -200,7 +200,8 @@ class EventLoopTest {
                     .setTo(2)
                     .build();
 
-            // Retry, because the timer occasionally owns the lane and writes instead of the loop.
+            // Retry, because the timer thread occasionally holds the lane, in which case it performs the write instead
+            // of the event loop.
             await().untilAsserted(() -> {
                 writes.clear();
                 loop.execute(() -> {

@@ -104,8 +104,8 @@ class JettyAssumptionsTest {
         ManagedSelector selector = start(new BareManager());
         Thread selectorThread = threadOf(selector);
 
-        // Repeat the task, because without pinning the selector would move to another thread as soon as the pool had a
-        // reserved thread.
+        // Run the task many times. Without pinning, the selector would move to another thread once the pool had
+        // reserved one.
         for (int i = 0; i < 100; i++) {
             CompletableFuture<Thread> taskThread = new CompletableFuture<>();
             selectOnce(selector, 1, () -> taskThread.complete(Thread.currentThread()), InvocationType.BLOCKING);
@@ -370,7 +370,7 @@ class JettyAssumptionsTest {
         public void replaceKey(SelectionKey key) {}
     }
 
-    /** Makes the next select return {@code count} keys that each produce the task. */
+    /** Makes the next select return {@code count} keys, each of which produces the given task. */
     private static void selectOnce(ManagedSelector selector, int count, Runnable task, InvocationType type) {
         selector.submit(keys -> {
             try {

@@ -189,7 +189,7 @@ class ClosingTest {
         }
     }
 
-    /** Simulates a Raft node whose inbox is full, and which is closed before the transport is closed. */
+    /** Simulates a Raft node with a full inbox. The test closes this node before it closes the transport. */
     private static final class FullRaft implements RaftCallback {
         private final Queue<CompletableFuture<Void>> waiting = new ConcurrentLinkedQueue<>();
 
@@ -283,8 +283,8 @@ class ClosingTest {
             await().until(() -> blocked.get() > 0);
             assertThat(responseTo(url, postSnapshot())).doesNotStartWith("503");
             CompletableFuture<Void> closing = CompletableFuture.runAsync(transport::close);
-            // Poll with a snapshot instead of a message, because a message that arrived before the close would be
-            // blocked by the Raft callback.
+            // Poll with a snapshot rather than a message. If a message arrived before the transport started closing, it
+            // would block in the Raft callback.
             await().until(() -> responseTo(url, postSnapshot()).startsWith("503"));
 
             assertAll503(url);

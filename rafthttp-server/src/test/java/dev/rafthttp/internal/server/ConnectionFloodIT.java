@@ -104,7 +104,7 @@ class ConnectionFloodIT {
                 .isEqualTo("too many connections of this member\n");
     }
 
-    /** At one request per second, the allowance barely replenishes during a test. */
+    /** Allows only one request per second, so that the burst allowance is barely replenished during a test. */
     private static final AccessLimits ONE_PER_SECOND = new AccessLimits(64, 8, Duration.ofMinutes(1), 0, 1);
 
     private static final byte[] MALFORMED = {-1};
@@ -126,7 +126,10 @@ class ConnectionFloodIT {
         assertThat(member.rejectedConnections()).containsOnly(entry("too_fast", 1L));
     }
 
-    /** Each corrupt stream costs 100 requests, and the burst limit is 1000. */
+    /**
+     * Exhausts the address's burst allowance of 1000 requests by sending corrupt streams, each of which counts as 100
+     * requests.
+     */
     private void exhaustAddressRateLimit() throws IOException {
         member.close();
         member = new ReceivingMember(builder -> builder.access(ONE_PER_SECOND));

@@ -100,7 +100,8 @@ class PipelineServletTest {
                         new byte[0],
                         400,
                         "error unmarshalling raft message"),
-                // A 403 would make the forwarding member conclude that it has been removed itself.
+                // The status must not be 403, because the forwarding member would conclude that it had been removed
+                // from the cluster.
                 rejection(
                         "forwarded for a removed member",
                         Request.post(forwarded(9).length),

@@ -117,7 +117,8 @@ class PushStreamTest {
             peer.sendChunk(new Frames(StreamType.MESSAGE).linkHeartbeats(1));
             peer.endBody();
             peer.readToEndOfResponse();
-            // Opening a new stream would close the old connection if it still carried a stream.
+            // Open a new stream. If the server still associated the old connection with a stream, this would close that
+            // connection.
             ScriptedPeer.onStream(member, StreamType.MESSAGE).close();
 
             peer.send(new Request("GET", Protocol.PROBING_PATH).bytes());

@@ -77,7 +77,7 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
 
     volatile Raft raft = message -> {};
 
-    /** Must be set before a snapshot is posted. */
+    /** The snapshot receiver, which must be set before a snapshot is posted. */
     volatile @Nullable SnapshotReceiver snapshots;
 
     private final TransportRuntime runtime;

@@ -20,7 +20,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests that a restarted member reclaims its lane from an unauthenticated client. */
+/** Tests that a restarted member can reopen its stream while an unauthenticated client is using its ID. */
 class RestartedMemberTest {
     private static JettyRaftTransport started(MemberId id, RecordingCallback raft, int port) {
         JettyRaftTransport transport = JettyRaftTransport.builder(id, new ClusterId(0xcafe))

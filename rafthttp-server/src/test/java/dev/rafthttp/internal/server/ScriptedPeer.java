@@ -94,7 +94,7 @@ final class ScriptedPeer implements AutoCloseable {
             return batch(0, 0).with(Protocol.POSITION, "first");
         }
 
-        /** Returns an etcd-style request for member 1's messages to peer 2. */
+        /** Returns a request in etcd's dialect that opens the stream from member 1 to peer 2. */
         static Request pull(StreamType type) {
             return pull(Protocol.pullPath(type, ReceivingMember.PEER));
         }
@@ -204,7 +204,8 @@ final class ScriptedPeer implements AutoCloseable {
                 // Discard the byte.
             }
         } catch (SocketException reset) {
-            // A reset also counts as a close. It occurs if data was sent after the server closed.
+            // Treat a reset as a close. The connection is reset if the client sends data after the server has closed
+            // it.
             return;
         }
     }

@@ -374,7 +374,10 @@ class SnapshotServletTest {
         Files.createDirectory(directory);
     }
 
-    /** A failed snapshot is counted only if its message was received completely. */
+    /**
+     * Asserts that a truncated snapshot was discarded. A failure is reported only if the server received the complete
+     * message that precedes the data.
+     */
     private void assertTruncatedSnapshotDiscarded(int sent) throws IOException {
         await().until(() -> member.connections() == 0);
         if (sent >= HEADER_BYTES) {

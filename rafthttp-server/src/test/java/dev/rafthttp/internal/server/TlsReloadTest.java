@@ -95,7 +95,10 @@ class TlsReloadTest {
             in = new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII));
         }
 
-        /** Returns the status line of a probe. In TLS 1.3, only a response proves that the certificate was accepted. */
+        /**
+         * Sends a probe and returns the status line. In TLS 1.3, the client cannot tell whether its certificate was
+         * accepted until it receives a response.
+         */
         String probe() throws IOException {
             String request = "GET " + Protocol.PROBING_PATH + " HTTP/1.1\r\nHost: any\r\n\r\n";
             socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));

@@ -30,7 +30,10 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Verifies that a client that never reads blocks no thread. Responses are padded to exceed the socket buffers. */
+/**
+ * Verifies that the server does not block a thread when a client never reads its response. Responses are padded so that
+ * they do not fit in the socket buffers.
+ */
 class UnreadResponsesTest {
     private static final String UNREAD = "X-Unread";
     private static final int PADDING_BYTES = 1 << 20;

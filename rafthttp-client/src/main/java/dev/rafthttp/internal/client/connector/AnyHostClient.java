@@ -63,8 +63,8 @@ public class AnyHostClient extends HttpClient {
 
     /** Closes the connection after the response instead of pooling it. Must be called from the headers callback. */
     public static void closeAfter(Response response) {
-        // Any other response type is a copy that Jetty forwards after a failed "Expect: 100-continue". Jetty closes the
-        // connection anyway in that case.
+        // If the response is not an HttpResponse, it is a copy that Jetty forwards after a failed "Expect:
+        // 100-continue". Jetty closes the connection itself in that case.
         if (response instanceof HttpResponse httpResponse) {
             httpResponse.addHeader(HttpFields.CONNECTION_CLOSE);
         }

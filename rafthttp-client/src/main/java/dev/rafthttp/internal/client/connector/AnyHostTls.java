@@ -43,7 +43,8 @@ abstract class AnyHostTls extends SslContextFactory.Client implements SslClientC
         customize(engine);
         if (skipHostCheck || !isCheckedByJdk(host)) {
             SSLParameters parameters = engine.getSSLParameters();
-            // Passing null would leave the current algorithm unchanged.
+            // Use an empty string to disable the JDK's host name check. Passing null would leave the current algorithm
+            // unchanged.
             parameters.setEndpointIdentificationAlgorithm("");
             engine.setSSLParameters(parameters);
         }

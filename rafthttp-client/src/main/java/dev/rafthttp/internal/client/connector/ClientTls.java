@@ -76,7 +76,7 @@ public final class ClientTls {
         transport.setConnectionPoolFactory(destination -> {
             DuplexConnectionPool pool = new DuplexConnectionPool(
                     destination, destination.getHttpClient().getMaxConnectionsPerDestination());
-            // Zero would disable the limit.
+            // Use at least 1 ms, because zero would disable the limit.
             pool.setMaxDuration(Math.max(1, age.toMillis()));
             return pool;
         });
@@ -87,7 +87,10 @@ public final class ClientTls {
         return ReloadingTls.follow(files, new MemberTls(files), "outbound connections");
     }
 
-    /** Fails the handshake unless the certificate belongs to the member in the request tag. */
+    /**
+     * A TLS factory that fails the handshake unless the server's certificate belongs to the member that the request is
+     * tagged with.
+     */
     private static final class MemberTls extends AnyHostTls {
         private final TlsReloader files;
 
@@ -127,8 +130,8 @@ public final class ClientTls {
     }
 
     /**
-     * Identifies one peer certificate. Empty until the first handshake, and replaced when the peer presents a newer
-     * one.
+     * Holds the certificate that a peer presented. The holder is empty until the first handshake. A new holder is
+     * created when the peer presents a newer certificate.
      */
     private static final class PeerCertificate {
         private volatile @Nullable X509Certificate certificate;

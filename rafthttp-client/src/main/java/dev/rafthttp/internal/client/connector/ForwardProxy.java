@@ -44,7 +44,10 @@ public final class ForwardProxy extends HttpProxy {
         client.getRequestListeners().addBeginListener(proxy::authorize);
     }
 
-    /** Adds credentials to {@code CONNECT} requests only. Other requests would leak them to the peer. */
+    /**
+     * Adds the proxy credentials to {@code CONNECT} requests. Other requests are forwarded to the peer, so they must
+     * not include the credentials.
+     */
     private void authorize(Request request) {
         if (HttpMethod.CONNECT.is(request.getMethod())) {
             authorization.ifPresent(
@@ -104,8 +107,9 @@ public final class ForwardProxy extends HttpProxy {
     }
 
     /**
-     * Completes {@code written} once the {@code CONNECT} is written. Jetty writes it while completing the promise for
-     * the first connection, which goes to the proxy. The second connection is the tunnel.
+     * Wraps a connection factory to complete {@code written} once the {@code CONNECT} request has been written. Jetty
+     * calls the factory twice: first for the connection to the proxy, and then for the tunnel. It writes the request
+     * while completing the promise for the first connection.
      */
     private static ClientConnectionFactory notifyingOnWrite(
             CompletableFuture<Void> written, ClientConnectionFactory http) {

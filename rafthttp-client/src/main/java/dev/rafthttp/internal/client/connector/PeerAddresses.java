@@ -131,8 +131,8 @@ public final class PeerAddresses implements SocketAddressResolver {
                     executor.execute(this::lookUp);
                 }
             } catch (RuntimeException | Error e) {
-                // The pool is stopped or memory is exhausted. Complete the lookup, or the name would never be resolved
-                // again.
+                // The pool has stopped or memory is exhausted. Mark the lookup as failed, because it would otherwise
+                // remain pending and block all later lookups of this name.
                 resolved(List.of(), e);
             }
         }
@@ -199,7 +199,10 @@ public final class PeerAddresses implements SocketAddressResolver {
     private static final class PendingDial {
         private final int port;
         private final Promise<List<InetSocketAddress>> promise;
-        /** A no-op until the timeout is scheduled. A timeout that fires after the dial has completed is ignored. */
+        /**
+         * The timeout task, which is a no-op placeholder until the timeout is scheduled. A timeout that fires after the
+         * dial has completed is ignored.
+         */
         private volatile Scheduler.Task timer = () -> false;
 
         PendingDial(int port, Promise<List<InetSocketAddress>> promise) {

@@ -100,8 +100,9 @@ final class PeerConnector extends ClientConnector {
     }
 
     /**
-     * Starts the TLS handshake on a connection that has no request. Jetty opens a connection for each queued request,
-     * but the request may use another one that becomes available first, leaving the new one idle in the pool.
+     * Starts the TLS handshake on a connection that has not sent a request yet. Jetty opens a connection for each
+     * queued request. If another connection becomes available first, the request uses that one, and the new connection
+     * sits idle in the pool.
      *
      * <p>WIRE: etcd logs a warning for every connection that is closed before its handshake.
      */
@@ -118,8 +119,8 @@ final class PeerConnector extends ClientConnector {
     }
 
     /**
-     * Stops tracking a socket that failed to connect. This is the only hook that sees every failure, because a connect
-     * without a route fails before the socket reaches a selector.
+     * Stops tracking a socket that failed to connect. This is the only hook that is called for every failure. If there
+     * is no route to the host, for example, the attempt fails before the socket is registered with a selector.
      *
      * @param channel the socket, or null if it could not be created
      */

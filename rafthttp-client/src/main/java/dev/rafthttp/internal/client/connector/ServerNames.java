@@ -9,7 +9,8 @@ import org.eclipse.jetty.util.ssl.SslContextFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds SNI for host names without a dot, for which the JDK does not send it. Proxies need SNI to select a certificate.
+ * Adds SNI for host names that contain no dot. The JDK omits SNI for such names, but proxies need it to select a
+ * certificate.
  */
 final class ServerNames implements SslContextFactory.Client.SniProvider {
     @Override

@@ -136,7 +136,8 @@ class AnyHostClientTest {
         assertThatThrownBy(() -> http.GET("https://" + host + ":" + port + "/"))
                 .isInstanceOf(ExecutionException.class)
                 .cause()
-                // The request may observe the connection close before the handshake failure.
+                // Accept EOFException too, because the client may see the connection close before it sees the handshake
+                // failure.
                 .isInstanceOfAny(SSLHandshakeException.class, SSLPeerUnverifiedException.class, EOFException.class);
         assertThat(requests).isEmpty();
     }

@@ -80,7 +80,7 @@ final class NameServerLookups {
                 socket.send(new DatagramPacket(response, response.length, query.getSocketAddress()));
             }
         } catch (IOException closed) {
-            // main() closed the socket.
+            // Expected when main() closes the socket.
         }
     }
 

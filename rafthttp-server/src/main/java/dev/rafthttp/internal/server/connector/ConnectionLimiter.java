@@ -56,7 +56,7 @@ public final class ConnectionLimiter implements Connection.Listener {
     private static final String TRACKED = TrackedConnection.class.getName();
     private static final String LIMITER = ConnectionLimiter.class.getName();
 
-    /** Resolution of the header timeout. */
+    /** The interval between checks for header timeouts. */
     private static final long TICK_MILLIS = 500;
 
     private final AccessLimits limits;
@@ -135,7 +135,10 @@ public final class ConnectionLimiter implements Connection.Listener {
             return true;
         }
 
-        /** Handles a delayed request, replicating Jetty's error handling around {@link #handle}. */
+        /**
+         * Handles a request after its delay. This runs outside Jetty's call to {@link #handle}, so it must do its own
+         * error handling.
+         */
         private void handleDelayed(Request request, Response response, Callback callback) {
             if (!request.getConnectionMetaData().getConnection().getEndPoint().isOpen()) {
                 callback.failed(new EofException("connection closed while the request was delayed"));
@@ -285,7 +288,8 @@ public final class ConnectionLimiter implements Connection.Listener {
         if (!mayBeMember) {
             return rate.waitNanos(tracked.address, 1, now);
         }
-        // WIRE: count only requests without a body. A member's post rate depends on client load and is unbounded.
+        // WIRE: rate-limit only requests without a body. The rate at which a member posts depends on the client load,
+        // so it has no upper bound.
         boolean hasBody = HttpMethod.POST.is(request.getMethod()) || HttpMethod.PATCH.is(request.getMethod());
         return tracked.rate.waitNanos(tracked.address, hasBody ? 0 : 1, now);
     }
@@ -385,8 +389,8 @@ public final class ConnectionLimiter implements Connection.Listener {
         Scheduler timer = scheduler;
         if (timer != null && !isTicking && !all.isEmpty()) {
             timer.schedule(this::tick, TICK_MILLIS, TimeUnit.MILLISECONDS);
-            // Set the flag only after scheduling succeeds, so that the next connection retries if scheduling runs out
-            // of memory.
+            // Set the flag only after scheduling succeeds. If schedule() throws an OutOfMemoryError, the next new
+            // connection tries again.
             isTicking = true;
         }
     }

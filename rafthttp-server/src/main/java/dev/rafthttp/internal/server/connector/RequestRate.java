@@ -6,15 +6,21 @@ import java.util.concurrent.TimeUnit;
 
 /** A per-sender rate limiter that computes request delays. Allows bursts of {@link #BURST} requests. Thread-safe. */
 final class RequestRate {
-    /** The burst size, which lets hundreds of members at one address redial without delay after a restart. */
+    /**
+     * The burst size. It is large enough for hundreds of members that share an IP address to reconnect without delay
+     * after a restart.
+     */
     static final int BURST = 1000;
 
-    /** The maximum delay. Without it, abandoned requests could delay later ones from the same address for hours. */
+    /**
+     * The maximum delay. Without this cap, a flood of abandoned requests could delay later requests from the same
+     * address for hours.
+     */
     static final long MAX_DELAY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * The number of requests that an invalid body counts as. Decoding an invalid body can take a hundred times the work
-     * of a normal request.
+     * The cost of an invalid body, measured in requests. Decoding an invalid body can be a hundred times as expensive
+     * as handling a normal request.
      */
     static final int INVALID_BODY_COST = BURST / 10;
 

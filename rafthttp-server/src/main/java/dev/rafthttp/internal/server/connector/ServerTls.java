@@ -26,7 +26,7 @@ final class ServerTls {
     private final HandshakeFailureLog failureLog;
     private final ClientTrust trust;
 
-    /** Uses the given TLS files and follows their reloads. */
+    /** Uses the given TLS files, and updates the configuration whenever they are reloaded. */
     ServerTls(TlsReloader files, LongSupplier nanoTime) {
         failureLog = new HandshakeFailureLog(nanoTime);
         trust = ClientTrust.of(files);

@@ -9,23 +9,27 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Limits the concurrency and rate of incoming snapshots, each of which may occupy a thread and leave a file. No sender
- * can starve the others. Senders without an ID header share one limit. Thread-safe.
+ * Limits the concurrency and rate of incoming snapshots, because each snapshot can occupy a thread and create a file.
+ * The limits prevent one sender from starving the others. All requests without a sender ID header are treated as coming
+ * from one sender. Thread-safe.
  */
 public final class SnapshotSlots {
     /**
-     * The limit on concurrent snapshots from all senders, which reserves most of the 200 pooled threads for other work.
-     * A sender's first snapshot is exempt.
+     * The maximum number of concurrent snapshots from all senders. It leaves most of the pool's 200 threads available
+     * for other work. A sender with no snapshot in progress may exceed this limit.
      */
     static final int MAX_TOTAL = 32;
 
     /**
-     * The limit on concurrent snapshots from one sender. It matches the number that a transport sends to one peer at a
-     * time.
+     * The maximum number of concurrent snapshots from one sender. A sending transport applies the same limit to each
+     * peer.
      */
     public static final int PER_SENDER = 8;
 
-    /** The burst size per sender, replenished at one snapshot per interval. */
+    /**
+     * The number of snapshots that a sender may start in a burst. The allowance is replenished at a rate of one
+     * snapshot per interval.
+     */
     static final int BURST = 16;
 
     static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
