@@ -24,8 +24,8 @@ import picocli.CommandLine;
 /** Entry point of the {@code rafthttp} executable. */
 public final class Main {
     /**
-     * DNS cache TTL. The JVM defaults (30 s, or 10 s for failed lookups) delay reconnecting to a peer that has moved or
-     * restarted.
+     * DNS cache TTL. The JVM defaults (30 s, or 10 s for failed lookups) would delay reconnecting to a peer that has
+     * moved or restarted.
      */
     private static final String DNS_CACHE_TTL_SECONDS = "1";
 
@@ -33,8 +33,8 @@ public final class Main {
     private static final int EXIT_FATAL = 3;
 
     /**
-     * Default system properties. Each one reduces memory use and cuts startup CPU time by about 10%. Without them,
-     * Jetty starts JMX to compute cache line padding and enumerates the JDK's 1,000 locales.
+     * Default system properties that prevent Jetty from starting JMX to compute cache line padding and from enumerating
+     * the JDK's 1,000 locales. Each property saves memory and about 10% of the startup CPU time.
      */
     private static final Map<String, String> DEFAULT_PROPERTIES =
             Map.of("org.eclipse.jetty.util.referencesPerCacheLine", "16", "java.locale.providers", "SPI");
@@ -59,8 +59,8 @@ public final class Main {
     }
 
     /**
-     * Logs an uncaught exception. After an {@link Error}, the process is in an unknown state, so this method also halts
-     * the JVM for a supervisor to restart.
+     * Logs an uncaught exception. An {@link Error} leaves the process in an unknown state, so in that case this method
+     * also halts the JVM so that a supervisor can restart it.
      */
     private static void onUncaughtException(Thread thread, Throwable failure) {
         try {

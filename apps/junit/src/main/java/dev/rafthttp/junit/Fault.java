@@ -46,7 +46,7 @@ public final class Fault {
         return of("duplicate", types);
     }
 
-    /** Returns a fault that delivers messages after their successors. */
+    /** Returns a fault that reorders messages by delivering each one after the message that follows it. */
     public static Fault reorder(MessageType... types) {
         return of("reorder", types);
     }

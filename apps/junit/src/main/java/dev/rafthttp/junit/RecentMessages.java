@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Records recent messages for failure reports, and lets tests wait for specific messages. Guarded by {@code this}. */
 final class RecentMessages {
-    /** Number of messages to retain. This is enough to show an election and still fits on a few screens. */
+    /** Number of messages to retain. This is enough to show an election without making the failure report too long. */
     private static final int MAX_MESSAGES = 200;
 
     private final Deque<TimedMessage> recent = new ArrayDeque<>();
@@ -57,8 +57,8 @@ final class RecentMessages {
     }
 
     /**
-     * Waits until the current leader's latest message matches the predicate, and returns that message, or empty on
-     * timeout. The current leader is the one with the highest observed term.
+     * Waits until the latest message from the current leader matches the predicate. Returns that message, or empty on
+     * timeout. The current leader is the leader of the highest observed term.
      */
     Optional<Message> awaitLeader(Predicate<Message> condition, Duration timeout) throws InterruptedException {
         return await(() -> Optional.ofNullable(latestFromLeader).filter(condition), timeout);

@@ -55,7 +55,10 @@ public final class AdminApi implements AutoCloseable {
         /** Returns the metrics to export in addition to those of the {@link Instruments}. */
         List<Collector> metrics();
 
-        /** Returns the executors on the message path, keyed by description, for health checks. Must not block. */
+        /**
+         * Returns the executors that process messages, keyed by description, so that the health check can monitor them.
+         * Must not block.
+         */
         Map<String, Executor> threads();
 
         /** Returns the reason why the service is not ready, if any. Shutdown is reported separately. */
@@ -64,7 +67,7 @@ public final class AdminApi implements AutoCloseable {
         /** Looks up a member by name. */
         Optional<MemberId> named(String name);
 
-        /** Returns the transport with an adjustable snapshot rate, if any. */
+        /** Returns the transport whose snapshot rate limit can be changed through the API, if any. */
         Optional<RaftTransport> snapshotSender();
     }
 
@@ -182,10 +185,7 @@ public final class AdminApi implements AutoCloseable {
             return true;
         }
 
-        /**
-         * Declares this handler as blocking, whatever the wrapped handler declares, because some requests write files
-         * or close connections.
-         */
+        /** Always reports this handler as blocking, because some requests write files or close connections. */
         @Override
         public InvocationType getInvocationType() {
             return InvocationType.BLOCKING;

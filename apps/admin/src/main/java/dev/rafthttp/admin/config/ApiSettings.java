@@ -14,7 +14,7 @@ import java.util.Optional;
  * @param tls the TLS settings, present if the URL is https
  */
 public record ApiSettings(URI listen, Optional<TokenFile> token, Optional<PeerTls> tls) {
-    /** Maximum number of concurrent connections: 1,024 or an eighth of the file descriptor limit. */
+    /** Maximum number of concurrent connections: the lower of 1,024 and one eighth of the file descriptor limit. */
     public static final int MAX_CONNECTIONS = AccessLimits.DEFAULT.unauthenticatedConnections();
 
     /** Maximum number of concurrent readers per streaming endpoint (tap and events). */

@@ -10,7 +10,7 @@ import java.nio.file.Path;
  * @param snapshotQuota the size limit of {@code snapshotDir}, in bytes
  */
 public record Storage(Path stateDir, Path snapshotDir, long snapshotQuota) {
-    /** Disables the quota. The snapshot store still reserves some free disk space. */
+    /** The quota value that means unlimited. The snapshot store still leaves some disk space free. */
     public static final long NO_QUOTA = Long.MAX_VALUE;
 
     /** Returns settings that store everything under one directory, without a quota. */

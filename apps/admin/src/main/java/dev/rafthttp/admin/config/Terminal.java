@@ -4,7 +4,10 @@ import java.util.regex.Pattern;
 
 /** Sanitizes untrusted text for terminal output. */
 public final class Terminal {
-    /** Control characters can start escape sequences, and format characters can reverse the text direction. */
+    /**
+     * Matches characters that are unsafe to print. Control characters can start escape sequences, and format characters
+     * can reverse the text direction.
+     */
     private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]+");
 
     private Terminal() {}

@@ -31,7 +31,10 @@ public final class Diagnosis {
      */
     private static final double MAX_LAG_SECONDS = 5;
 
-    /** Warning threshold for uninterpreted messages. A few are normal at startup, such as forwarded proposals. */
+    /**
+     * Number of uninterpretable messages at which a warning is reported. A few such messages, for example forwarded
+     * proposals, are normal at startup.
+     */
     private static final long MIN_UNINTERPRETED = 100;
     /** How long memory pressure must last before it is reported. Raft recovers from shorter bursts on its own. */
     private static final Duration SUSTAINED_PRESSURE = Duration.ofSeconds(3);

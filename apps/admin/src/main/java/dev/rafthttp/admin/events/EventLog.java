@@ -24,13 +24,13 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe. The listener is invoked without holding the lock.
  */
 public final class EventLog {
-    /** Default buffer capacity, enough for hours of peer connection events. */
+    /** Default buffer capacity, which is enough to hold several hours of peer connection events. */
     public static final int CAPACITY = 1024;
 
     /** Matches the output of {@link #id}: a run ID followed by a position. */
     private static final Pattern ID = Pattern.compile("([0-9a-f]{16})-([0-9]{1,18})-([0-9]{1,18})");
 
-    /** Identifies this process run, so that event IDs are unique across restarts. */
+    /** A random ID that changes on every process start, so that event IDs are unique across restarts. */
     private final String run = String.format(Locale.ROOT, "%016x", new SecureRandom().nextLong());
 
     private final Instant started = Instant.now();
@@ -82,7 +82,7 @@ public final class EventLog {
 
     private record Draining(double graceSeconds) {}
 
-    /** The first event of every response. */
+    /** The payload of the {@code run} event, which is the first event in every response. */
     private record Run(String run, Instant started, Optional<String> previousRun) {}
 
     /**
@@ -132,7 +132,7 @@ public final class EventLog {
 
         private void keep(String subject, Event event) {
             Object key = newestOnly ? subject : event.at();
-            // Remove first: put() would keep the old entry's position in the insertion order.
+            // Remove the old entry first, because put() would keep its position in the insertion order.
             retained.remove(key);
             retained.put(key, event);
             if (retained.size() > capacity) {
@@ -193,7 +193,7 @@ public final class EventLog {
         return end;
     }
 
-    /** Returns the retained events after a position, and the number of evicted ones. */
+    /** Returns the retained events after a position, along with the number of events that the reader missed. */
     public synchronized Page after(Position seen) {
         List<Event> unread = new ArrayList<>();
         if (end.isAfter(seen)) {
@@ -254,7 +254,8 @@ public final class EventLog {
         Position now = end();
         long number = Long.parseLong(id.group(2));
         long counted = Long.parseLong(id.group(3));
-        // Clamp an ID that is ahead of the log. Otherwise the reader would skip all events up to that ID.
+        // If the ID is ahead of the log, start at the end of the log. Otherwise the reader would skip new events until
+        // the log reached that ID.
         return new EventPages(
                 this,
                 number > now.number() || counted > now.counted() ? now : new Position(number, counted),

@@ -14,7 +14,9 @@ public final class EventPages implements PagedResponse.Pages {
     private EventLog.Position seen;
     private boolean started;
 
-    /** @param previousRun the run of the reader's last event, if it differs from the current run */
+    /**
+     * @param previousRun the run ID of the last event that the reader received, if the process has restarted since then
+     */
     EventPages(EventLog log, EventLog.Position seen, Optional<String> previousRun) {
         this.log = log;
         this.seen = seen;

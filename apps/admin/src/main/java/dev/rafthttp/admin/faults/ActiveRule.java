@@ -22,7 +22,8 @@ final class ActiveRule {
 
     private static final class DirectionState {
         /**
-         * Each directed link has its own generator, so results do not depend on how traffic on the links interleaves.
+         * Each directed link has its own random number generator, so that traffic on one link does not affect the
+         * faults on another.
          */
         private final SplittableRandom random;
 

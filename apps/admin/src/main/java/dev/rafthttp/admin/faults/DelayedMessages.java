@@ -17,10 +17,10 @@ import org.slf4j.LoggerFactory;
 
 /** A delay queue for messages, bounded by count and by size. Thread-safe. */
 final class DelayedMessages implements AutoCloseable {
-    /** Maximum number of delayed messages. This is enough for a few seconds of a leader's traffic. */
+    /** Maximum number of delayed messages. This is enough to hold a few seconds of traffic from a leader. */
     static final int MAX_MESSAGES = 10_000;
 
-    /** Limit on the heap size of the decoded messages. */
+    /** Maximum total heap size of the delayed messages, in bytes. */
     static final long MAX_BYTES = Math.min(64 << 20, MemoryBudget.ofProcess().maxBytes() / 2);
 
     private static final Logger LOG = LoggerFactory.getLogger(DelayedMessages.class);

@@ -16,8 +16,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /**
- * Injects faults into messages before they are encoded. The first rule that fires determines the fault. Thread-safe and
- * non-blocking.
+ * Injects faults into messages before they are encoded. If several rules match a message, only the first one that fires
+ * is applied. Thread-safe and non-blocking.
  */
 public final class FaultInjector implements AutoCloseable {
     /** Drop reason for intentionally dropped messages. */
@@ -173,7 +173,7 @@ public final class FaultInjector implements AutoCloseable {
         Sequence sequence = Sequence.of(routed);
         Waiting held = new Waiting(routed, path);
         if (waiting.putIfAbsent(sequence, held) != null) {
-            // Another message is already held, so this one overtakes it.
+            // An earlier message is already being held for reordering, so send this one ahead of it.
             return send(routed, path);
         }
         boolean queued = delayed.offer(
@@ -206,7 +206,7 @@ public final class FaultInjector implements AutoCloseable {
         return sent;
     }
 
-    /** Records that a message was forwarded, and releases the reordered message that was waiting for it, if any. */
+    /** Records that a message was forwarded. If an earlier message was being held for reordering, it is sent now. */
     public void passed(RoutedMessage routed) {
         Waiting overtaken = waiting.remove(Sequence.of(routed));
         if (overtaken != null) {

@@ -3,7 +3,7 @@ package dev.rafthttp.admin.faults;
 import dev.rafthttp.raftpb.Message;
 import java.util.concurrent.CompletionStage;
 
-/** The downstream side of the fault injector. Implementations must be thread-safe and non-blocking. */
+/** Receives the messages that leave the fault injector. Implementations must be thread-safe and non-blocking. */
 public interface MessagePath {
     /** Forwards a message. The returned stage completes when there is capacity for the next one. */
     CompletionStage<Void> send(Message message);

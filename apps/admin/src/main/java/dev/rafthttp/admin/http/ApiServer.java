@@ -32,8 +32,8 @@ import org.slf4j.LoggerFactory;
 /** The Jetty server for the HTTP API. Must be started once and closed by the same thread. */
 public final class ApiServer implements AutoCloseable {
     /**
-     * Maximum path length of a Unix socket's parent directory. The socket is first bound there as {@code .xyz/s} and
-     * then renamed.
+     * Maximum path length of a Unix socket's parent directory, in bytes. The limit leaves room for {@code .xyz/s}, the
+     * temporary path at which the socket is bound before it is renamed.
      */
     public static final int MAX_UNIX_DIRECTORY_BYTES = SidecarAddress.MAX_UNIX_PATH_BYTES - "/.xyz/s".length();
 
@@ -42,7 +42,10 @@ public final class ApiServer implements AutoCloseable {
     /** Limits concurrent request handling, so that the API cannot starve a transport that shares the pool. */
     private static final int REQUEST_THREADS = 16;
 
-    /** The largest buffer size that Jetty pools. A larger buffer would be allocated and zeroed for every read. */
+    /**
+     * Input buffer size. This is the largest size that Jetty pools; a larger buffer would be allocated and zeroed for
+     * every read.
+     */
     private static final int INPUT_BUFFER_BYTES = 64 << 10;
 
     /**
@@ -143,7 +146,7 @@ public final class ApiServer implements AutoCloseable {
         HttpConfiguration http = new HttpConfiguration();
         http.setSendServerVersion(false);
         http.setInputBufferSize(INPUT_BUFFER_BYTES);
-        // Disable Jetty's header cache, which uses 100 KiB per connection that the memory budget does not track.
+        // Disable Jetty's header cache. It uses 100 KiB per connection, and the memory budget does not account for it.
         http.setHeaderCacheSize(0);
         HttpConnectionFactory http1 = new HttpConnectionFactory(http);
         if (isUnix(listen)) {

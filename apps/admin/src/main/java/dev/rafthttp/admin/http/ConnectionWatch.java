@@ -45,7 +45,7 @@ public final class ConnectionWatch implements Callback {
         }
     }
 
-    /** Returns control of the connection to Jetty. Must be called before the exchange completes. */
+    /** Stops watching and returns control of the connection to Jetty. Must be called before the exchange completes. */
     public synchronized void stop() {
         if (stopped) {
             return;
@@ -67,7 +67,7 @@ public final class ConnectionWatch implements Callback {
         }
     }
 
-    /** Returns whether the client has closed the connection, and re-registers the read interest otherwise. */
+    /** Returns true if the client has closed the connection. Otherwise, registers the read interest again. */
     private synchronized boolean hasHungUp() {
         if (stopped) {
             return false;

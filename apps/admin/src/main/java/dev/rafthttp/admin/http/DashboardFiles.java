@@ -28,7 +28,7 @@ final class DashboardFiles extends Handler.Wrapper {
     private static final String SCRIPT = "text/javascript; charset=utf-8";
     private static final String STYLE = "text/css; charset=utf-8";
 
-    /** An explicit allowlist, which rules out path traversal. */
+    /** The files that can be served, by request path. Using an explicit allowlist prevents path traversal. */
     private static final Map<String, File> FILES = Map.ofEntries(
             Map.entry("/", new File(RESOURCES + "index.html", "text/html; charset=utf-8")),
             Map.entry("/dashboard/icon.svg", new File(RESOURCES + "icon.svg", "image/svg+xml")),

@@ -25,8 +25,8 @@ public final class Health implements AutoCloseable {
     public static final String PATH = "/healthz";
 
     /**
-     * Number of one-second ticks after which an unresponsive thread is considered stuck. This spans several election
-     * timeouts, so the other members already consider this member dead.
+     * Number of one-second ticks after which an unresponsive thread is considered stuck. By then, several election
+     * timeouts have passed and the other members already consider this member dead.
      */
     static final int STUCK_TICKS = 5;
 
@@ -39,7 +39,7 @@ public final class Health implements AutoCloseable {
         return thread;
     });
 
-    /** Number of tasks submitted to each thread since it last ran one. */
+    /** For each thread, the number of health check tasks submitted since the thread last ran one. */
     private final Map<String, Integer> pending = new ConcurrentHashMap<>();
 
     private volatile boolean draining;
@@ -62,8 +62,8 @@ public final class Health implements AutoCloseable {
             try {
                 thread.execute(() -> pending.remove(name));
             } catch (RuntimeException e) {
-                // Rethrowing would cancel the timer. The check stays pending, so repeated rejections mark the thread as
-                // stuck.
+                // Do not rethrow, because that would cancel the timer. The check remains pending, so the thread is
+                // reported as stuck if its executor keeps rejecting tasks.
                 LOG.debug("{} rejected a health check", name, e);
             }
         });

@@ -11,7 +11,9 @@ import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
-/** Base handler for a member collection, with {@code GET}, {@code PUT} and {@code DELETE} on {@code LIST/ID}. */
+/**
+ * Base handler for a collection of members. Supports {@code GET}, {@code PUT} and {@code DELETE} on individual members.
+ */
 public abstract class MemberResource extends Handler.Abstract {
     private final String list;
     private final String kind;

@@ -95,8 +95,8 @@ public final class PagedResponse extends IteratingCallback {
             try {
                 pageExecutor.execute(this::takeTurn);
             } catch (RuntimeException | Error e) {
-                // Write on this thread instead. Otherwise the signaled flag would stay set and suppress all later
-                // signals.
+                // Fall back to writing on this thread. Otherwise the signaled flag would remain set and all later
+                // signals would be ignored.
                 LOG.debug("failed to schedule a page; writing on the signaling thread", e);
                 takeTurn();
             }
@@ -135,7 +135,7 @@ public final class PagedResponse extends IteratingCallback {
         }
         isTurn = false;
         signaled.set(false);
-        // Read the flag before fetching the page, so that content added before end() is still written.
+        // Read the closed flag before fetching the page, so that content added before end() is still written.
         boolean isLast = closed;
         byte[] page = pages.next();
         if (page.length == 0) {

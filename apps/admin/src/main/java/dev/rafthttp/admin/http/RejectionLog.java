@@ -40,7 +40,7 @@ public final class RejectionLog {
         server.setAttribute(RejectionLog.class.getName(), new RejectionLog());
     }
 
-    /** Counts and logs a rejected request if its server has a rejection log. */
+    /** Counts and logs a rejected request. Does nothing if the server has no rejection log. */
     public static void record(Request request, int status, String error) {
         RejectionLog log = of(request);
         if (log != null) {
@@ -50,7 +50,8 @@ public final class RejectionLog {
     }
 
     /**
-     * Returns the number of requests rejected by the request's server since startup, by status code. Omits zero counts.
+     * Returns the number of requests that the server has rejected since startup, by status code. Status codes with no
+     * rejections are omitted.
      */
     public static SortedMap<Integer, Long> counts(Request request) {
         SortedMap<Integer, Long> sums = new TreeMap<>();

@@ -95,8 +95,8 @@ public final class Rejections {
     public static void discardBody(Request request, Callback exchange) {
         Components components = request.getComponents();
         EndPoint connection = request.getConnectionMetaData().getConnection().getEndPoint();
-        // The timer only closes the connection and lets the reader complete the exchange. Completing the exchange from
-        // the timer would make Jetty read from the connection concurrently with the reader.
+        // On timeout, only close the connection; the thread that reads the body then completes the exchange. If the
+        // timer completed the exchange, Jetty would read from the connection concurrently with that thread.
         Scheduler.Task timer = components.getScheduler().schedule(connection::close, LINGER);
         AtomicLong sincePause = new AtomicLong();
         Content.Sink discard = (isLast, bytes, written) -> {

@@ -21,8 +21,8 @@ public final class RequestBody implements Runnable {
     private static final int TURN_BYTES = 128 << 10;
 
     /**
-     * Overhead added to the size of each chunk, in bytes. Without it, a body of one-byte chunks could occupy the
-     * selector thread for too long.
+     * A fixed cost, in bytes, that is added to the size of each chunk when deciding whether to yield. Without it, a
+     * body made of one-byte chunks could occupy the selector thread for too long.
      */
     static final int CHUNK_BYTES = 256;
 
@@ -30,7 +30,7 @@ public final class RequestBody implements Runnable {
     private final Sink sink;
     private final Runnable available;
 
-    /** A chunk that the selector thread read and handed off to the pool. */
+    /** A chunk that was read on the selector thread and is waiting to be processed on a pool thread. */
     private Content.@Nullable Chunk deferred;
 
     /** Consumes a request body. */
@@ -47,7 +47,8 @@ public final class RequestBody implements Runnable {
         void end();
 
         /**
-         * Called when the connection fails or another sink method throws. This is the last call, unless it throws too.
+         * Called when the connection fails or another sink method throws. No further calls follow, unless this method
+         * also throws.
          */
         void failed(Throwable cause);
 

@@ -9,15 +9,18 @@ import org.eclipse.jetty.util.thread.QueuedThreadPool;
  */
 public record ServiceThreads(QueuedThreadPool pool, EventLoop loop) {
     /**
-     * Maximum pool size, chosen for snapshot transfers, which block on disk I/O. Ordinary messages do not occupy pool
-     * threads.
+     * Maximum pool size. The pool is sized for snapshot transfers, which block on disk I/O. Ordinary messages do not
+     * occupy pool threads.
      */
     private static final int MAX_THREADS = 200;
 
     /** Minimum pool size: one thread each for the event loop, the HTTP client's selector and a worker. */
     private static final int MIN_THREADS = 3;
 
-    /** Releases idle threads soon after a burst. By default, Jetty evicts only one per minute. */
+    /**
+     * Idle timeout for pool threads. It is short so that threads are released soon after a burst; by default, Jetty
+     * evicts only one idle thread per minute.
+     */
     private static final int IDLE_MILLIS = 5_000;
 
     /** Creates a pool of daemon threads with the given name prefix. */

@@ -12,8 +12,8 @@ import org.eclipse.jetty.util.Callback;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves {@code GET} and {@code PUT /v1/snapshot-rate}, the outbound snapshot rate limit. Changes last until restart.
- * Thread-safe.
+ * Serves {@code GET} and {@code PUT /v1/snapshot-rate}, which read and set the outbound snapshot rate limit. Changes
+ * are not persisted across restarts. Thread-safe.
  */
 public final class SnapshotRateApi {
     public static final String PATH = "/v1/snapshot-rate";

@@ -89,7 +89,9 @@ final class UnixSocketFile {
         return name.toString();
     }
 
-    /** Throws if the path is a live socket or another kind of file. A stale socket may be replaced. */
+    /**
+     * Throws if the path is a socket that is in use, or a file that is not a socket. A stale socket may be replaced.
+     */
     private void checkPathAvailable() throws IOException {
         if (!Files.exists(socket, LinkOption.NOFOLLOW_LINKS)) {
             return;

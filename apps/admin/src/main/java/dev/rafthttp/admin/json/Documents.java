@@ -113,7 +113,7 @@ public final class Documents {
     /** Serializes an Optional as its value, or as null so that the field is omitted. */
     private static final class Optionals implements TypeAdapterFactory {
         @Override
-        @SuppressWarnings("unchecked") // The raw type check makes the cast safe.
+        @SuppressWarnings("unchecked") // The cast is safe because the raw type is checked first.
         public <T> @Nullable TypeAdapter<T> create(Gson gson, TypeToken<T> type) {
             if (type.getRawType() != Optional.class) {
                 return null;

@@ -121,8 +121,8 @@ public final class MessageJson {
             PARSER.merge(json.toString(), message);
             if (!unnamed.isEmpty()) {
                 unnamed.addTo(message, json);
-                // "unknownFields" may contain fields that raft.proto does define. The receiver parses them as ordinary
-                // fields, so reparse the message to validate what the receiver will see.
+                // "unknownFields" may contain fields that are defined in raft.proto. The receiver would parse those as
+                // ordinary fields, so parse the encoded message again to validate them.
                 return Message.parseFrom(message.build().toByteString());
             }
         } catch (InvalidProtocolBufferException e) {

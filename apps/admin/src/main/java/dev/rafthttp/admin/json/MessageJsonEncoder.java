@@ -32,7 +32,10 @@ public final class MessageJsonEncoder {
 
     private static final int PIECE_BYTES = 32 << 10;
 
-    /** Each element is a String, an InputStream to encode as Base64, or an Iterator over such elements. */
+    /**
+     * The parts that remain to be encoded. Each is a String, an InputStream to encode as Base64, or an Iterator over
+     * more parts.
+     */
     private final Deque<Object> pending = new ArrayDeque<>();
 
     private char lastChar = '{';

@@ -41,7 +41,10 @@ public final class MessageText {
                 : line;
     }
 
-    /** Returns the type name, or the number of an unknown type, which proto2 stores in the unknown fields. */
+    /**
+     * Returns the name of the message type, or its number if the type is unknown. Proto2 stores unknown enum values in
+     * the unknown field set.
+     */
     public static String type(Message message) {
         List<Long> unknown =
                 message.getUnknownFields().getField(Message.TYPE_FIELD_NUMBER).getVarintList();

@@ -16,9 +16,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Preserves fields that raft.proto does not define, such as fields 14 to 16 of raft-rs. In JSON, each message,
- * including nested ones, carries their base64-encoded wire bytes in {@code "unknownFields"}. An unknown enum value is
- * written as a number, as in {@code "type": 99}.
+ * Preserves fields that raft.proto does not define, such as fields 14 to 16 of raft-rs. In JSON, the wire bytes of
+ * these fields are base64-encoded in the {@code "unknownFields"} property of the message or nested message that
+ * contains them. An unknown enum value is written as a number, as in {@code "type": 99}.
  */
 final class UnnamedFields {
     /** The JSON key for unknown fields. No field in raft.proto has this name. */

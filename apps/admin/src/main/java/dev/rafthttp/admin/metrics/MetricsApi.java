@@ -28,11 +28,12 @@ public final class MetricsApi {
     private final PrometheusTextFormatWriter writer = PrometheusTextFormatWriter.create();
 
     /**
-     * Rejected requests by status. Refreshed on each scrape, because the counts are only reachable through a request.
+     * The number of rejected requests by status code. Copied on each scrape, because looking up the counts requires a
+     * request object.
      */
     private volatile Map<Integer, Long> rejected = Map.of();
 
-    /** Lazy holder for the JVM metrics, whose registration would delay startup. */
+    /** Registers the JVM metrics on first use, because registering them eagerly would slow down startup. */
     private static final class JvmRegistry {
         private static final PrometheusRegistry REGISTRY = new PrometheusRegistry();
 

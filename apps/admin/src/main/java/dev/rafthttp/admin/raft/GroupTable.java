@@ -14,13 +14,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class GroupTable {
 
-    /** Limits the table to a sixteenth of the heap, at about 1 KiB per group. Additional groups are not observed. */
+    /**
+     * Maximum number of groups to observe. At about 1 KiB per group, the table uses at most one sixteenth of the heap.
+     */
     static final int MAX_GROUPS = (int) Math.min(20_000, MemoryBudget.HEAP_BYTES >> 14);
 
     /** The hash multiplier, which is random so that a peer cannot craft colliding group IDs. */
     private final long multiplier = ThreadLocalRandom.current().nextLong() | 1;
 
-    /** The length is a power of two, and the load factor is at most 0.5. */
+    /** The hash table. Its length is a power of two, and it is never more than half full. */
     private volatile AtomicReferenceArray<@Nullable ObservedGroup> slots = new AtomicReferenceArray<>(2);
 
     private volatile int size;

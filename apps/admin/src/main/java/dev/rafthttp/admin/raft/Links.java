@@ -21,9 +21,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the links of the local transports and infers which members are unreachable. A relay closes both halves of a
- * stream together, so a stopped member also takes down its links to healthy members. The healthy members are not
- * reported as unreachable in that case.
+ * Tracks the links of the local transports and infers which members are unreachable. A relay closes the inbound and
+ * outbound sides of a stream together, so when a member stops, the links from that member to healthy members also go
+ * down. The healthy members are not reported as unreachable in that case.
  *
  * <p>Thread-safe. No other lock is acquired while holding this object's lock.
  */
@@ -218,8 +218,8 @@ final class Links {
         }
 
         /**
-         * Recomputes the link state. In etcd's dialect, an outbound stream to a dead peer stays attached until a write
-         * fails, whereas inbound streams close immediately.
+         * Recomputes the link state. Outbound streams are not considered: in etcd's dialect, they remain attached to a
+         * dead peer until a write fails, whereas inbound streams close immediately.
          */
         private void update() {
             boolean wasUp = isUp;

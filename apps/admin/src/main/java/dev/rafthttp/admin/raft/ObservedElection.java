@@ -6,7 +6,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Aggregates a group's campaigns until it has a leader again, so that many failed terms form one timeline entry.
+ * Tracks an election from the first campaign until the group has a leader again, so that a series of failed campaigns
+ * appears as a single timeline entry.
  *
  * <p>Thread-safe. No other lock is acquired while holding this object's lock.
  */

@@ -25,16 +25,25 @@ final class ObservedGroup {
     /** Maximum number of members tracked per group, far above any realistic group size. */
     static final int MAX_MEMBERS = 64;
 
-    /** A typical election timeout. A leader seen within this time is considered current, even during a campaign. */
+    /**
+     * How long a leader is considered current after its last message, even if another member is campaigning. The value
+     * is a typical election timeout.
+     */
     private static final long LEASE = TimeUnit.SECONDS.toNanos(1);
 
-    /** Age after which a leader or campaign is considered inactive. Spans several heartbeats in any Raft library. */
+    /**
+     * Time without messages after which a leader or campaign is considered inactive. This is longer than several
+     * heartbeat intervals in any Raft library.
+     */
     private static final long STALE = TimeUnit.SECONDS.toNanos(10);
 
-    /** The commit rate is averaged over the last one to two intervals. */
+    /**
+     * Sampling interval for the commit rate. The reported rate is averaged over a period of between one and two
+     * intervals.
+     */
     private static final long RATE_INTERVAL = TimeUnit.SECONDS.toNanos(2);
 
-    // WIRE: the context of a MsgVote that follows a MsgTimeoutNow.
+    // WIRE: a MsgVote carries this context if the election was triggered by a MsgTimeoutNow.
     private static final ByteString TRANSFER = ByteString.copyFromUtf8("CampaignTransfer");
 
     private static final Progress[] NO_FOLLOWERS = {};
@@ -173,7 +182,7 @@ final class ObservedGroup {
         }
     }
 
-    /** Marks the current election as failed, because the leader kept its term. */
+    /** Marks the current election as failed. Called when the existing leader has kept its leadership. */
     private void electionFailed() {
         if (election != null && leader != null) {
             election.end(leader, leaderTerm, false);
@@ -184,7 +193,7 @@ final class ObservedGroup {
 
     private ObservedElection beginElection(long now) {
         if (leader == null) {
-            // No leader has been seen, so measure the silence from now.
+            // No leader has been seen yet, so measure the time without a leader from now.
             leaderSeenAt = now;
         }
         election = timeline.begin(id, leader, now - leaderSeenAt);
@@ -221,7 +230,10 @@ final class ObservedGroup {
         return null;
     }
 
-    /** Adds a follower, evicting the least recently addressed one if the limit is reached. */
+    /**
+     * Adds a follower. If the limit is reached, evicts the follower that has gone longest without a message from the
+     * leader.
+     */
     private Progress addFollower(long member) {
         Progress added = new Progress(new MemberId(member));
         if (followers.length == MAX_MEMBERS) {
@@ -236,8 +248,8 @@ final class ObservedGroup {
 
     private void fromFollower(long from, long to, Message message, long now) {
         if (message.getTerm() < leaderTerm && now - leaderSeenAt > STALE) {
-            // An older term is active and the newer leader is silent: the group was recreated or restored from a
-            // backup.
+            // Messages from an older term are arriving and the leader of the newer term is silent. Assume that the
+            // group was recreated or restored from a backup.
             leader = null;
             leaderTerm = 0;
             commit = 0;
@@ -304,7 +316,7 @@ final class ObservedGroup {
     }
 
     private State state(Links.View links, long now) {
-        // Allow for randomized election timeouts, which can reach twice the minimum.
+        // Use a generous limit, because a randomized election timeout can be up to twice the configured value.
         boolean isCampaigning = election != null && now - campaignedAt < 3 * STALE;
         if (leader == null) {
             return isCampaigning ? State.LEADERLESS : election != null ? State.QUIET : State.UNKNOWN;

@@ -20,10 +20,13 @@ final class Outages {
 
     private static final int MAX_OUTAGES = 32;
 
-    /** Time for all links to settle after a member starts or stops. Shorter partial failures are not reported. */
+    /**
+     * Time allowed for all links to change state after a member starts or stops. A failure of only some links is not
+     * reported unless it lasts this long.
+     */
     private static final long SETTLING = TimeUnit.SECONDS.toNanos(3);
 
-    /** A new failure within this time extends the member's previous outage. */
+    /** If a member fails again within this time after an outage, the failure is treated as part of that outage. */
     private static final long SAME_OUTAGE = TimeUnit.SECONDS.toNanos(5);
 
     /** Outages that have ended, newest first. */
@@ -114,7 +117,8 @@ final class Outages {
 
     private void end(Outage outage, Set<MemberId> unreachable, long now) {
         open.remove(outage.member);
-        // If all members that could not reach this member are now unreachable themselves, this member was not at fault.
+        // A short outage is a false positive if all the members that observed it have since become unreachable
+        // themselves.
         boolean isFalsePositive = now - outage.startedAt < SETTLING && unreachable.containsAll(outage.from);
         // Do not record an outage if the member has never been connected.
         if (outage.wasUp && outage.isShown(now) && !isFalsePositive) {

@@ -17,7 +17,8 @@ final class Progress {
     private static final long RESPONSE_TIMEOUT = TimeUnit.SECONDS.toNanos(2);
 
     /**
-     * Number of commit index samples. With eight, the lag of a stalled follower is underestimated by at most about 25%.
+     * Number of commit index samples used to estimate the lag. With eight samples, the lag of a stalled follower is
+     * underestimated by no more than about 25%.
      */
     private static final int MARKS = 8;
 
@@ -31,7 +32,7 @@ final class Progress {
     private long addressedAt = NONE;
     private long awaitingResponseSince = NONE;
 
-    // Sampled commit indexes above the match index and their commit times, oldest first.
+    // Samples of the commit index that the follower has not yet reached, and the time of each sample, oldest first.
     private long[] markIndexes = NO_MARKS;
     private long[] markTimes = NO_MARKS;
     private int marks;

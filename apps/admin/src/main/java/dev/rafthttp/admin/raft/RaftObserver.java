@@ -36,7 +36,7 @@ public final class RaftObserver {
 
     /**
      * Minimum lag for a follower to be listed in the group summary. Shorter lags are normal, because the leader commits
-     * as soon as a majority has acknowledged.
+     * an entry as soon as a majority has acknowledged it.
      */
     private static final double NOTABLE_LAG_SECONDS = 1;
 
@@ -95,13 +95,14 @@ public final class RaftObserver {
         return peer -> links.listener(member, peer);
     }
 
-    /** Records a request from a member, which proves that it is running even if it has no link. */
+    /** Records a request from a member. The request proves that the member is running, even if it has no link. */
     public void markAlive(MemberId member) {
         links.markAlive(member);
     }
 
     /**
-     * Sets the voters of group 0, which cannot be inferred from messages. By default, every linked member is a voter.
+     * Sets the voters of group 0, which cannot be inferred from messages. By default, every member that has a link is
+     * assumed to be a voter.
      */
     public void voters(Set<MemberId> members) {
         knownVoters = Optional.of(Set.copyOf(members));

@@ -46,7 +46,10 @@ public record RaftStatus(
         /** The leader is silent, but there is no sign of failure. Some libraries quiesce idle groups. */
         @SerializedName("quiet")
         QUIET,
-        /** The leader has stepped down, or is silent and either unreachable or challenged by a candidate. */
+        /**
+         * The leader has stepped down, or it has stopped sending messages and is either unreachable or being challenged
+         * by a candidate.
+         */
         @SerializedName("leaderless")
         LEADERLESS;
 

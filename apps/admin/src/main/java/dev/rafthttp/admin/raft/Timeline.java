@@ -10,7 +10,10 @@ import org.jspecify.annotations.Nullable;
 /** The most recent elections in all groups. Thread-safe. No other lock is acquired while holding this object's lock. */
 final class Timeline {
 
-    /** Number of elections to retain. This keeps the status small, because the dashboard polls it every second. */
+    /**
+     * Number of elections to retain. The limit keeps the status response small, which matters because the dashboard
+     * polls it every second.
+     */
     static final int MAX_ELECTIONS = 32;
 
     private final Deque<ObservedElection> elections = new ArrayDeque<>();

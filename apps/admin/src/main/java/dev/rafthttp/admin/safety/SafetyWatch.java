@@ -90,7 +90,8 @@ public final class SafetyWatch {
                         "rafthttp_safety_violations_total",
                         "Violations of Raft's safety properties",
                         counter -> {
-                            // Omit the counter if nothing could be checked, because zero violations would look healthy.
+                            // Omit the counter if no message could be checked, because a value of zero would wrongly
+                            // suggest that the cluster is safe.
                             if (!checked.report().isInconclusive()) {
                                 counts.forEach(
                                         (property, violations) -> counter.add(violations.sum(), property.label()));

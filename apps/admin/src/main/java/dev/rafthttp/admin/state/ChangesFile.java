@@ -112,8 +112,8 @@ public final class ChangesFile<M> {
     }
 
     /**
-     * Logs a warning for each configured member that is recorded as removed. This is expected after a removal, but
-     * indicates a stale file after a restore from backup.
+     * Logs a warning for each configured member that the file records as removed. This is normal after a member has
+     * been removed. After a restore from backup, it means that the file is stale.
      */
     public void warnAboutRemoved(Changes<M> changes, Collection<MemberId> configured) {
         for (MemberId id : configured) {
@@ -146,7 +146,10 @@ public final class ChangesFile<M> {
         return changes;
     }
 
-    /** Rejects a file from another cluster. Member IDs can be user-assigned, so they do not identify the cluster. */
+    /**
+     * Rejects a file that belongs to another cluster. Checking member IDs is not enough, because users can assign the
+     * same IDs in different clusters.
+     */
     private void checkCluster(ClusterId stored) {
         if (!stored.equals(cluster)) {
             throw new StateFileException(

@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Locks a command's working directories for its lifetime, and deletes newly created ones if startup fails. Not
- * thread-safe.
+ * Locks a command's working directories while the command runs, and deletes the newly created ones if startup fails.
+ * Not thread-safe.
  */
 public final class Directories implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Directories.class);
@@ -85,7 +85,7 @@ public final class Directories implements AutoCloseable {
 
     @Override
     public void close() {
-        // Delete the directories before unlocking them, so that no other process can have started using them.
+        // Delete the directories while they are still locked, so that no other process can be using them.
         created.forEach(this::removeIfUnused);
         created.clear();
         for (DirectoryLock lock : locks) {
@@ -97,9 +97,7 @@ public final class Directories implements AutoCloseable {
         }
     }
 
-    /**
-     * Deletes a directory unless it contains files other than the lock file, which another process may have created.
-     */
+    /** Deletes a directory if it contains nothing but the lock file. Any other files may belong to another process. */
     private void removeIfUnused(Path directory) {
         try {
             Path real = directory.toRealPath();

@@ -93,7 +93,9 @@ public final class DirectoryLock implements AutoCloseable {
         }
     }
 
-    /** Reads the holder's name. The file is briefly empty right after it is locked. */
+    /**
+     * Reads the holder's name from the lock file. The file may be empty if the holder has only just acquired the lock.
+     */
     private static String text(FileChannel channel) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(1 << 10);
         channel.read(bytes, 0);

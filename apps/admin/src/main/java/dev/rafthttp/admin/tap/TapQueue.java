@@ -18,24 +18,28 @@ import org.jspecify.annotations.Nullable;
  */
 final class TapQueue implements PagedResponse.Pages, MemoryBudget.Reclaimable {
     /**
-     * Maximum number of queued messages. This is about 10 ms of traffic at full speed, which is enough to show the
-     * order of events.
+     * Maximum number of queued messages. This holds about 10 ms of traffic at peak throughput, which is enough to show
+     * the order of events.
      */
     private static final int MAX_MESSAGES = 4096;
 
     /**
-     * Queue size limit, which keeps a reader close to the live traffic. An empty queue accepts a message of any size.
+     * Maximum queue size in bytes, so that a reader cannot fall far behind the live traffic. An empty queue accepts a
+     * message of any size.
      */
     private static final long MAX_BYTES = 4L << 20;
 
-    /** Page size limit. Pages are not charged to the memory budget, so longer lines are split across pages. */
+    /**
+     * Maximum page size. Pages are not charged to the memory budget, so they must be small. A line that exceeds this
+     * size is split across pages.
+     */
     static final int PAGE_BYTES = 128 << 10;
 
     private final TapFilter filter;
     private final TapLine format;
     private final MemoryBudget budget;
 
-    // Guarded by this, which is not held while a line is encoded.
+    // Guarded by this. The lock is not held while a line is being encoded.
     private final ArrayDeque<QueuedMessage> queue = new ArrayDeque<>();
     private long queuedBytes;
     private TapLine.@Nullable Pieces line;
@@ -112,8 +116,8 @@ final class TapQueue implements PagedResponse.Pages, MemoryBudget.Reclaimable {
     }
 
     /**
-     * Returns the line in progress or starts the next one, first reporting any drops. Returns null if nothing is
-     * queued.
+     * Returns the partially written line, or starts a line for the next queued message. If messages were dropped before
+     * that message, writes a notice to the page first. Returns null if nothing is queued.
      */
     private synchronized TapLine.@Nullable Pieces currentLine(ByteArrayOutputStream page) {
         if (line != null) {
@@ -145,8 +149,8 @@ final class TapQueue implements PagedResponse.Pages, MemoryBudget.Reclaimable {
     }
 
     /**
-     * Always reports the reader as stalled for a long time, so that the memory budget reclaims tap messages before
-     * messages to peers.
+     * Always reports a long stall time, so that the memory budget drops tap messages before it drops messages queued
+     * for peers.
      */
     @Override
     public synchronized MemoryBudget.Usage usage() {

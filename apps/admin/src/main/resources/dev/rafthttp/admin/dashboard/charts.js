@@ -81,7 +81,7 @@ export class Chart {
     );
   }
 
-  /** Returns the x-axis range, which is shorter if the page was opened recently. */
+  /** Returns the x-axis range. The range is shortened if the page has not been open long enough to fill it. */
   #period(range) {
     const now = Date.now() / 1000;
     const first = Math.min(this.#data[0][0] ?? now, now - 60);

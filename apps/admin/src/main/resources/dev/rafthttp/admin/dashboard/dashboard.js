@@ -124,7 +124,7 @@ function selected() {
   return link;
 }
 
-// These legends show no values, because the summary above the charts shows more recent ones.
+// Hide the values in these legends, because the summary above the charts shows more recent values.
 const raftCharts = { commits: new Chart("Committed", "entries/s", false), lag: new Chart("Lag", "entries", false) };
 $("raft-charts").append(raftCharts.commits.element, raftCharts.lag.element);
 
@@ -181,7 +181,10 @@ function showLink() {
   }
 }
 
-/** Returns the snapshot rows: active transfers, then queued ones, then those known only from events. */
+/**
+ * Returns the rows of the snapshot table: active transfers first, then queued transfers, then transfers that were
+ * reported only by events.
+ */
 function snapshotRows() {
   const inFlight = cluster.links.flatMap((link) =>
     link.snapshots.map((each, i) => {

@@ -5,10 +5,10 @@ import { count, list, sentence, span, time } from "./words.js";
 
 const MAX_EVENTS = 200;
 
-/** Events that are redundant with the outages in the status. */
+/** Event kinds that are hidden because the outages in the status response already cover them. */
 const OUTAGE_EVENTS = new Set(["peer-active", "peer-inactive", "unreachable", "lane-attached"]);
 
-/** Time for a member's streams to open or close after it starts or stops. */
+/** Time allowed for a member's streams to open or close after the member starts or stops. */
 const MARGIN_MILLIS = 6000;
 
 const delay = (e) => ["delay", e.peer, e.from, e.to];
@@ -58,7 +58,7 @@ function outageLine({ member, from, started, ended, interruptions, reason }, nam
   };
 }
 
-/** Returns whether an outage duplicates another. Both ends of a cut link report it as an outage. */
+/** Returns whether an outage is a duplicate. When a link is cut, the members at both ends report an outage. */
 function isMirror(outage, all) {
   const isSingle = (each, from) => each.from.length === 1 && each.from[0] === from;
   const isSimultaneous = (other) => Math.abs(Date.parse(other.started) - Date.parse(outage.started)) < MARGIN_MILLIS && !other.ended === !outage.ended;

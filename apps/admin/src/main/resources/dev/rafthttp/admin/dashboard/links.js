@@ -5,8 +5,8 @@ import { showTable, stated, text } from "./table.js";
 import { ago, count, duration, rate } from "./words.js";
 
 /**
- * Returns whether to show the links as a matrix. A list becomes too long from four members (twelve rows), or from three
- * members (six rows) on a narrow screen.
+ * Returns whether to show the links as a matrix. A list is too long with four or more members (twelve rows), or with
+ * three or more members (six rows) on a narrow screen.
  */
 function isMatrix({ self, members }) {
   return !self && members.length > (narrow.matches ? 2 : 3);

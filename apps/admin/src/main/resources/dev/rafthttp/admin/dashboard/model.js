@@ -21,8 +21,8 @@ export function bytesOf(all) {
 }
 
 /**
- * Returns a relay transport's lanes. Forwarded POSTs count toward the pipeline, so that the lanes add up to the relay's
- * totals for the directed link.
+ * Returns the lanes of a relay's transport. Forwarded POST requests are counted in the pipeline lane, so that the lane
+ * counters add up to the relay's totals for the link.
  */
 function withPosts(lanes, traffic) {
   const types = Object.values(traffic.types);
@@ -31,7 +31,8 @@ function withPosts(lanes, traffic) {
     inDoubt: traffic.inDoubt,
     dropped: types.reduce((all, type) => addTo(all, type.dropped), {}),
   };
-  // Clamp to the totals: the counters are not read atomically, and a lane also counts drops in the opposite direction.
+  // Limit each lane's counts to the totals. They can exceed the totals because the counters are not read atomically,
+  // and because a lane also counts drops in the opposite direction.
   const take = (counts, key, most) => {
     const taken = Math.min(most, counts[key] ?? 0);
     counts[key] = (counts[key] ?? 0) - taken;
@@ -159,7 +160,7 @@ const METRICS = {
 /** The time range of the charts. */
 export const WINDOW_SECONDS = 900;
 
-/** Recent metric samples by link, stored only in this page. */
+/** Recent metric samples for each link. The samples are kept in memory and are lost when the page is reloaded. */
 export class History {
   /** The sample times in seconds, as uPlot requires. */
   times = [];
@@ -171,7 +172,10 @@ export class History {
     this.#values.clear();
   }
 
-  /** Adds a sample from a GET /metrics response. The relevant label values never contain escapes. */
+  /**
+   * Adds a sample from a GET /metrics response. Escape sequences are not handled, because the labels used here never
+   * contain them.
+   */
   add(metrics) {
     const at = this.times.push(Date.now() / 1000) - 1;
     for (const [, metric, pairs = "", value] of metrics.matchAll(/^(rafthttp_\w+)(?:\{(.*)\})? (\S+)$/gm)) {

@@ -26,7 +26,8 @@ function places(members, self) {
   if (self) {
     return { height: 330, all: [{ x: WIDTH / 2, y: 164 }, ...around(members.length - 1, 122, 164, -Math.PI / 2)] };
   }
-  // Rotate so that no member is level with the center, where its label would overlap the arrows.
+  // Rotate the layout so that no member is directly left or right of the center, where its label would overlap the
+  // arrows.
   const turn = members.length % 4 === 0 ? Math.PI / members.length : 0;
   return { height: 330, all: around(members.length, members.length === 4 ? 156 : 122, 164, -Math.PI / 2 - turn) };
 }
@@ -40,7 +41,7 @@ function directions(cluster, history) {
   ]);
 }
 
-/** Draws an arrow offset to the right, leaving the other side for the opposite direction. */
+/** Draws an arrow, shifted to the right so that it does not overlap the arrow in the opposite direction. */
 function arrow(direction, from, to, hasNumber) {
   const length = Math.hypot(to.x - from.x, to.y - from.y);
   const along = { x: (to.x - from.x) / length, y: (to.y - from.y) / length };

@@ -63,7 +63,10 @@ export function bytes(value) {
   return `${power === 0 ? value : short.format(value / 1024 ** power)} ${units[power]}`;
 }
 
-/** Formats the compression savings. Block headers can make tiny or random messages larger. */
+/**
+ * Formats the compression savings. The savings can be negative, because block headers make very small or incompressible
+ * messages larger.
+ */
 export function saved({ bytesBefore, bytesAfter }) {
   const percent = Math.trunc(100 - (100 * bytesAfter) / bytesBefore);
   return percent < 0 ? `added ${-percent} %` : `saved ${percent} %`;

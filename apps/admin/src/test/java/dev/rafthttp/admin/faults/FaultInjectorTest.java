@@ -190,7 +190,7 @@ class FaultInjectorTest {
     @Test
     void shouldLimitDelayQueueByDecodedSize() {
         set("{\"action\":\"delay\",\"delay\":\"60m\"}");
-        // 200 kB encoded, but more than 6 MB decoded.
+        // This message is 200 kB when encoded, but uses more than 6 MB of heap when decoded.
         Message emptyEntries = TestMessages.app(1).toBuilder()
                 .addAllEntries(Collections.nCopies(100_000, Entry.getDefaultInstance()))
                 .build();

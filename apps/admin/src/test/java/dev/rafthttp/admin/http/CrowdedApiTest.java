@@ -34,7 +34,7 @@ class CrowdedApiTest {
     private final List<Socket> sockets = new ArrayList<>();
     private ApiServer server;
 
-    /** Sends the response headers for the path {@code /last}, but never completes that response. */
+    /** For requests to {@code /last}, sends the response headers but never completes the response. */
     private static final class StreamingHandler extends Handler.Abstract {
         @Override
         public boolean handle(Request request, Response response, Callback callback) {

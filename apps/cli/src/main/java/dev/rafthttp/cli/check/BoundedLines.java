@@ -12,7 +12,10 @@ final class BoundedLines extends FilterInputStream {
      */
     private static final int BYTE_COST = 10;
 
-    /** Estimated heap bytes per JSON value: a node and a map or list slot in each of two trees, plus a Raft entry. */
+    /**
+     * Estimated heap bytes per JSON value. Parsing builds two trees, and each value needs a node and a map or list slot
+     * in both. A value may also become a Raft entry.
+     */
     private static final int VALUE_COST = 384;
 
     private final long maxBytes;

@@ -20,7 +20,10 @@ import org.jspecify.annotations.Nullable;
  * headers is treated as a raw body. The capture may be truncated at any point.
  */
 final class HttpCapture {
-    /** The first bytes of "POST", "GET" and "HTTP". No frame or block starts with any of them. */
+    /**
+     * The first bytes of "POST", "GET" and "HTTP". These identify an HTTP capture, because no frame or block starts
+     * with any of them.
+     */
     private static final String HTTP_FIRST_BYTES = "PGH";
 
     private static final Pattern FRAMES_PATH = Pattern.compile(".*/raft/(stream/msgappv2|stream/message|snapshot)");

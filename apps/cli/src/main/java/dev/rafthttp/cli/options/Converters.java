@@ -70,7 +70,10 @@ public final class Converters {
         }
     }
 
-    /** Applies a parser and replaces its error message, which might echo a sensitive value. */
+    /**
+     * Applies a parser. If parsing fails, the parser's error message is replaced, because it might contain a sensitive
+     * value.
+     */
     public static <T> T parse(String text, Function<String, T> parser, String expected) {
         try {
             return parser.apply(text.strip());

@@ -24,10 +24,13 @@ import org.slf4j.LoggerFactory;
 
 /** Configures Logback. Logs go to standard error, because standard output is reserved for command output. */
 public final class Logs {
-    /** The body of a regex character class for control characters, line separators and bidirectional controls. */
+    /** Control characters, line separators and bidirectional controls, for use inside a regex character class. */
     private static final String CONTROLS = "\\p{Cc}\\u2028\\u2029\\u200e\\u200f\\u202a-\\u202e\\u2066-\\u2069";
 
-    /** Strips control characters to prevent log injection. Only stack traces may span multiple lines. */
+    /**
+     * The text log pattern. It strips control characters to prevent log injection, so only stack traces can span
+     * multiple lines.
+     */
     private static final String PATTERN = "%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level [%thread] %logger{20}"
             + " %replace(%msg){'[" + CONTROLS + "]+', ' '}%n"
             + "%replace(%ex){'[" + CONTROLS + "&&[^\\n\\t]]', ' '}";

@@ -124,8 +124,8 @@ public final class PeerTlsOptions {
     }
 
     /**
-     * Checks that all listeners use the same scheme. An unused certificate is rejected, because it usually means that a
-     * URL has http instead of https.
+     * Checks that all listeners use the same scheme. Also rejects a certificate that would never be used, because this
+     * usually means that a URL was written with http instead of https.
      */
     private void checkListeners(Map<String, List<URI>> listeners, List<URI> dialed) {
         boolean outboundOnly = !clientCertAuth

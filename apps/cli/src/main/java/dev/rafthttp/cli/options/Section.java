@@ -7,8 +7,8 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * The help heading for a mixin's options. This replaces picocli's argument groups, because picocli recreates a group
- * when it parses one of the group's options, which discards values set from the environment.
+ * The help heading for a mixin's options. This annotation is used instead of picocli's argument groups, because picocli
+ * recreates a group when it parses one of its options and thereby discards values set from the environment.
  */
 @Inherited
 @Retention(RetentionPolicy.RUNTIME)

@@ -22,8 +22,8 @@ final class Settings implements IDefaultValueProvider {
     private static final String PREFIX = "RAFTHTTP_";
 
     /**
-     * Environment variables that do not correspond to an option. The launcher reads the first, and the benchmark's
-     * logback.xml reads the second.
+     * Environment variables that do not correspond to an option. They are read by the launcher script and by the
+     * benchmark's logback.xml.
      */
     private static final Set<String> OTHER_VARIABLES = Set.of("RAFTHTTP_JAVA_OPTS", "RAFTHTTP_LOG_LEVEL");
 

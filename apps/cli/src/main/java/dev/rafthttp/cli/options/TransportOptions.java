@@ -110,7 +110,8 @@ public final class TransportOptions {
     private Duration grace = Duration.ZERO;
 
     /**
-     * Returns the validated settings. Excludes the forward proxy, because a relay applies it to only some transports.
+     * Returns the validated settings. The forward proxy is not included, because a relay uses it for only some of its
+     * transports.
      */
     public TransportSettings settings() {
         JettyRaftTransport.Builder scratch = scratchBuilder();

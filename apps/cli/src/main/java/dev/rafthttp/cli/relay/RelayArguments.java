@@ -196,7 +196,7 @@ final class RelayArguments {
                 .orElse(local.orElse("cluster"));
         Storage storage =
                 directories.storage(Directories.defaultPath(owner, "relay"), state -> state.resolve("snapshots"));
-        // A relay uses checksums only for snapshot uploads, and uploads need space in the snapshot directory.
+        // A relay uses checksums only when it uploads snapshots, which requires space in the snapshot directory.
         OptionException.excludes(
                 TransportOptions.CHECKSUMS + " on",
                 transport.checksums == Checksums.ON,
@@ -342,8 +342,8 @@ final class RelayArguments {
     }
 
     /**
-     * Returns the URLs that determine the frontend scheme, by option. Falls back to the targets if no listen URL is
-     * configured.
+     * Returns the URLs that determine whether the relay listens on http or https, keyed by option name. Uses the target
+     * URLs if no listen URL is configured.
      */
     private Map<String, List<URI>> listenUrls() {
         if (cluster.initialCluster.isEmpty() && routes.listenUplink == null) {

@@ -82,9 +82,9 @@ public final class SimulatedPeer {
             return response.setIndex(log.committed()).build();
         }
         if (!log.matches(m.getIndex(), m.getLogTerm())) {
-            // WIRE: the two Raft libraries expect different rejections. etcd expects the rejected index in index, and
-            // the follower's last index in rejectHint. MicroRaft, whose heartbeats also reach this method, expects the
-            // follower's next index in index, and the rejected index in rejectHint.
+            // WIRE: etcd and MicroRaft expect different fields in a rejection. etcd expects index to be the rejected
+            // index and rejectHint to be the follower's last index. MicroRaft, whose heartbeats are also handled here,
+            // expects index to be the follower's next index and rejectHint to be the rejected index.
             boolean isHeartbeat = m.getType() == MessageType.MsgHeartbeat;
             return response.setReject(true)
                     .setIndex(isHeartbeat ? log.lastIndex() + 1 : m.getIndex())

@@ -9,7 +9,7 @@ import java.util.function.BooleanSupplier;
  * monitor or call {@link #changed} afterward.
  */
 abstract class Awaited {
-    /** Interval at which conditions are rechecked without a notification, because they may depend on elapsed time. */
+    /** Interval at which conditions are rechecked. Polling is needed because a condition may depend on elapsed time. */
     private static final long POLL_INTERVAL_MILLIS = 50;
 
     /** Wakes all waiting threads. */

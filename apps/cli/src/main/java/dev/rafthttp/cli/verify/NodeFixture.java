@@ -80,7 +80,8 @@ final class NodeFixture implements AutoCloseable {
     }
 
     /**
-     * Swaps in an already constructed sidecar. This keeps the outage short, so that a leader is unlikely to step down.
+     * Replaces the sidecar. The replacement is constructed in advance to keep the outage short, so that a leader is
+     * unlikely to step down.
      */
     private void replaceWith(Sidecar successor) {
         requests.abortAll();

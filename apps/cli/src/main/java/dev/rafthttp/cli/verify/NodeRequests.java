@@ -95,7 +95,10 @@ final class NodeRequests extends Awaited {
         };
     }
 
-    /** Inserts an invalid frame at the start of the response, the only position known to be a frame boundary. */
+    /**
+     * Inserts an invalid frame at the start of the response, because that is the only position known to be a frame
+     * boundary.
+     */
     private Response withInvalidFrame(Request request, Response response) {
         return new Response.Wrapper(request, response) {
             @Override

@@ -95,7 +95,7 @@ final class PeerTransport implements RaftCallback, AutoCloseable {
         transport.send(message);
     }
 
-    /** Sends the node a snapshot with separate data. */
+    /** Sends a snapshot to the node, with the data transferred separately from the message. */
     CompletableFuture<Void> sendSnapshot(Message message, SnapshotSource data) {
         return transport.sendSnapshot(Envelope.of(message), data).toCompletableFuture();
     }

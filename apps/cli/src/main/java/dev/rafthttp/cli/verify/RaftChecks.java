@@ -16,7 +16,10 @@ final class RaftChecks {
 
     private static final int APPENDS = 300;
 
-    /** Number of heartbeats to wait for, so that messages in flight on the old connection have time to arrive. */
+    /**
+     * Number of heartbeats to wait for after injecting a loss. The wait gives messages on the old connection time to
+     * arrive.
+     */
     private static final int HEARTBEATS = 3;
 
     /** Injects a message loss that the node must report to Raft. */
@@ -136,7 +139,10 @@ final class RaftChecks {
         return Verdict.skipped(BUSY);
     }
 
-    /** Makes the first peer ignore an entry, injects the loss, and checks for a resend. The node must be the leader. */
+    /**
+     * Makes the first peer ignore an entry, injects the loss, and checks that the node resends the entry. The node must
+     * be the leader.
+     */
     private static Verdict afterLoss(NodeFixture fixture, String description, Loss loss) throws InterruptedException {
         SimulatedCluster cluster = fixture.cluster();
         Duration timeout = fixture.timeout();

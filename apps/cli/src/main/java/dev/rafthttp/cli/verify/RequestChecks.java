@@ -12,14 +12,14 @@ import java.util.stream.Stream;
 /** Checks for rules that are observable in the node's API requests. */
 final class RequestChecks {
     /**
-     * How long the node must be silent to count as stopped. Must exceed both the client's reconnect backoff and the
-     * leader's heartbeat interval.
+     * How long the node must be silent before it is considered stopped. Must exceed both the client's reconnect backoff
+     * and the leader's heartbeat interval.
      */
     private static final Duration SILENCE_THRESHOLD = Duration.ofSeconds(3);
 
     /**
-     * Number of peer updates to fail. The retries take long enough that the leader sends heartbeats before an update
-     * succeeds.
+     * Number of peer updates to fail. This delays the first successful update long enough for the leader to send
+     * heartbeats in the meantime.
      */
     private static final int FAILED_PEER_UPDATES = 3;
 

@@ -58,7 +58,7 @@ enum Rule {
     private final String text;
     private final String awaited;
 
-    @SuppressWarnings("ImmutableEnumChecker") // The check is always a stateless method reference.
+    @SuppressWarnings("ImmutableEnumChecker") // Always a stateless method reference, so the enum remains immutable.
     private final Check check;
 
     @FunctionalInterface

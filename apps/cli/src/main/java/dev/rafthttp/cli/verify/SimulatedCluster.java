@@ -53,7 +53,10 @@ final class SimulatedCluster extends Awaited implements PeerTransport.MessageHan
     /** The highest term seen so far. */
     private long term;
 
-    /** True if the node ignored the previous leader. The next {@link #lead} then uses a shorter timeout. */
+    /**
+     * True if the node did not respond to the previous leader. If so, the next call to {@link #lead} uses a shorter
+     * timeout.
+     */
     private boolean isUnresponsive;
 
     private boolean hasCampaigned;
@@ -115,8 +118,8 @@ final class SimulatedCluster extends Awaited implements PeerTransport.MessageHan
             isUnresponsive = !(await(limit, () -> first.responses() > 0) && append(1, 1, 1, limit));
         } while (isUnresponsive && System.nanoTime() - deadline < 0);
         if (!isUnresponsive) {
-            // Wait for the streams. For up to a second after the node attaches, messages use the pipeline and may be
-            // reordered.
+            // Wait until the streams are attached. For up to a second after the node connects, messages use the
+            // pipeline and may be reordered.
             await(limit, () -> peers.keySet().stream().allMatch(PeerTransport::isStreaming));
         }
         return !isUnresponsive;
@@ -155,7 +158,9 @@ final class SimulatedCluster extends Awaited implements PeerTransport.MessageHan
         return proposals;
     }
 
-    /** Completes all pending snapshot transfers. Peers hold received snapshots until this method is called. */
+    /**
+     * Completes all pending snapshot transfers. Peers do not complete an incoming transfer until this method is called.
+     */
     synchronized void releaseSnapshots() {
         pendingSnapshots.forEach(each -> each.complete(null));
         pendingSnapshots.clear();
@@ -318,7 +323,8 @@ final class SimulatedCluster extends Awaited implements PeerTransport.MessageHan
     private void onCampaign(PeerTransport receiver, Message message, long nodeTerm) {
         hasCampaigned = true;
         if (role == Role.LEADING && message.getType() == MessageType.MsgPreVote) {
-            // The node missed some heartbeats. It will follow the leader again after the next heartbeat.
+            // The node started an election because it missed some heartbeats. It will follow the leader again after the
+            // next heartbeat.
             return;
         }
         peer(receiver).catchUp(message.getIndex(), message.getLogTerm());

@@ -75,7 +75,7 @@ final class SnapshotChecks {
             }
             long term = cluster.term();
             Verdict verdict = whilePending(fixture);
-            // An election resets the follower progress, which invalidates the result.
+            // Use the result only if no election occurred, because an election resets the follower's progress.
             if (cluster.term() == term) {
                 return verdict;
             }
@@ -83,7 +83,10 @@ final class SnapshotChecks {
         return Verdict.skipped(RaftChecks.BUSY);
     }
 
-    /** Checks snapshot reporting. The node must be the leader, with a snapshot to the first peer pending. */
+    /**
+     * Checks that the node reports snapshot results to Raft. The node must be the leader and must be sending a snapshot
+     * to the first peer.
+     */
     private static Verdict whilePending(NodeFixture fixture) throws InterruptedException {
         SimulatedCluster cluster = fixture.cluster();
         long index =

@@ -113,7 +113,8 @@ public final class VerifyNodeCommand implements Callable<Integer> {
         if (options.cluster().peers().size() < MIN_PEERS) {
             throw OptionException.missing("members", "list at least three in --initial-cluster or --peer");
         }
-        // The checks cause sidecar failures on purpose, so the sidecar's warnings would be misleading.
+        // Suppress logging by default. The checks cause sidecar failures on purpose, so the sidecar's warnings would be
+        // misleading.
         log.applyIfVerbose();
         Thread stopper = interruptOnStop(Thread.currentThread());
         try (NodeFixture fixture = new NodeFixture(options, timeout, entries)) {

@@ -88,7 +88,8 @@ class RuleIT {
             try (node) {
                 assertThat(fixture.cluster().fallSilent(NODE_START_TIMEOUT)).isTrue();
                 for (Rule rule : Rule.values()) {
-                    // Skip large transfers, which would starve the other nodes. GoRaftIT covers the passing case.
+                    // Skip the large snapshot check, because the transfer would starve the other nodes. GoRaftIT
+                    // verifies that a correct node passes it.
                     if (rule != Rule.LARGE || broken == Rule.LARGE) {
                         verdicts.put(rule, rule.runCheck(fixture));
                     }
