@@ -61,7 +61,7 @@ public final class JsonFile {
                 | UnsupportedOperationException
                 | ClassCastException
                 | NullPointerException e) {
-            throw new StateFileException(file, "cannot be read: " + Failures.brief(e) + "; repair or move the file", e);
+            throw new StateFileException(file, "cannot be read: " + describe(e) + "; repair or move the file", e);
         }
     }
 
@@ -101,7 +101,12 @@ public final class JsonFile {
             Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
             DirectoryLock.sync(directory);
         } catch (IOException e) {
-            throw new StateFileException(file, "cannot be written: " + Failures.brief(e), e);
+            throw new StateFileException(file, "cannot be written: " + describe(e), e);
         }
+    }
+
+    /** Describes a failure without the leading exception class name, which means nothing to a user. */
+    private static String describe(Exception failure) {
+        return Failures.brief(failure).replaceFirst("^\\w+Exception: ", "");
     }
 }

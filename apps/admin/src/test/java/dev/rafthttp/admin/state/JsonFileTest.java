@@ -62,6 +62,8 @@ class JsonFileTest {
         Path path = Files.writeString(directory.resolve("peers.json"), content);
         ChangesFile<MemberId> file = new ChangesFile<>(path, ClusterId.parse("1"), (id, json) -> id, id -> id);
 
-        assertThatThrownBy(file::read).hasMessageContainingAll(path.toString(), error);
+        assertThatThrownBy(file::read)
+                .hasMessageContainingAll(path.toString(), error)
+                .hasMessageNotContaining("Exception: ");
     }
 }
