@@ -101,7 +101,7 @@ public record IdentityLookup(
                             : "conflicting cluster IDs")
                     + " (" + describe(replies) + ")");
         }
-        // Prefer the longest list, because a stale one usually lacks the newest member.
+        // Prefer the longest list, because a stale list is usually missing the newest member.
         MemberList list = replies.stream()
                 .flatMap(reply -> reply.of(clusters.iterator().next()).stream())
                 .max(Comparator.comparingInt(each -> each.members().size()))
@@ -135,7 +135,8 @@ public record IdentityLookup(
                 .filter(member -> member.hasNameOrId(name))
                 .toList();
         if (found.isEmpty()) {
-            // WIRE: "etcdctl member add" does not send the name. A member publishes its name after joining.
+            // WIRE: "etcdctl member add" does not send the member's name, so a new member is unnamed until it has
+            // joined.
             found = list.members().stream()
                     .filter(member -> member.name().isEmpty())
                     .toList();

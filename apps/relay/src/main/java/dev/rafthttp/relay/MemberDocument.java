@@ -62,7 +62,7 @@ record MemberDocument(
         return parse(id, json, topology, body.has("frontend") || known.isEmpty());
     }
 
-    /** Returns the document for a listed member without a route. */
+    /** Returns the document for a member that is in the member list but has no route. */
     static MemberDocument unrouted(MemberId id, String name) {
         return new MemberDocument(id, name, List.of(), Optional.empty(), Optional.empty(), Optional.empty());
     }

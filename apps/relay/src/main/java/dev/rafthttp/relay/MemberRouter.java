@@ -92,8 +92,8 @@ final class MemberRouter {
     }
 
     /**
-     * Returns the member's next hop. A known target is kept until it fails. For an uplink, a URL set through the API
-     * takes precedence over the options, followed by the saved state and the URLs reported by other relays.
+     * Returns the member's next hop. A known target is kept until it fails. An uplink URL is chosen from the following
+     * sources, in order of precedence: the API, the options, the saved state, and other relays.
      */
     private URI nextHop(
             ListedMember member, String name, Optional<RelayMember> present, Map<MemberId, URI> reportedUplinks)
@@ -132,8 +132,8 @@ final class MemberRouter {
     }
 
     /**
-     * Switches to another candidate target at which the member responds. If the current target now belongs to another
-     * member, an unresponsive candidate is also accepted. Blocks while probing.
+     * Probes the member's other candidate targets, and switches to one where the member responds. If the current target
+     * now belongs to another member, switches even if the candidate does not respond. Blocks while probing.
      *
      * @return whether the target changed
      */
@@ -161,7 +161,9 @@ final class MemberRouter {
                 .findFirst();
     }
 
-    /** Returns whether the options now map a member's target only to other members. */
+    /**
+     * Returns whether the options now assign the member's current target to other members instead of to this member.
+     */
     private boolean isReassigned(RelayMember member, Collection<ListedMember> listed) {
         List<MemberId> claimants = listed.stream()
                 .filter(each -> discovery

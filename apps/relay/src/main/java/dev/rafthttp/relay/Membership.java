@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Membership {
     /**
-     * The maximum number of removals to reconfirm after a restart. Members removed earlier receive 404 instead of 410.
+     * The maximum number of removed members whose removal is confirmed again after a restart. Requests from members
+     * that were removed earlier are rejected with 404 instead of 410.
      */
     private static final int MAX_FORMER = 32;
 
@@ -81,7 +82,7 @@ final class Membership {
     }
 
     /**
-     * @param names updated with the member names, for certificate verification
+     * @param names a map that this object fills with the member names, which are used to verify certificates
      * @param directory the state directory
      * @throws StateFileException if a state file cannot be read
      */
@@ -195,7 +196,7 @@ final class Membership {
         return configured.contains(id) || topology.isLocal(id) || isSetByApi(id);
     }
 
-    /** Returns whether the URL is used by neither this relay nor another member. */
+    /** Returns true if neither this relay nor another member uses the URL. */
     boolean isFreeAsNextHop(MemberId id, URI url) {
         return !LocalAddresses.reaches(url, api)
                 && all().stream()
@@ -294,7 +295,10 @@ final class Membership {
         learned.ifPresent(cluster -> cluster.write(topology, after.learned()));
     }
 
-    /** Updates the name before the proxy, because certificates are verified against the name. */
+    /**
+     * Adds or updates the member's proxy. The name is recorded first, because the proxy needs it to verify
+     * certificates.
+     */
     private void putProxy(RelayMember member) {
         names.put(member.id(), member.name());
         try {
@@ -351,7 +355,7 @@ final class Membership {
     }
 
     /**
-     * Removes a member, known or not, and rejects its future requests.
+     * Removes a member and rejects its future requests, even if the member is currently unknown.
      *
      * @throws StateFileException if the change cannot be persisted, in which case nothing changes
      */

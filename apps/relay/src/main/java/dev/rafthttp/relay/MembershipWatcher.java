@@ -73,7 +73,9 @@ final class MembershipWatcher implements AutoCloseable {
     /** Uplinks reported by other relays in the current round. */
     private final Map<MemberId, URI> reportedUplinks = new HashMap<>();
 
-    /** The unknown member that triggered the current polling of other relays, if any. */
+    /**
+     * The unknown member whose connection attempt caused this relay to poll the other relays, or null if there is none.
+     */
     private @Nullable MemberId unknownSender;
 
     private int relayPollRounds;
@@ -84,7 +86,7 @@ final class MembershipWatcher implements AutoCloseable {
     private volatile boolean closed;
 
     /**
-     * @param voters receives the voting members after each round with at least one response
+     * @param voters receives the voting members after each round in which at least one response was received
      * @param unknownSenders returns an unknown member that has connected to the uplink since the last call
      */
     MembershipWatcher(
@@ -142,7 +144,8 @@ final class MembershipWatcher implements AutoCloseable {
             removals.removeConfirmed(lists);
             Map<MemberId, ListedMember> all = merged(Stream.concat(lists.values().stream(), unknownRelayLists.stream())
                     .toList());
-            // Restore a former member only if every list contains it, for example after recovery from a backup.
+            // A former member can reappear if the cluster is restored from a backup. Add it back only if every list
+            // contains it.
             all.keySet()
                     .removeIf(id -> membership.former().contains(id)
                             && (membership.isRejected(id)
@@ -173,10 +176,11 @@ final class MembershipWatcher implements AutoCloseable {
     }
 
     /**
-     * Polls the configured uplinks and those of known members. The unknown sender is not trusted, and never polled.
+     * Polls the configured uplinks and the uplinks of known members. An unknown sender is never polled, because it is
+     * not trusted.
      *
-     * @param lists receives the lists of known members
-     * @return the lists from configured uplinks that belong to no known member
+     * @param lists receives the member lists fetched from known members
+     * @return the member lists fetched from configured uplinks that do not belong to a known member
      */
     private List<MemberList> pollOtherRelays(Map<RelayMember, MemberList> lists) {
         Map<RelayMember, CompletableFuture<MemberListClient.Reply>> known = new LinkedHashMap<>();
@@ -225,7 +229,10 @@ final class MembershipWatcher implements AutoCloseable {
         return lists;
     }
 
-    /** Returns the union of the members and of their URLs. Promotions are final, so a voter in any list is a voter. */
+    /**
+     * Merges the lists into the union of their members and URLs. A member is a voter if any list says so, because a
+     * promotion cannot be undone.
+     */
     private static Map<MemberId, ListedMember> merged(Collection<MemberList> lists) {
         Map<MemberId, ListedMember> all = new LinkedHashMap<>();
         lists.forEach(list -> list.members()

@@ -219,7 +219,7 @@ public final class Relay implements Service {
     public void close() {
         watcher.ifPresent(MembershipWatcher::close);
         membership.close();
-        // Close the API first, or closing the proxies would publish an event for every lane.
+        // Close the API first. Otherwise, closing the proxies would publish an event for every lane.
         api.close();
         proxies.close();
         memberLists.close();

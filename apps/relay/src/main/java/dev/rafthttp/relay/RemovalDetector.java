@@ -11,8 +11,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Removes members from the {@link Membership} once the cluster confirms their removal. Absence from a list is not
- * enough, because the list may be stale. The member that served the list must also respond with 410. Not thread-safe.
+ * Removes members from the {@link Membership} once the cluster confirms their removal. It is not enough that a member
+ * is missing from a member list, because the list may be stale. The member that served the list (the witness) must also
+ * respond with 410 to a request on behalf of the missing member. Not thread-safe.
  */
 final class RemovalDetector {
     /**
@@ -25,7 +26,10 @@ final class RemovalDetector {
     private final Membership membership;
     private final MemberListClient client;
 
-    /** The number of consecutive rounds in which a witness has not listed a member. */
+    /**
+     * For each witness and member, the number of consecutive rounds in which the member was missing from the witness's
+     * list.
+     */
     private Map<Absence, Integer> absences = Map.of();
 
     private record Absence(RelayMember witness, MemberId member) {}
@@ -51,7 +55,8 @@ final class RemovalDetector {
                 .forEach(absence -> counted.put(absence, absences.getOrDefault(absence, 0) + 1)));
         absences = counted;
         counted.forEach((absence, count) -> {
-            // Skip the first round, because the witness may be replaying its log or lagging briefly.
+            // Do not ask for confirmation the first time a member is missing, because the witness may be replaying its
+            // log or lagging briefly.
             boolean isDue = count > 1 && (Integer.bitCount(count) == 1 || count % MAX_BACKOFF_ROUNDS == 0);
             if (isDue
                     && !membership.isRejected(absence.member())

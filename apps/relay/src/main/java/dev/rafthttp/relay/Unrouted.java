@@ -22,7 +22,7 @@ record Unrouted(MemberId id, String name, List<URI> peerUrls, String reason) {
                         + MembersApi.PATH + "/" + member.id());
     }
 
-    /** Describes a sender that no member list contains. */
+    /** Describes a sender that does not appear in any member list. */
     static Unrouted unlisted(MemberId sender) {
         return new Unrouted(
                 sender,

@@ -86,7 +86,7 @@ public class BlockDecoderFuzzTest {
     private static final class Digest implements FrameDecoder, FrameSink {
         private static final int FRAME_BYTES = 500;
 
-        /** Bounds the run time, because a few input bytes can expand to 128 KiB. */
+        /** The output size limit. It bounds the run time, because a few input bytes can expand to 128 KiB. */
         private static final int MAX_BYTES = 4 << 20;
 
         private final CRC32 digest = new CRC32();

@@ -73,7 +73,7 @@ final class DiscoveringRelay implements AutoCloseable {
                 .toList();
     }
 
-    /** Waits until the member is unrouted with a reason that contains the text. */
+    /** Waits until the member is reported as unrouted and the reason contains the given text. */
     void awaitUnrouted(MemberId id, String text) {
         await().untilAsserted(() -> assertThat(unroutedReason(id)).contains(text));
     }

@@ -149,7 +149,7 @@ class ForwardedMessagesIT {
     private void forwardFromC() {
         JettyRaftTransport a = member(Relays.A, frontendsOfA, inboxOfA);
         JettyRaftTransport c = member(Relays.C, frontendsOfC, new RecordingCallback());
-        // Wait for the streams, so that no message is posted.
+        // Wait for the streams to attach, so that no message falls back to a POST request.
         await().atMost(TIMEOUT).until(() -> isAttached(c) && isAttached(a));
         // Retry, because under load the first stream may time out and lose its messages.
         await().atMost(TIMEOUT).until(() -> {

@@ -98,7 +98,7 @@ class ForwarderIT {
         }
     }
 
-    /** etcd closes idle connections, so the frontend must do the same. */
+    /** The frontend must close idle connections, as etcd does. */
     @Test
     void shouldCloseIdleConnectionUnlessRequestIsPending() {
         try (RawConnection waiting = RawConnection.to(frontend);

@@ -112,7 +112,7 @@ class GoldenRelayIT {
         try (JettyRaftTransport member = JettyRaftTransport.builder(READER, Relays.CLUSTER)
                 .advertisedUrls(List.of(frontendOfReader))
                 .peerDialect(Dialect.ETCD)
-                // The capture is sent only once, so dials must not time out.
+                // Use a long timeout, because the capture is sent only once and would be lost if a dial timed out.
                 .unreachableTimeout(Duration.ofSeconds(20))
                 .listen(reader.getHost(), reader.getPort())
                 .build(raft)) {
@@ -125,7 +125,7 @@ class GoldenRelayIT {
                     .filter(message -> rules.checkReceived(message, WRITER, golden.lane()) == null)
                     .toList();
             await().atMost(Duration.ofMinutes(1)).until(() -> raft.processed().size() >= expected.size());
-            // Proposals, and messages posted before a stream opens, may be reordered.
+            // Ignore the order, because proposals and messages posted before the stream opens may be reordered.
             assertThat(raft.processed()).containsExactlyInAnyOrderElementsOf(expected);
         }
     }

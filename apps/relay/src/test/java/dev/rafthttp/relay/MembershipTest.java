@@ -82,7 +82,9 @@ class MembershipTest {
         assertThat(membership.find(Relays.A)).isEmpty();
     }
 
-    /** The name determines which certificate is accepted for the member. */
+    /**
+     * A failed update must restore the name, because the name determines which certificate is accepted for the member.
+     */
     @Test
     void shouldRestoreMemberNameWhenBindFails() throws Exception {
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {

@@ -96,7 +96,7 @@ class PeerLimitIT {
         }
     }
 
-    /** Reserves all but the given number of peers in the process-wide budget. */
+    /** Fills the process-wide budget until it has room for only the given number of peers. */
     private void limitPeers(int available) {
         while (catchThrowable(() -> budget.checkPeerLimit(available + 1)) == null) {
             budget.peerAdded();

@@ -417,7 +417,10 @@ class PostIT extends RelayFixture {
                 .startsWith("HTTP/1.1 502 ");
     }
 
-    /** WIRE: a malformed version crashes etcd, and etcd posts to the URLs that an unknown sender advertises. */
+    /**
+     * WIRE: forwarding these headers is unsafe. etcd crashes on a malformed version, and posts to any URLs that an
+     * unknown sender advertises.
+     */
     @ParameterizedTest
     @ValueSource(strings = {"/raft", "/raft/snapshot"})
     void shouldNotForwardSenderHeaders(String path) {

@@ -213,7 +213,8 @@ class RelayApiIT {
             client.send("GET /version HTTP/1.1\nHost: a\n\n");
             try (RawConnection next = target.accept()) {
                 next.headers();
-                // Close the connection now. Under load, it could reach its 2 s maximum age during the test.
+                // Prevent the relay from reusing this connection, which could reach its maximum age of 2 s during a
+                // slow test run.
                 next.send("HTTP/1.1 200 OK\nConnection: close\nContent-Length: 0\n\n");
                 client.headers();
                 String both = "{\"name\":\"a\",\"frontend\":[\"" + frontend + "\",\"" + other + "\"],\"target\":\""
@@ -288,8 +289,8 @@ class RelayApiIT {
     }
 
     /**
-     * Requests b's stream on behalf of member a, sends the given response from b, and returns the status that a
-     * receives.
+     * Requests a stream from member b on behalf of member a, and lets b reply with the given response. Returns the
+     * status code that member a receives.
      */
     private static int streamStatusOfA(URI frontendOfB, ScriptedOrigin b, String httpResponse) {
         try (RawConnection client = RawConnection.to(frontendOfB)) {

@@ -46,8 +46,8 @@ class RelayOutageIT {
     }
 
     /**
-     * Waits until the relay has attached all eight streams to and from member c. Otherwise a late dial could succeed
-     * after c has stopped, and end the outage.
+     * Waits until the relay has attached all eight streams to and from member c. Otherwise, a dial that completes after
+     * c has stopped could be mistaken for a recovery.
      */
     private static void awaitStreams(EventReader events) throws IOException {
         Set<List<JsonElement>> attached = new HashSet<>();

@@ -105,7 +105,7 @@ class RelayRotationIT {
         String withNew = ".* certificate CN=new-relay.* peer's CN=new-";
         sendUntil(() -> lines("^closing" + withNew) >= 4 && lines("^reopened" + withNew + "relay") >= uplinkStreams);
         sendBatch();
-        // Every member and member proxy reloads the TLS files a second time.
+        // Trust only the new CA, which makes every member and member proxy reload its TLS files a second time.
         int transports = 2 + 2 * relays.size();
         for (RotatingFiles each : files) {
             each.trust(next);

@@ -223,7 +223,7 @@ class RelayTlsIT {
         }
     }
 
-    /** Returns the number of requests to b's frontend that impersonated a. */
+    /** Returns the number of requests to member b's frontend that impersonated member a. */
     private long impersonatedAtB() throws Exception {
         String status = HttpClient.newHttpClient()
                 .send(HttpRequest.newBuilder(node.resolve("/v1/status")).build(), BodyHandlers.ofString())
@@ -272,7 +272,7 @@ class RelayTlsIT {
                 .withMessage("invalid target \"http://x:2\": expected https://HOST:PORT; the scheme must be https");
     }
 
-    /** Requests a's stream as member b. */
+    /** Requests a stream from member a on behalf of member b. */
     private RawConnection requestStream(PeerTls certificate) throws IOException {
         return new RawConnection(TlsMaterial.load(certificate)
                         .newContext()

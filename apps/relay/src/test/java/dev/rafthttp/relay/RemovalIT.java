@@ -65,7 +65,10 @@ class RemovalIT {
         return await().until(this::requestStream, headers -> !headers.startsWith("HTTP/1.1 503 "));
     }
 
-    /** Returns the removals in each relay's status, formatted as "b by a". */
+    /**
+     * Returns the removals in each relay's status. For example, "b by a" means that member a reported the removal of
+     * member b.
+     */
     private List<String> removals() {
         return relays.keySet().stream()
                 .flatMap(options -> Relays.status(options).getAsJsonArray("removed").asList().stream())

@@ -14,7 +14,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests which request lines reach the next hop. Each test covers many lines, because starting a relay is slow. */
+/**
+ * Tests which request lines are forwarded to the next hop. Each test checks many request lines, because starting a
+ * relay is slow.
+ */
 class RequestTargetIT {
     private static final byte[] MESSAGE = Relays.heartbeatOfB();
 

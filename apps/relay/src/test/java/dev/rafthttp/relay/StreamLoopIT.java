@@ -63,7 +63,7 @@ class StreamLoopIT {
         return ((UnixOperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean()).getOpenFileDescriptorCount();
     }
 
-    /** Requests a's stream as member b, and returns the status line. */
+    /** Requests a stream from member a on behalf of member b, and returns the status line. */
     private String requestStream(String lane) {
         try (RawConnection client = RawConnection.to(frontendOfOne)) {
             client.send("GET /raft/stream/" + lane + "/b HTTP/1.1\nHost: a\nX-Server-From: b\nX-Server-Version: 3.6.0\n"

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests checksums and compression on the uplink from b's relay to a's relay. */
+/** Tests checksums and compression on the uplink between two relays. */
 class UplinkEncodingIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final byte[] POST = Relays.heartbeatOfB();

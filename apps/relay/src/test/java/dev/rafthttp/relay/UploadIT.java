@@ -263,7 +263,8 @@ class UploadIT {
         assertThat(b.headers()).startsWith("HTTP/1.1 " + expectedStatus + " ");
         b.endOutput();
         assertThat(b.rest()).contains(text);
-        // A response without the cluster ID is attributed to a proxy, so the snapshot is in doubt.
+        // A response without a cluster ID is assumed to come from a proxy, so the snapshot is counted as in doubt
+        // instead of rejected.
         for (Relay relay : List.of(sender, receiver)) {
             awaitCounts(relay, isMember ? 0 : 1, isMember ? Map.of("refused", 1L) : Map.of());
         }

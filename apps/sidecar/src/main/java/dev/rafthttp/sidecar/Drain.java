@@ -32,7 +32,7 @@ final class Drain {
         this.snapshots = snapshots;
     }
 
-    /** Starts the grace period. Without this call, the period starts in {@link #await}. */
+    /** Starts the grace period. If this method is not called, {@link #await} starts it. */
     void begin() {
         startNanos = OptionalLong.of(System.nanoTime());
     }

@@ -49,8 +49,9 @@ final class Incoming implements IncomingSnapshots.Node {
     }
 
     /**
-     * Queues a message for the node. For an ungrouped snapshot, the sender's request stays open until the snapshot is
-     * delivered. Group snapshots are queued like other messages, because they share a stream with other groups.
+     * Queues a message for the node. If the message is a snapshot without a group, the sender's request stays open
+     * until it is delivered. Group snapshots are queued like other messages, because they share a stream with other
+     * groups.
      */
     private CompletionStage<Void> enqueue(Envelope envelope) {
         boolean isPostedSnapshot =

@@ -144,7 +144,9 @@ public final class Sidecar implements Service {
         api = new AdminApi(options.api(), instruments, status, cluster.version(), endpoints, around, threads);
     }
 
-    /** Resolves {@link Incoming} lazily, because it has a circular dependency with the transport. */
+    /**
+     * Returns the {@link Incoming} instance. It is looked up lazily, because it and the transport depend on each other.
+     */
     private Incoming incoming() {
         return incoming;
     }

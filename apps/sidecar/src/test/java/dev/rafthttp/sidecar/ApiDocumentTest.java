@@ -90,7 +90,7 @@ class ApiDocumentTest extends SidecarFixture {
     }
 
     private JsonSchema schema(JsonNode of) {
-        // References are resolved against the document root.
+        // Embed the schema in a copy of the document, because references are resolved against the document root.
         ObjectNode root = document.deepCopy();
         root.put("$schema", "https://json-schema.org/draft/2020-12/schema");
         root.set("allOf", mapper.createArrayNode().add(of));
@@ -148,7 +148,7 @@ class ApiDocumentTest extends SidecarFixture {
         return httpResponse.statusCode();
     }
 
-    /** Reads the first JSON object, so that streaming responses do not block. */
+    /** Reads only the first JSON object, because a streaming response never ends. */
     private static byte[] whole(InputStream body) throws IOException {
         ByteArrayOutputStream all = new ByteArrayOutputStream();
         int depth = 0;

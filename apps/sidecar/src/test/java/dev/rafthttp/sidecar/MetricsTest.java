@@ -56,7 +56,7 @@ class MetricsTest extends SidecarFixture {
             next(in);
         }
 
-        // Counters are updated after delivery.
+        // Poll, because the counters are updated only after the messages are delivered.
         await().atMost(AWAIT_TIMEOUT).untilAsserted(() -> assertCounted(metrics(nodeA), metrics(nodeB), frames.length));
     }
 

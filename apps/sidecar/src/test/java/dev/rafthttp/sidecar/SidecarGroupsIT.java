@@ -179,7 +179,7 @@ class SidecarGroupsIT extends SidecarFixture {
                 append.toBuilder()
                         .setContext(ByteString.copyFrom(new byte[1 << 20]))
                         .build());
-        // Node b does not read, so this fills the group's share of its inbox.
+        // Node b is not reading, so these messages eventually exceed the inbox limit for the group.
         for (long sent = 1; !firstPeerOf(nodeB).toString().contains("backlog_full"); sent++) {
             post(large);
             long expected = sent;

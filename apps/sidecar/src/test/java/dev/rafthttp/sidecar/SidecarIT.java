@@ -292,7 +292,7 @@ class SidecarIT extends SidecarFixture {
                 .isEqualTo(200);
     }
 
-    /** The socket's temporary path must also fit within the path length limit. */
+    /** The socket is first bound to a temporary path, which must also fit within the path length limit. */
     @Test
     void shouldListenOnUnixSocketWithMaximumPathLength() throws Exception {
         int left = 102 - directory.toString().length() - "//a.sock".length();

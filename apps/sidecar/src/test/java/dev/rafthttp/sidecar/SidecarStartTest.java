@@ -16,7 +16,10 @@ import org.junit.jupiter.api.Test;
 
 /** Verifies that a sidecar acquires its directories and ports before dialing, and reports conflicts. */
 class SidecarStartTest extends SidecarFixture {
-    /** Returns options for a second sidecar of member a, which conflicts only on the given ports and directory. */
+    /**
+     * Returns options for a second sidecar of member a. Only the given ports and directory can conflict with the first
+     * sidecar.
+     */
     private SidecarOptions second(URI own, URI other, URI node, String name) {
         return Sidecars.options(
                 Sidecars.A, own, Sidecars.B, other, node, directory.resolve(name), Optional.empty(), Optional.empty());

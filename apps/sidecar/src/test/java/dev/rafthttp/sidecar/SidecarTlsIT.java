@@ -130,7 +130,8 @@ class SidecarTlsIT extends SidecarFixture {
     @Test
     void shouldRejectClientCertificateFromUntrustedCa() throws Exception {
         startA();
-        // The client trusts the sidecar's CA, so only the sidecar can fail the handshake.
+        // The client trusts the sidecar's CA, so a handshake failure can only mean that the sidecar rejected the
+        // client.
         PeerTls untrusted = new TestCa("other").mutual(directory, "untrusted", "127.0.0.1");
         SSLContext context = TlsContexts.load(PeerTls.mutual(
                 untrusted.certFile(),

@@ -228,7 +228,7 @@ class SnapshotsIT extends SidecarFixture {
         nextWithData(in);
         HttpResponse<byte[]> first = fetch("GET", "1-40", "Range", "bytes=0-9");
         String tag = first.headers().firstValue("ETag").orElseThrow();
-        // The data exceeds the socket buffers, so most of it is read after the file has been replaced.
+        // The data is larger than the socket buffers, so most of it is read after the file has been replaced.
         InputStream slow = http.send(
                         HttpRequest.newBuilder(nodeB.resolve("/v1/snapshots/1-40"))
                                 .build(),
@@ -405,7 +405,8 @@ class SnapshotsIT extends SidecarFixture {
         Sidecar first = b(Optional.empty());
         BufferedReader sent = lines(nodeA.resolve("/v1/events"));
         BufferedReader received = lines(nodeB.resolve("/v1/events"));
-        // Use a snapshot that exceeds the transport's buffers and would take minutes to send at the limited rate.
+        // Use a snapshot that is larger than the transport's buffers and would take minutes to send at the limited
+        // rate.
         byte[] large = Arrays.copyOf(snapshotData, 16 << 20);
         setRate(32 << 10);
 

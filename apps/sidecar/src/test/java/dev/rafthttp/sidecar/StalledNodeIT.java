@@ -57,7 +57,7 @@ class StalledNodeIT extends SidecarFixture {
                 Optional.empty(),
                 Duration.ofMillis(500),
                 Experiment.NONE));
-        // This message exceeds the socket buffers, so writing it blocks all later messages.
+        // This message is larger than the socket buffers, so writing it blocks all later messages.
         byte[] large = message(0, MessageType.MsgVote).toBuilder()
                 .setContext(ByteString.copyFrom(new byte[16 << 20]))
                 .build()
@@ -123,7 +123,7 @@ class StalledNodeIT extends SidecarFixture {
                 .count();
     }
 
-    /** Opens a stream and sends enough copies of a frame to pause it. */
+    /** Opens a stream and repeats a frame until the sidecar has to pause the stream. */
     private Socket flood(int from, Lane lane, byte[] frame) throws IOException {
         ByteArrayOutputStream frames = new ByteArrayOutputStream();
         // Send one message more than the inbox can hold. Use a single write, because the stream may time out if the
@@ -148,7 +148,7 @@ class StalledNodeIT extends SidecarFixture {
         stream(1, Lane.MESSAGE, Sidecars.frame(vote));
         awaitCount("waitingMessages", CAPACITY + 1);
 
-        // The flooding peer may get one round-robin turn before the vote is delivered.
+        // Peers are served round-robin, so one batch from the flooding peer may be delivered before the vote.
         List<Message> first = new ArrayList<>();
         while (first.size() < CAPACITY / 10) {
             first.add(next(reader));

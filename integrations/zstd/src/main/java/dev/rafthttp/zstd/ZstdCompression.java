@@ -31,8 +31,9 @@ public final class ZstdCompression implements Compression {
     private static final int WINDOW_LOG = 20;
 
     /**
-     * The hash and chain tables are half their default size for this level. This increases the output by 0.5%, but
-     * keeps the combined memory use of a stream's sender and receiver, including buffers, within 4 MiB.
+     * The base-2 logarithms of the hash and chain table sizes. The tables are half their default size for this level.
+     * This increases the output size by 0.5%, but keeps the total memory of a stream's sender and receiver, including
+     * buffers, within 4 MiB.
      */
     private static final int HASH_LOG = 16;
 

@@ -135,7 +135,7 @@ class CompressedStreamsIT {
 
         exchange(one, two);
 
-        // Member one writes two of these streams and reads the other two.
+        // Check all four streams: the first member writes two of them and reads the other two.
         assertThat(encodings(one, two)).map(Encoding::checksums).containsOnly(expected);
     }
 
@@ -291,7 +291,10 @@ class CompressedStreamsIT {
         return messages;
     }
 
-    /** Compresses normally until it sees a large input, which it replaces with a zstd frame of {@code bytes} zeros. */
+    /**
+     * A compression that works normally until it receives a large input. It replaces that input with a zstd frame that
+     * expands to {@code bytes} zeros.
+     */
     private record Hostile(int windowLog, int bytes) implements Compression {
         static final int TRIGGER_BYTES = 20_000;
         private static final int BLOCK_BYTES = 128 << 10;

@@ -37,7 +37,7 @@ final class Member implements RaftCallback, AutoCloseable {
 
     Member(long id, UnaryOperator<JettyRaftTransport.Builder> configured, Consumer<JettyRaftTransport> beforeStart) {
         this.id = new MemberId(id);
-        // Use long timeouts, so that a loaded machine does not close streams.
+        // Use long timeouts, so that streams do not time out on a busy machine.
         transport = configured
                 .apply(JettyRaftTransport.builder(this.id, new ClusterId(0xcafe))
                         .listen("127.0.0.1", 0)
@@ -74,7 +74,9 @@ final class Member implements RaftCallback, AutoCloseable {
         return Objects.requireNonNull(status.lanes().get(lane));
     }
 
-    /** Creates a message with one entry. MsgApp uses the msgapp lane, and MsgProp the message lane. */
+    /**
+     * Creates a message with one entry. A MsgApp is sent on the msgapp lane, and a MsgProp is sent on the message lane.
+     */
     Message message(Member peer, MessageType type, long index, ByteString data) {
         return Message.newBuilder()
                 .setType(type)

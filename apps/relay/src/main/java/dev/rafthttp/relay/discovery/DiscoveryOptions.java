@@ -26,7 +26,10 @@ public record DiscoveryOptions(
         OptionalInt portOffset,
         Map<String, URI> uplinks,
         Duration interval) {
-    /** The default polling interval. Matches etcd's election timeout, which is also roughly a member's startup time. */
+    /**
+     * The default polling interval. It matches etcd's election timeout and is roughly the time that a member takes to
+     * start.
+     */
     public static final Duration INTERVAL = Duration.ofSeconds(1);
 
     /** The highest TCP port, and therefore the maximum offset. */

@@ -8,7 +8,8 @@ import java.util.Optional;
 /**
  * An entry in a {@link MemberList}.
  *
- * @param name empty if the member has never started, or if the name is not valid in an option
+ * @param name the member name; empty if the member has never started, or if the name cannot be used in a command-line
+ *     option
  * @param peerUrls the advertised http and https peer URLs
  */
 public record ListedMember(MemberId id, Optional<String> name, List<URI> peerUrls, boolean learner) {

@@ -22,7 +22,9 @@ public record MemberList(ClusterId cluster, List<ListedMember> members) {
     /** The response size limit, enough for about a thousand members. */
     public static final int MAX_BYTES = 256 << 10;
 
-    /** The valid member names. The syntax is restrictive because names appear in options, logs and shell commands. */
+    /**
+     * The pattern for valid member names. It is restrictive because names appear in options, logs and shell commands.
+     */
     private static final Pattern NAME = Pattern.compile("\\w[\\w.:@+-]{0,252}");
 
     public MemberList {
@@ -105,7 +107,10 @@ public record MemberList(ClusterId cluster, List<ListedMember> members) {
         return Optional.of(text).filter(NAME.asMatchPredicate());
     }
 
-    /** Returns empty for unsupported URLs such as {@code unix://}, so that they do not invalidate the whole list. */
+    /**
+     * Parses a peer URL. Returns empty for an unsupported URL such as {@code unix://}, so that one such URL does not
+     * invalidate the whole list.
+     */
     private static Optional<URI> url(String text) {
         try {
             return Optional.of(HttpUrl.parsePeer(text));

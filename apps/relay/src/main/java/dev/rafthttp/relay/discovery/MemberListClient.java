@@ -45,7 +45,7 @@ public final class MemberListClient implements AutoCloseable {
      */
     public static final String UPLINKS = "X-Rafthttp-Uplinks";
 
-    /** An ID that no member can have. */
+    /** An invalid member ID, used as the recipient of requests that must be rejected. */
     private static final String NO_RECIPIENT = "0";
 
     /** A placeholder member ID for requests to an unknown member. It is never checked against a certificate. */
@@ -147,7 +147,8 @@ public final class MemberListClient implements AutoCloseable {
             return respondsAs(member, list.cluster(), member.id())
                     .thenApply(respondsAs -> respondsAs ? Verdict.MATCH : Verdict.MISMATCH);
         }
-        // A member that restarts before it has applied its own addition does not list itself.
+        // A member is missing from its own list if it restarted before applying the change that added it. In that case,
+        // check that the target is none of the listed members.
         return list.members().stream()
                 .map(other -> respondsAs(member, list.cluster(), other.id()))
                 .reduce(CompletableFuture.completedFuture(false), (a, b) -> a.thenCombine(b, Boolean::logicalOr))
@@ -163,7 +164,8 @@ public final class MemberListClient implements AutoCloseable {
      * Checks whether the witness confirms a member's removal. Completes with false if the witness does not respond.
      *
      * <p>WIRE: etcd records removed IDs permanently and rejects their stream requests with 410. A lagging member
-     * responds with 404. The recipient is checked last, so a request without one never opens a stream.
+     * responds with 404. etcd validates the recipient after the sender, so a request with an invalid recipient gets
+     * these responses but never opens a stream.
      */
     public CompletableFuture<Boolean> confirmsRemoval(RelayMember witness, Topology topology, MemberId member) {
         ClusterId cluster = topology.cluster();

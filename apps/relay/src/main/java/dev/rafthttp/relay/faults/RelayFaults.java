@@ -61,7 +61,10 @@ public final class RelayFaults {
         return faults.dropsSnapshot(RoutedMessage.of(snapshot), new FromSender(sender));
     }
 
-    /** Routes by the sending member, which can differ from the message's {@code from}. */
+    /**
+     * A message path that routes by the member that sent the message, which can differ from the message's {@code from}
+     * field.
+     */
     private final class FromSender implements MessagePath {
         private final MemberId sender;
 

@@ -54,7 +54,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
     private static final Duration KEEP_ALIVE_TIMEOUT = Duration.ofSeconds(4);
 
     /**
-     * The connect timeout. It is long enough to survive a lost SYN, because a joining member queries each peer only
+     * The connect timeout. It allows time to retransmit a lost SYN, because a joining member queries each peer only
      * once. WIRE: etcd's own dial timeout is 1 s plus its election timeout.
      */
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
@@ -89,8 +89,8 @@ public final class Forwarder extends ProxyHandler.Reverse {
     private final HttpClient http;
 
     /**
-     * The in-flight requests, oldest first. These requests do not identify their sender. Access is synchronized on the
-     * set.
+     * The in-flight requests, oldest first. They are anonymous because forwarded requests do not identify their sender.
+     * Guarded by the set's own lock.
      */
     private final Set<org.eclipse.jetty.client.Request> anonymous = new LinkedHashSet<>();
 
@@ -225,7 +225,8 @@ public final class Forwarder extends ProxyHandler.Reverse {
         org.eclipse.jetty.client.Request proxyRequest = super.newProxyToServerRequest(request, rewritten)
                 .tag(member)
                 .idleTimeout(IDLE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-        // Reuse connections after error responses. Otherwise any client could exhaust the ephemeral ports.
+        // The connection is deliberately kept open after an error response. If it were closed, any client could exhaust
+        // the ephemeral ports by provoking errors.
         return proxyRequest.onRequestQueued(this::limitAnonymous).onComplete(result -> forget(proxyRequest));
     }
 
@@ -249,8 +250,9 @@ public final class Forwarder extends ProxyHandler.Reverse {
     }
 
     /**
-     * Aborts in-flight requests after the next hop changes. WIRE: a starting etcd 3.4 member waits indefinitely for
-     * {@code /version}, and would deadlock if its request had been forwarded to its own address.
+     * Aborts all in-flight requests. Called when the next hop changes. WIRE: during startup, an etcd 3.4 member waits
+     * indefinitely for the response to {@code /version}. It would deadlock if that request had been forwarded to its
+     * own address.
      */
     public void abortAll() {
         List<org.eclipse.jetty.client.Request> inFlight;
@@ -268,7 +270,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
         }
     }
 
-    /** Adds only the {@code Via} header that {@code LoopGuard} needs, so that etcd sees otherwise unchanged headers. */
+    /** Adds only the {@code Via} header, which {@code LoopGuard} needs. All other headers reach etcd unchanged. */
     @Override
     protected void addProxyHeaders(Request request, org.eclipse.jetty.client.Request proxyRequest) {
         proxyRequest.headers(headers -> headers.add(HttpHeader.VIA, "1.1 " + relay));
@@ -285,7 +287,9 @@ public final class Forwarder extends ProxyHandler.Reverse {
         closeConnection(request, callback, failure);
     }
 
-    /** Closes the client connection. Does not warn, because the streams already report the outage. */
+    /**
+     * Closes the client connection. No warning is logged, because the outage is already logged when the streams fail.
+     */
     private void closeConnection(Request request, Callback callback, Throwable failure) {
         boolean isTimeout = failure instanceof TimeoutException || failure instanceof SocketTimeoutException;
         LOG.atLevel(isTimeout && timeouts.acquire() >= 0 ? Level.INFO : Level.DEBUG)

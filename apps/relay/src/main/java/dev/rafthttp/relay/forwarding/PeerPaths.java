@@ -31,7 +31,7 @@ public final class PeerPaths {
     private static final Pattern BROKEN_ESCAPE = Pattern.compile("%(?!\\p{XDigit}{2})");
     private static final Pattern RULE_SYNTAX = Pattern.compile("(GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS):(.*)");
 
-    /** WIRE: the handlers of etcd's {@code newPeerHandler}, 3.4 to 3.8. */
+    /** WIRE: the endpoints that {@code newPeerHandler} registers in etcd 3.4 to 3.8. */
     private static final List<Rule> ETCD_RULES = List.of(
             new Rule("POST", Protocol.PIPELINE_PATH, Route.Kind.MESSAGE),
             new Rule("POST", Protocol.SNAPSHOT_PATH, Route.Kind.SNAPSHOT),

@@ -20,8 +20,8 @@ public final class WireTypes {
 
     /** Returns whether any field, at any depth, has the wrong wire type. Allocates only if there are unknown fields. */
     public static boolean hasMismatch(Message message) {
-        // WIRE: raft-rs votes contain a varint in field 14, which raftpb defines as a message. etcd tolerates this
-        // except in a MsgApp.
+        // WIRE: raft-rs encodes field 14 of a vote as a varint, whereas raftpb defines that field as a message. etcd
+        // tolerates the mismatch in every message type except MsgApp.
         return hasMismatch(
                 message, message.getType() == MessageType.MsgApp ? NO_FIELD : Message.RESPONSES_FIELD_NUMBER);
     }
@@ -58,8 +58,8 @@ public final class WireTypes {
     }
 
     /**
-     * Returns whether the field also has a recognized value. Java would use the recognized value, whereas Go uses
-     * whichever value is encoded last.
+     * Returns whether the field also occurs with the correct wire type. Java would use that occurrence, whereas Go uses
+     * whichever one is encoded last.
      */
     private static boolean hasValue(MessageOrBuilder part, FieldDescriptor known) {
         return !known.isRepeated() && part.hasField(known);

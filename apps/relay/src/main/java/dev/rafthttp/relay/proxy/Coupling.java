@@ -49,7 +49,7 @@ final class Coupling {
 
     private enum Source {
         CLOSED,
-        /** Dialed, or accepted and waiting for its first byte. */
+        /** The stream has been dialed, or has been accepted and is waiting for its first byte. */
         OPENING,
         OPEN,
         REOPENING,
@@ -134,7 +134,8 @@ final class Coupling {
             if (cause instanceof Reopening && isAttached()) {
                 sink = Sink.REOPENING;
             } else if (sink != Sink.CLOSED) {
-                // If the sink is already CLOSED, the event refers to an earlier sink and is ignored.
+                // This branch is skipped if the sink is already CLOSED, because the event then refers to an earlier
+                // sink.
                 sink = Sink.CLOSED;
                 closeSource(asFailure(cause));
             }
@@ -152,7 +153,7 @@ final class Coupling {
             } else {
                 offer.reject(rejection);
                 if (source != Source.CLOSED) {
-                    // The other relay noticed the loss of the previous stream first.
+                    // The other relay detected the failure of the previous stream before this relay did.
                     closeBoth(new PeerUnreachableException("the writer of " + link + " offered a new stream"));
                 }
             }
@@ -169,7 +170,7 @@ final class Coupling {
                     waiting.accept();
                 }
             } else if (source == Source.OPEN) {
-                // The previous stream failed during a renewal, and its close event is still pending.
+                // The previous source failed while it was being replaced, and its close event has not arrived yet.
                 closeBoth(notReopened());
             } else {
                 closeSource(new PeerUnreachableException("no reader is waiting for " + link));
@@ -276,7 +277,7 @@ final class Coupling {
     private void sourceLost(Throwable cause) {
         if (hasSource() || source == Source.OPENING) {
             detach(cause);
-            // Name the writer in the cause, because the sink's log messages mention only the reader.
+            // Include the writer's ID in the exception, because the sink's log messages mention only the reader.
             closeSink(new PeerUnreachableException(
                     "stream from member " + link.from() + " closed: " + cause.getMessage(), cause));
         }

@@ -55,13 +55,19 @@ final class Couplings {
     /** The etcd version that each member announced. The member's proxy announces the same version. */
     private final Map<MemberId, ServerVersion> versions = new ConcurrentHashMap<>();
 
-    /** Members that another member currently rejects because they were removed. Used only for status reporting. */
+    /**
+     * Members whose requests another member is currently rejecting as coming from a removed member. Used only for
+     * status reporting.
+     */
     private final Map<MemberId, Removal> removals = new ConcurrentHashMap<>();
 
-    /** Rejections to pass on to another relay when it next offers the source of a link. */
+    /**
+     * Pending rejections by link. Each is sent to the other relay the next time that relay offers a source for the
+     * link.
+     */
     private final Map<Link, RaftTransportException> removalNotices = new ConcurrentHashMap<>();
 
-    /** Notified when the result of a dial shows that a member's target is correct or may be wrong. Must not block. */
+    /** Notified when a dial either confirms a member's target or suggests that the target is wrong. Must not block. */
     interface TargetListener {
         /** Called when the target accepts a stream request that is addressed to the member. */
         default void confirmed(MemberId member) {}
@@ -169,7 +175,10 @@ final class Couplings {
         withDialer(link, dialer -> dialer.redial(cause));
     }
 
-    /** Redials a member's idle uplinks, because other relays learn its version only from a stream request. */
+    /**
+     * Redials a member's idle uplinks. Other relays learn the member's new version only from the headers of a new
+     * stream request.
+     */
     private void onVersionChanged(MemberId member) {
         Throwable cause = new PeerUnreachableException("version of member " + member + " changed");
         dialers.keySet().stream()
@@ -178,8 +187,8 @@ final class Couplings {
     }
 
     /**
-     * Notifies a link's reader that it has been removed from the cluster, as reported by the writer. A reader behind an
-     * uplink is notified when its relay next dials this relay.
+     * Forwards a removal response from a link's writer to its reader, which is the removed member. If the reader is
+     * behind an uplink, the response is sent the next time its relay dials this relay.
      */
     private void forwardRemoval(Link link, RemovedMemberException cause) {
         Removal removal = Removal.reported(link.to(), cause);
@@ -265,7 +274,10 @@ final class Couplings {
             }
         }
 
-        /** Returns whether this relay dials the stream. It pulls from members and pushes to other relays. */
+        /**
+         * Returns whether this relay dials the stream. The relay dials inbound streams from members and outbound
+         * streams to other relays.
+         */
         private boolean isDialed(MemberId peer, Direction direction) {
             return topology.isDirect(peer) == (direction == Direction.INBOUND);
         }

@@ -91,7 +91,10 @@ final class Crossing implements RaftCallback, PostForwarder {
                 .orElse(null);
     }
 
-    /** Validates a message and publishes it to the tap. Drops it and returns false if etcd could not decode it. */
+    /**
+     * Validates a message and publishes it to the tap. If etcd would be unable to decode the message, drops it and
+     * returns false.
+     */
     private boolean validate(Envelope envelope) {
         Message message = envelope.message();
         if (!WireTypes.hasMismatch(message)) {
@@ -264,7 +267,7 @@ final class Crossing implements RaftCallback, PostForwarder {
 
     @Override
     public void reportRemoved(RemovedMemberException cause) {
-        // Nothing to do. The Couplings class handles every removal response, whereas this callback is invoked only for
-        // the first one.
+        // Removal responses are handled in Couplings, because this callback is invoked only for the first such
+        // response.
     }
 }

@@ -40,8 +40,8 @@ final class Frontend implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Frontend.class);
 
     /**
-     * The idle timeout between requests, as in etcd. It also closes the connections that are left over after a member
-     * stops.
+     * The idle timeout between requests, which matches etcd's. It also cleans up connections that remain open after a
+     * member stops.
      */
     private static final Duration KEEP_ALIVE_TIMEOUT = Duration.ofSeconds(5);
 
@@ -146,7 +146,7 @@ final class Frontend implements AutoCloseable {
         return peers.rejectedConnections();
     }
 
-    /** Returns the number of responses with status 400 or above, by status. */
+    /** Returns the number of error responses (400 and above) for each status code. */
     Map<Integer, Long> refusedRequests() {
         return peers.rejectedRequests();
     }

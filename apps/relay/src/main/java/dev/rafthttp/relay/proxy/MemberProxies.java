@@ -43,10 +43,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates, updates and removes the member proxies. One rule connects them: <em>a message sent by A leaves through the
- * transport that proxies A</em>.
+ * Creates, updates and removes the member proxies. Routing follows a single rule: <em>a message sent by member A is
+ * forwarded by the transport of A's proxy</em>.
  *
- * <p>Membership changes hold this object's lock; forwarding messages does not.
+ * <p>This object's lock is held during membership changes, but not while messages are forwarded.
  */
 public final class MemberProxies implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MemberProxies.class);
@@ -135,7 +135,10 @@ public final class MemberProxies implements AutoCloseable {
         });
     }
 
-    /** Returns the rejection that etcd would send if it verified the recipient of a post. */
+    /**
+     * Returns the error for a post whose next hop is the wrong member. It mimics etcd's rejection of a misaddressed
+     * stream, because etcd does not check the recipient of a post.
+     */
     private PeerUnreachableException misrouted(RelayMember member) {
         RejectionReason reason = RejectionReason.TO_FIELD_MISMATCH;
         return new PeerUnreachableException(
@@ -177,9 +180,9 @@ public final class MemberProxies implements AutoCloseable {
     }
 
     /**
-     * Checks that a URL can be bound, and releases it again.
+     * Checks that a URL is available by binding its port and closing the socket immediately.
      *
-     * @throws CannotListenException if it cannot be bound
+     * @throws CannotListenException if the port cannot be bound
      */
     public static void checkCanListen(URI url) {
         UrlHost host = UrlHost.of(url);
@@ -297,7 +300,7 @@ public final class MemberProxies implements AutoCloseable {
         }
     }
 
-    /** Closes a member's proxy, and rejects its future requests as coming from a removed member. */
+    /** Closes a member's proxy and marks the member as removed, so that its future requests are rejected. */
     public synchronized void remove(Removal removal) {
         MemberId member = removal.member();
         if (removed.putIfAbsent(member, removal) == null) {
@@ -325,14 +328,18 @@ public final class MemberProxies implements AutoCloseable {
         return new ArrayList<>(proxies.values());
     }
 
-    /** Returns the removed members, ordered by ID. Includes removals that only another member has reported. */
+    /**
+     * Returns the removed members, ordered by ID. Includes unconfirmed removals that were reported by another member.
+     */
     public List<Removal> removed() {
         Map<MemberId, Removal> all = new TreeMap<>(couplings.removals());
         all.putAll(removed);
         return new ArrayList<>(all.values());
     }
 
-    /** Returns the transport that sends snapshots over the uplinks, or empty if the relay is alone or not running. */
+    /**
+     * Returns the transport that sends snapshots over the uplinks, or empty if the relay is standalone or not running.
+     */
     public Optional<RaftTransport> uplinks() {
         return topology.local().map(proxies::get).map(MemberProxy::transport);
     }

@@ -165,13 +165,13 @@ public final class MemberProxy implements AutoCloseable {
             RelayMember member, Topology topology, Duration grace, TransportSettings settings) {
         JettyRaftTransport.Builder config = settings.builder(member.id(), topology.cluster())
                 .advertisedUrls(member.frontends())
-                // Reject remotes, because routes are added only through the membership.
+                // Do not accept unknown senders as remotes. Only a membership change may add a route.
                 .remotePolicy(RemotePolicy.DENY_ALL)
                 .unknownTypes(true)
                 .closeTimeout(grace);
         if (!topology.isLocal(member.id())) {
-            // The snapshot options apply only to uplinks. This transport posts directly to a member, whose fsync may be
-            // slow.
+            // The snapshot options apply only to uplinks. This transport posts directly to a member, so it needs a long
+            // timeout in case the member's fsync is slow.
             config.snapshotRate(0).snapshotTimeout(Forwarder.IDLE_TIMEOUT);
         }
         topology.tls().ifPresent(topology.areListenersPlain() ? config::dialTls : config::tls);
@@ -183,7 +183,7 @@ public final class MemberProxy implements AutoCloseable {
         return member;
     }
 
-    /** Binds the frontend without handling requests yet. */
+    /** Binds the frontend's ports, but does not start handling requests. */
     void bind() {
         frontend.listen(topology.listens(member));
     }
@@ -215,7 +215,8 @@ public final class MemberProxy implements AutoCloseable {
             List<URI> urls = List.of(other.nextHop());
             if (peers.add(other.id())) {
                 transport.addPeer(other.id(), urls, topology.dialect(other.id()));
-                // Dialing would fail before the transport has started, so start() adds the links in that case.
+                // The links are added by start() if the transport is not running yet, because dialing would fail until
+                // then.
                 if (started) {
                     couplings.addPeer(member.id(), other.id());
                 }
@@ -264,12 +265,12 @@ public final class MemberProxy implements AutoCloseable {
         return couplings.versionOf(member.id());
     }
 
-    /** Returns the number of connections closed by a limit, by reason. */
+    /** Returns the number of connections that were closed for exceeding a limit, grouped by reason. */
     public Map<String, Long> refusedConnections() {
         return frontend.refusedConnections();
     }
 
-    /** Returns the number of responses with status 400 or above, by status. */
+    /** Returns the number of error responses (400 and above) for each status code. */
     public Map<Integer, Long> refusedRequests() {
         return frontend.refusedRequests();
     }

@@ -10,8 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs one line when a member becomes unreachable and one when it recovers, however many proxies and lanes dial it. The
- * first line is a warning unless the member shut down cleanly. Thread-safe.
+ * Logs one line when a member becomes unreachable and one when it recovers, regardless of how many proxies and lanes
+ * are dialing it. The first line is a warning unless the member shut down cleanly. Thread-safe.
  */
 final class OutageLog {
     private static final Logger LOG = LoggerFactory.getLogger(OutageLog.class);
@@ -29,12 +29,12 @@ final class OutageLog {
     private final Map<MemberId, Outage> outages = new HashMap<>();
     private final Map<MemberId, Long> gracefulCloseNanos = new HashMap<>();
 
-    /** The most severe event logged for an outage, in increasing order of severity. */
+    /** The most severe event that has been logged for an outage. The constants are in increasing order of severity. */
     private enum Logged {
         NOTHING,
         SHUTDOWN,
         UNREACHABLE,
-        /** A failure that needs an operator, such as a cluster ID mismatch. */
+        /** A failure that requires operator action, such as a cluster ID mismatch. */
         REJECTION
     }
 

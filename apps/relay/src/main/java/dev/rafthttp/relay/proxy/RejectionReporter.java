@@ -68,7 +68,10 @@ final class RejectionReporter extends Handler.Wrapper {
         };
     }
 
-    /** Returns the sender only if it is a known member, so that clients cannot create unbounded event keys. */
+    /**
+     * Returns the sender if it is a known member. Other IDs are ignored, so that clients cannot create an unbounded
+     * number of event keys.
+     */
     private Optional<MemberId> sender(Request request) {
         String hex = request.getHeaders().get(Protocol.SERVER_FROM);
         try {

@@ -6,8 +6,9 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * Records the removal of a member. The relay rejects the member's requests if the removal was made through the API or
- * confirmed by a target. If another member merely reports it in a response, the relay only forwards that response.
+ * Records the removal of a member. If the removal was made through the API or confirmed by a target, the relay rejects
+ * the member's requests itself. If it was only reported in another member's response, the relay forwards that response
+ * and takes no further action.
  *
  * @param reportedBy the reporting member, or empty for a removal through the API
  * @param since the time at which the relay learned of the removal

@@ -24,7 +24,7 @@ public final class TargetVerifier {
     private static final long VERDICT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     /**
-     * How long a mismatch is reported after it was last confirmed. A persistent mismatch is confirmed much sooner,
+     * How long a detected mismatch remains in effect. A mismatch that persists is detected again well within this time,
      * because members request streams ten times per second.
      */
     private static final long MISMATCH_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -33,7 +33,10 @@ public final class TargetVerifier {
     public enum Verdict {
         /** The target is the expected member. */
         MATCH,
-        /** The target responded without this cluster's member list, so it is not another etcd member of the cluster. */
+        /**
+         * The target responded but did not return this cluster's member list, so it is not a different member of this
+         * cluster.
+         */
         UNLISTED,
         /** The target is a different member of this cluster. */
         MISMATCH,
@@ -83,7 +86,7 @@ public final class TargetVerifier {
         return check.verdict;
     }
 
-    /** Discards the verdicts about a member, because it has opened a stream or has been removed. */
+    /** Discards the cached verdicts for a member. Called when the member opens a stream or is removed. */
     synchronized void forget(MemberId member) {
         latest.remove(member);
         mismatches.remove(member);

@@ -68,7 +68,7 @@ public record Topology(
         return tls.isPresent() && areListenersPlain;
     }
 
-    /** Returns whether the relay can dial the URL's scheme. */
+    /** Returns whether the URL's scheme is allowed for a next hop. */
     public boolean allowsNextHop(URI url) {
         return allowsEitherScheme() || url.getScheme().equals(scheme());
     }
@@ -79,8 +79,8 @@ public record Topology(
     }
 
     /**
-     * Returns the forward proxy for the streams that a member's proxy dials. Proxies of remote members dial only the
-     * local member, and need none.
+     * Returns the forward proxy for the streams that a member's proxy dials. The proxy of a remote member never uses a
+     * forward proxy, because it dials only the local member.
      */
     Optional<URI> forwardProxyFrom(MemberId proxied) {
         return forwardProxy.filter(url -> isDirect(proxied));
@@ -110,7 +110,7 @@ public record Topology(
         return isDirect(id) ? Dialect.ETCD : Dialect.PUSH;
     }
 
-    /** Returns the term for a member's next hop in options and JSON. */
+    /** Returns the name under which the member's next hop appears in options and JSON: "target" or "uplink". */
     public String nextHopName(MemberId id) {
         return isDirect(id) ? "target" : "uplink";
     }

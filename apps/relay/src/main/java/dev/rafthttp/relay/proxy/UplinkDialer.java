@@ -7,8 +7,8 @@ import java.time.Duration;
 import java.util.Random;
 
 /**
- * Keeps dialing one stream to another relay, which accepts the stream only after its local member requests it.
- * Thread-safe.
+ * Dials a stream to another relay and redials it with backoff. The other relay rejects the stream until its local
+ * member requests it. Thread-safe.
  */
 final class UplinkDialer {
     /** WIRE: etcd redials at this interval. */
@@ -22,7 +22,9 @@ final class UplinkDialer {
     private final Backoff backoff = new Backoff(MIN_DELAY.toNanos(), MAX_DELAY.toNanos(), new Random());
     private volatile boolean stopped;
 
-    /** @param dial dials once. A failure, or the end of the stream, must be reported to {@link #redial} */
+    /**
+     * @param dial makes one dial attempt. {@link #redial} must be called when the attempt fails or the stream closes
+     */
     UplinkDialer(Scheduler scheduler, Runnable dial) {
         this.scheduler = scheduler;
         this.dial = dial;
@@ -47,8 +49,8 @@ final class UplinkDialer {
     }
 
     /**
-     * Resets the backoff. Called when the link's source opens, rather than when the uplink opens, because the uplink
-     * closes again if the local member is down.
+     * Resets the backoff. Called when the link's source opens. An open uplink alone does not indicate success, because
+     * the uplink closes again if the local member is down.
      */
     synchronized void resetBackoff() {
         backoff.reset();

@@ -15,8 +15,8 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
 /**
- * Helps relays discover members that were added while they were down. Reports the senders that the uplink rejects as
- * unknown, and lists the known uplinks when another relay requests them.
+ * Helps a relay discover members that were added while it was down. This handler reports unknown senders that the
+ * uplink has rejected, and returns the known uplinks to other relays on request.
  */
 final class UplinkDirectory extends Handler.Wrapper {
     private static final Pattern MEMBER_ID = Pattern.compile("[1-9a-f][0-9a-f]{0,15}");

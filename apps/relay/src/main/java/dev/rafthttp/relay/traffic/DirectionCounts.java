@@ -61,7 +61,7 @@ public final class DirectionCounts {
         decrementSnapshots();
     }
 
-    /** Counts a finished snapshot as forwarded if it was started and not rejected. */
+    /** Counts a finished snapshot as forwarded, unless it was rejected or never started. */
     public void snapshotEnded() {
         if (decrementSnapshots()) {
             out(MessageType.MsgSnap, 1);

@@ -44,7 +44,7 @@ public final class Traffic {
         return instruments.raft();
     }
 
-    /** Starts counting the member's messages separately. */
+    /** Registers a member, so that its messages are counted separately from those of unknown members. */
     public void register(MemberId member) {
         known.add(member);
     }
@@ -101,8 +101,8 @@ public final class Traffic {
         @Override
         public void dropped(Direction direction, Lane lane, long group, MessageType type, DropReason reason) {
             if (direction == Direction.INBOUND) {
-                // A message that is dropped on close has already been counted as received. Messages dropped for other
-                // reasons have not.
+                // A message that is dropped on close has already been counted as received. For any other drop, count it
+                // as received now.
                 in.in(type, reason == DropReason.CLOSED ? 0 : 1);
                 in.dropped(type, reason.label());
             } else {

@@ -113,7 +113,10 @@ public class PeerPathsFuzzTest {
         return "/" + String.join("/", segments) + (path.endsWith("/") && !segments.isEmpty() ? "/" : "");
     }
 
-    /** Parses the target as Jetty's {@code HttpConnection} does. The parser treats exceptions as a bad request. */
+    /**
+     * Parses the request target in the same way as Jetty's {@code HttpConnection}. If a callback throws, the parser
+     * reports a bad request.
+     */
     private static final class RequestLine implements HttpParser.RequestHandler {
         private String method = "";
         private @Nullable HttpURI uri;

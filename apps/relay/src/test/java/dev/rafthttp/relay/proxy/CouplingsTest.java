@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests a relay with local member a, and member b behind an uplink. */
+/** Tests a relay whose local member is a and that reaches member b through an uplink. */
 class CouplingsTest {
     private static final PostForwarder NO_POSTS = new PostForwarder() {
         @Override
@@ -183,7 +183,7 @@ class CouplingsTest {
         dials.clear();
         scheduler.advance(Duration.ofMillis(1_700));
 
-        // The 1.7 s cover the pending delay of up to 1 s, followed by redial delays of up to 100, 200 and 400 ms.
+        // The 1.7 s wait covers the pending delay of up to 1 s, followed by redial delays of up to 100, 200 and 400 ms.
         assertThat(dials).filteredOn("a to b MSGAPP"::equals).hasSizeGreaterThanOrEqualTo(4);
     }
 

@@ -34,7 +34,7 @@ class MemberProxiesTest {
     private final URI frontend = FreeUrls.next();
     private final RelayMember member = Relays.member(Relays.A, frontend, FreeUrls.next());
 
-    /** A list that contains one member and throws when the second is read. */
+    /** A list that returns its first member and throws when its second member is read. */
     private class FailingList extends AbstractList<RelayMember> {
         @Override
         public RelayMember get(int index) {

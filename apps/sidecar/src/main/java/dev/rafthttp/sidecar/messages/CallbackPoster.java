@@ -167,7 +167,7 @@ public final class CallbackPoster implements NodeLink {
 
     private void signal() {
         if (!closed && !posting.get() && posting.compareAndSet(false, true)) {
-            // Hand off to the executor: this is a network thread, and reading the token file may block.
+            // Post from the executor, because reading the token file could block this network thread.
             http.getExecutor().execute(this::postNext);
         }
     }
@@ -194,7 +194,8 @@ public final class CallbackPoster implements NodeLink {
             postSnapshot(source, snapshot);
             return true;
         }
-        // A large message is posted alone, so that other messages are not lost if it exceeds the node's body limit.
+        // A large message is returned in its own batch, so that no other messages are lost if it exceeds the node's
+        // request size limit.
         MessageQueue.Batch batch = source.poll();
         if (batch != null) {
             postMessages(source, batch);
@@ -297,8 +298,8 @@ public final class CallbackPoster implements NodeLink {
 
     private void post(
             org.eclipse.jetty.client.Request.Content body, long totalTimeoutMillis, Consumer<Result> completion) {
-        // Jetty rejects URLs with an underscore in the host, as in container names, but accepts such a host when it is
-        // set separately.
+        // Set the host separately. Jetty rejects a URL whose host contains an underscore, which is common in container
+        // names.
         UrlHost host = UrlHost.of(url);
         String target = url.getRawPath() + (url.getRawQuery() == null ? "" : "?" + url.getRawQuery());
         http.POST(url.getScheme() + "://localhost" + (host.port() < 0 ? "" : ":" + host.port()) + target)

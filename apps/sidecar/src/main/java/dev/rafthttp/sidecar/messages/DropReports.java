@@ -16,8 +16,8 @@ import java.util.Set;
  */
 public final class DropReports {
     /**
-     * Coalescing interval, about one Raft tick. It is short because a leader keeps sending entries after a gap until
-     * the drop is reported.
+     * The coalescing interval, about one Raft tick. It is short because, until the drop is reported, the leader keeps
+     * sending entries that the follower cannot append.
      */
     private static final long INTERVAL_MILLIS = 100;
 

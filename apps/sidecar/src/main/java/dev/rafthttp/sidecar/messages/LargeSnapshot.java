@@ -20,8 +20,8 @@ public interface LargeSnapshot extends AutoCloseable {
     }
 
     /**
-     * Appends the next part of the encoded message. May block unless called on an event loop. Write failures are thrown
-     * later by {@link #parse}.
+     * Appends the next part of the encoded message. This method may block, but never does so on an event loop. If the
+     * write fails, {@link #parse} throws the exception later.
      */
     void append(ByteBuffer bytes);
 

@@ -4,13 +4,13 @@ import dev.rafthttp.Envelope;
 import java.io.IOException;
 
 /**
- * Encodes messages in the format that a reader has requested. The caller adds messages, writes all pieces, and clears
- * the batch. Not thread-safe.
+ * Encodes messages in the format that a reader has requested. The caller adds messages, writes out the encoded buffers,
+ * and then clears the batch. Not thread-safe.
  */
 interface MessageBatch extends Pieces {
     void add(Envelope envelope);
 
-    /** Empties the batch. Call after all pieces have been written. */
+    /** Empties the batch. Call this after all encoded buffers have been written. */
     void clear();
 
     /** Starts encoding a snapshot in the same format. Both this method and the returned encoder may block. */

@@ -41,7 +41,7 @@ public final class NodeAttachment {
      */
     public record Status(int messages, int backpressured, long taken, long inDoubt, long rejected, long discarded) {}
 
-    /** Creates an attachment without a node, and stops the transport from receiving until a node attaches. */
+    /** Creates an instance with no node attached. The transport does not receive messages until a node attaches. */
     public NodeAttachment(RaftTransport transport, MemoryBudget budget) {
         this.transport = transport;
         this.budget = budget;
@@ -104,7 +104,7 @@ public final class NodeAttachment {
     /**
      * Queues a message for the attached node; see {@link NodeInbox#put(Envelope)}.
      *
-     * @return the backpressure stage, which has failed if no node is attached
+     * @return a stage that completes when the sender may continue, or a failed stage if no node is attached
      */
     public CompletionStage<Void> put(Envelope envelope) {
         NodeInbox inbox = current;
@@ -128,7 +128,7 @@ public final class NodeAttachment {
         if (envelope.group() != Envelope.NO_GROUP) {
             transport.reportBacklogFull(envelope);
         } else {
-            // Without groups, closing the stream is the only way to signal the loss.
+            // For a message without a group, the only way to signal the loss is to close the stream.
             StreamType type =
                     envelope.message().getType() == MessageType.MsgApp ? StreamType.MSGAPP : StreamType.MESSAGE;
             transport.closeStream(

@@ -104,8 +104,8 @@ public final class NodeEvents {
     }
 
     /**
-     * Publishes the groups whose messages to a peer were dropped. Raft also detects the gap on its own, so evicting
-     * this event is not reported as a missed event.
+     * Publishes the groups whose messages to a peer were dropped. If this event is evicted before it is read, it is not
+     * reported as missed, because Raft detects lost messages on its own.
      */
     void groupsDropped(MemberId peer, DropReason reason, List<Long> groups) {
         drops.add(
@@ -130,7 +130,7 @@ public final class NodeEvents {
                 new Delay(peer, link.score(), link.delayNanos(), link.baselineNanos(), link.lostStreams()));
     }
 
-    /** Reports that the local member was removed from the cluster, according to a peer. The node must stop. */
+    /** Reports that a peer considers the local member removed from the cluster. The node must stop. */
     public void removed(RemovedMemberException cause) {
         LOG.error(
                 "member {} was removed from the cluster and its node must stop (reported by peer {}: {})",
@@ -161,7 +161,7 @@ public final class NodeEvents {
         progress.add("snapshot-receiving", peer + MessageText.ofGroup(group), data);
     }
 
-    /** Reports outgoing messages that were dropped for the same reason. */
+    /** Reports a batch of dropped outgoing messages that share a drop reason. */
     public void messagesDropped(String reason, Object data) {
         outages.add(MESSAGE_DROPPED, MESSAGE_DROPPED + " " + reason, data);
     }

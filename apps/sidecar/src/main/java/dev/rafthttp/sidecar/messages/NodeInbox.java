@@ -24,14 +24,18 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>A group message is dropped if it does not fit, because its stream is shared and must not pause.
- *   <li>A proposal applies backpressure. Its stream keeps running, so proposals are dropped under memory pressure.
+ *   <li>A proposal applies backpressure, but the transport keeps reading its stream. Proposals are therefore dropped
+ *       if the memory budget is exhausted.
  *   <li>Any other message pauses its stream or request, and is never dropped.
  *   <li>A snapshot waits in a separate queue. That queue needs no limit, because each snapshot keeps its request open.
  *       Snapshots go to the snapshot consumer if there is one, and otherwise to the main consumer.
  * </ul>
  */
 public final class NodeInbox {
-    /** Message limit per peer, group and message class, matching the transport's queues. */
+    /**
+     * The maximum number of queued messages for each combination of peer, group and message class. The transport's
+     * queues have the same limit.
+     */
     static final int MAX_MESSAGES = 4096;
 
     private final RateLimitedLogger dropLog = new RateLimitedLogger(NodeInbox.class);
@@ -188,8 +192,8 @@ public final class NodeInbox {
     }
 
     /**
-     * Dequeues a batch of messages that fits in about one write. A larger message is returned in a batch of its own.
-     * The consumer must release the batch once the write has succeeded or failed.
+     * Dequeues about as many messages as fit in one write. A message that exceeds this size is returned in its own
+     * batch. The consumer must release the batch once the write has succeeded or failed.
      *
      * @return the batch, or null if the inbox is empty
      */
@@ -201,7 +205,10 @@ public final class NodeInbox {
         return batch;
     }
 
-    /** Records that the node is reading, so that it does not count as stalled during a large batch. */
+    /**
+     * Records that the node is still reading, so that it is not considered stalled while a large batch is being
+     * written.
+     */
     void recordProgress() {
         messages.recordProgress();
     }
@@ -225,7 +232,7 @@ public final class NodeInbox {
         counters.inDoubt.add(count);
     }
 
-    /** Counts messages that the node rejected, and reports them to their senders. */
+    /** Counts messages that the node rejected, and notifies their senders. */
     void recordRejected(List<Envelope> envelopes) {
         counters.rejected.add(envelopes.size());
         envelopes.forEach(onLoss);

@@ -55,7 +55,7 @@ final class NodeReader extends IteratingCallback implements NodeInbox.Listener {
     };
     private volatile boolean closed;
 
-    /** The transfer in progress; null while idle. Written only by the iteration. */
+    /** The transfer in progress, or null while idle. Written only by the thread that is running the iteration. */
     private volatile @Nullable Transfer transfer;
 
     private boolean headersSent;
@@ -139,7 +139,7 @@ final class NodeReader extends IteratingCallback implements NodeInbox.Listener {
             if (closed) {
                 connection.close();
             }
-            // Never hand off twice in a row, in case the executor runs the task on this thread.
+            // Do not hand off twice in a row. That could loop forever if the executor runs the task on this thread.
             handedOver = !handedOver && turnBytes > TURN_BYTES && EventLoop.isCurrent();
             if (handedOver) {
                 executor.execute(this::succeeded);

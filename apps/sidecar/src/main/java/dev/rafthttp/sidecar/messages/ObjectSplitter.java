@@ -16,15 +16,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class ObjectSplitter {
     /**
-     * Upper bound of the heap per JSON value. A nested object with its key occupies 224 bytes in a Gson tree, and
-     * protobuf's parser builds a second tree.
+     * An upper bound on the heap used by each parsed JSON value. A nested object and its key occupy 224 bytes in a Gson
+     * tree, and protobuf's parser builds a second tree.
      */
     private static final int VALUE_BYTES = 448;
 
     /** Number of copies of the JSON text that exist in memory while Gson and protobuf parse it. */
     private static final int TEXT_COPIES = 6;
 
-    /** Maximum length of the outline, enough for the top-level scalar fields of any message. */
+    /** The maximum length of an object's top-level text, which is enough for the scalar fields of any message. */
     private static final int OUTLINE_CHARS = 4 << 10;
 
     private final int maxBytes;

@@ -109,7 +109,10 @@ public final class Outgoing {
         return Long.toUnsignedString(id) + " (hexadecimal " + Long.toHexString(id) + ")";
     }
 
-    /** Returns a hint if a peer's hexadecimal ID appears to have been sent as a decimal number. */
+    /**
+     * Returns a hint for the error message if the node appears to have parsed a peer's hexadecimal ID as a decimal
+     * number.
+     */
     private String decimalIdHint(long to) {
         String digits = Long.toUnsignedString(to);
         if (digits.length() > Long.BYTES * 2 || !peers.isPeer(Long.parseUnsignedLong(digits, 16))) {
@@ -156,7 +159,7 @@ public final class Outgoing {
         return faults != null && faults.dropsSnapshot(snapshot, pathToPeer(snapshot));
     }
 
-    /** Notifies the sending member that the node dropped received messages of a group. */
+    /** Notifies the sending member that the node has dropped some of its messages for the given group. */
     void overflow(long group, MemberId sender) {
         transport.reportBacklogFull(new Envelope(
                 sender, group, Message.newBuilder().setType(MessageType.MsgApp).build()));

@@ -3,7 +3,7 @@ package dev.rafthttp.sidecar.messages;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.sidecarclient.internal.NodeFrameDecoder;
 
-/** Charges a memory quota for the message that is being decoded from a POST body. */
+/** Tracks the memory used to decode a posted message, and charges it to a quota. */
 final class PostMemory implements NodeFrameDecoder.Memory {
     private final Quota.Charge charge;
 

@@ -132,7 +132,8 @@ final class PostedFrames implements RequestBody.Sink, NodeFrameDecoder.Sink {
     }
 
     /**
-     * Returns false. Only spooling a large snapshot blocks, and {@link #dueBytes} moves that work off the event loop.
+     * Returns false. The only blocking operation is spooling a large snapshot, and {@link #dueBytes} moves that work
+     * off the event loop.
      */
     @Override
     public boolean mayBlock() {

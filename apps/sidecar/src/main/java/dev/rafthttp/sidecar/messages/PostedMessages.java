@@ -164,7 +164,7 @@ final class PostedMessages {
         outgoing.unsent().add(reason, message, error);
     }
 
-    /** Notifies the sending member that the node has dropped received messages for a group. */
+    /** Notifies the sending member that the node has dropped some of its messages for the given group. */
     void overflow(long group, MemberId sender) {
         outgoing.overflow(group, sender);
     }

@@ -14,7 +14,10 @@ import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
-/** Treats the newest reader of {@code GET /v1/messages} as the attached node until its response ends. Thread-safe. */
+/**
+ * Delivers messages to clients of {@code GET /v1/messages}. The most recent client is the attached node for as long as
+ * its response is open. Thread-safe.
+ */
 public final class Readers implements NodeLink {
     private static final String INLINE_DATA = "snapshot-data=inline";
 
@@ -57,7 +60,7 @@ public final class Readers implements NodeLink {
                 .ifPresent(batch -> serve(inbox.get(), batch, true, request, response, callback));
     }
 
-    /** Negotiates the format. Returns empty if the response is already complete. */
+    /** Negotiates the message format. Returns empty if a response has already been sent instead. */
     private static Optional<MessageBatch> begin(Request request, Response response, Callback callback) {
         return AcceptHeader.negotiate(request, response, callback, FrameBatch.CONTENT_TYPE, MessageJson.CONTENT_TYPE)
                 .filter(type -> Json.startStream(request, response, callback, type))
@@ -71,7 +74,7 @@ public final class Readers implements NodeLink {
             Request request,
             Response response,
             Callback callback) {
-        // Close the connection after the response. This also tells a reader when another reader has replaced it.
+        // Close the connection when the response ends, so that a reader notices when it has been replaced.
         response.getHeaders().put(HttpHeader.CONNECTION, "close");
         request.addIdleTimeoutListener(ignored -> false);
         Consumer<NodeReader> onClose = reader -> {

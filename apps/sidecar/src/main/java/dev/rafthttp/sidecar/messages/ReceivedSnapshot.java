@@ -34,7 +34,9 @@ public final class ReceivedSnapshot {
         return new ReceivedSnapshot(envelope, OptionalLong.of(bytes), null);
     }
 
-    /** Returns a snapshot whose {@code snapshot.data} is in a file. The file is closed when the delivery ends. */
+    /**
+     * Returns a snapshot whose {@code snapshot.data} is in a file. The file is closed when delivery succeeds or fails.
+     */
     public static ReceivedSnapshot withInlineData(Envelope envelope, FileChannel data) {
         return new ReceivedSnapshot(envelope, OptionalLong.empty(), data);
     }

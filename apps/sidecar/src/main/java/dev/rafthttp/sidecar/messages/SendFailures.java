@@ -20,7 +20,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Tracks recurring send failures per peer, which the status reports as problems. Thread-safe. */
+/** Tracks recurring send failures for each peer, so that they can be listed as problems in the status. Thread-safe. */
 public final class SendFailures implements TransportListener {
     /** Raft retries within seconds, so a failure that has not recurred for this long is considered resolved. */
     private static final long EXPIRY_NANOS = TimeUnit.SECONDS.toNanos(60);
@@ -57,7 +57,7 @@ public final class SendFailures implements TransportListener {
         }
     }
 
-    /** Returns the cause of a group's last snapshot failure for a peer, if any. */
+    /** Returns the cause of the last failure to send the group's snapshot to the peer, if any. */
     public Optional<String> snapshotFailure(MemberId peer, long group) {
         return Optional.ofNullable(peers.get(peer)).flatMap(history -> history.snapshotFailure(group));
     }

@@ -14,8 +14,8 @@ import java.nio.channels.FileChannel;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes one {@link ReceivedSnapshot} as a frame, in pieces. Inline data is streamed from its file between a prefix
- * and a suffix, so memory use does not depend on its size. Every method may block. Not thread-safe.
+ * Incrementally encodes one {@link ReceivedSnapshot} as a frame. Inline snapshot data is streamed from its file, so
+ * memory use does not depend on the snapshot size. Every method may block. Not thread-safe.
  */
 final class SnapshotEncoder implements Pieces {
     private static final int PIECE_BYTES = 64 << 10;

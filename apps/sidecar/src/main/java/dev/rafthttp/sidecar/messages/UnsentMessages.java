@@ -67,9 +67,9 @@ public final class UnsentMessages {
     }
 
     /**
-     * Records a message that the sidecar dropped before it reached the transport.
+     * Records a message that the sidecar dropped before passing it to the transport.
      *
-     * @param routed the fields that could be read
+     * @param routed the message, containing only the fields that could be read
      * @param error the cause, as reported to the node
      */
     public void add(DropReason reason, RoutedMessage routed, String error) {

@@ -24,8 +24,8 @@ import java.util.stream.Collectors;
  * The local member's peers. The initial set consists of the configured peers plus the persisted changes, and the API
  * modifies it at run time.
  *
- * <p>Thread-safe. Updates hold this object's lock, also while they call the transport. Lookups run for every message
- * and are lock-free.
+ * <p>Thread-safe. Updates hold this object's lock, including while they call the transport. Lookups are lock-free,
+ * because they run for every message.
  */
 public final class Peers {
     private final RaftTransport transport;
@@ -164,7 +164,7 @@ public final class Peers {
         // Mark removals first. Otherwise a removed member would briefly be rejected as unknown instead of removed.
         removed.addAll(allRemoved);
         peers.values().removeIf(peer -> !byId.containsKey(peer.id()));
-        // Remove from the transport as well, because a removed member may be connected as a remote.
+        // Remove these members from the transport even if they are not peers, because they may be connected as remotes.
         allRemoved.forEach(transport::removePeer);
         removed.retainAll(allRemoved);
         others.forEach(peer -> peers.put(peer.id().value(), peer));
@@ -172,7 +172,7 @@ public final class Peers {
     }
 
     private void commit(ChangesFile.Changes<NodePeer> next) {
-        // Skip redundant writes. Clients repeat their update in every session and after a timeout.
+        // Skip the write if nothing changed. Clients resend their peer list on every reconnect and after a timeout.
         if (!next.equals(changes)) {
             file.write(next);
             changes = next;

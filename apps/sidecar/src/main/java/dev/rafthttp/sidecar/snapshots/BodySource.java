@@ -38,7 +38,10 @@ final class BodySource implements SnapshotSource {
         return size;
     }
 
-    /** Returns a nonempty, last or failure chunk, or null if no content is available. */
+    /**
+     * Returns the next chunk that contains data, ends the body or signals a failure. Returns null if no content is
+     * available.
+     */
     private Content.@Nullable Chunk current() {
         if (chunk == null) {
             chunk = body.read();

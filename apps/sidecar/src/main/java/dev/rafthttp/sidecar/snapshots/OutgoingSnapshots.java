@@ -42,7 +42,7 @@ public final class OutgoingSnapshots implements LargeSnapshot.Factory {
     private final int maxPostBytes;
     private final Executor executor;
 
-    /** Loads snapshots into memory, one at a time, for peers that do not support uploads. */
+    /** Loads snapshots into memory for peers that do not support uploads. Loads only one snapshot at a time. */
     private final Executor loader;
 
     /** Guarded by this. */

@@ -37,18 +37,21 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
     private static final Logger LOG = LoggerFactory.getLogger(ReceivedSnapshots.class);
 
     /**
-     * Minimum age at which a file may be evicted. A running node has started its download by then, and deleting the
-     * file does not interrupt a download.
+     * The minimum age at which a file may be evicted. By then a running node will have started to download the file,
+     * and deleting a file does not interrupt its download.
      */
     private static final Duration MIN_AGE = Duration.ofMinutes(5);
 
     private final FileSnapshotStore store;
     private final RateLimitedLogger deletionLog = new RateLimitedLogger(ReceivedSnapshots.class);
 
-    /** Reference counts by file. A file without an entry has one reference, from an unknown member. */
+    /**
+     * The reference count of each file. A file without an entry is treated as having one reference from an unknown
+     * member.
+     */
     private final Map<FileSnapshotStore.Key, References> references = new HashMap<>();
 
-    /** Files whose messages have not yet been delivered to the node, with one element per message. */
+    /** The files whose MsgSnap has not yet been delivered to the node. A file appears once for each pending message. */
     private final List<FileSnapshotStore.Key> arriving = new ArrayList<>();
 
     private record References(MemberId sender, int count) {}
@@ -105,7 +108,9 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
         }
     }
 
-    /** Releases a reference, and deletes the file if it was the last. Returns whether the file existed. */
+    /**
+     * Releases a reference to a file, and deletes the file if no references remain. Returns whether the file existed.
+     */
     synchronized boolean delete(FileSnapshotStore.Key key) throws IOException {
         boolean exists = Files.exists(path(key));
         if (exists) {
@@ -124,8 +129,8 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
     }
 
     /**
-     * Rejects a new snapshot if the sender's stored snapshots already use more space than remains free. This leaves
-     * room for a snapshot from the next leader.
+     * Rejects a new snapshot if the sender's stored snapshots are already larger than the remaining free space. This
+     * leaves room for a snapshot from the next leader.
      */
     @Override
     public synchronized void admit(MemberId sender, long partialBytes) throws IOException {

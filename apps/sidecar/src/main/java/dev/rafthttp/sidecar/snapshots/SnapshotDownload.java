@@ -62,8 +62,8 @@ final class SnapshotDownload {
             Version before = Version.of(path);
             FileChannel file = FileChannel.open(path);
             try {
-                // If the version is the same before and after opening, the channel refers to that version. A replaced
-                // file never reappears at the same path.
+                // If the file's version did not change while it was being opened, the channel refers to that version.
+                // This holds because a replaced file is never restored.
                 if (before.equals(Version.of(path))) {
                     return new SnapshotDownload(file, before);
                 }

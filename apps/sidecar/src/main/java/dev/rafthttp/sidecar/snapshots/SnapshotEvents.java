@@ -128,7 +128,7 @@ public final class SnapshotEvents implements TransportListener {
         private final Envelope snapshot;
         private final MemberId peer;
 
-        /** The size of the snapshot data only. The transport's total also includes the message. */
+        /** The size of the snapshot data. Unlike the total that the transport reports, it excludes the message. */
         private OptionalLong total;
 
         private SnapshotProgress last;

@@ -92,7 +92,7 @@ final class SnapshotPost implements RequestBody.Sink, NodeFrameDecoder.Sink {
             throw new IllegalArgumentException("invalid query: not percent-encoded UTF-8", e);
         }
         List<String> names = fields.getValuesOrEmpty("file");
-        // Reject unknown parameters, because a typo would send a snapshot without data.
+        // Reject unknown parameters. Otherwise, a misspelled "file" parameter would send a snapshot without data.
         if (names.size() > 1 || fields.getSize() != names.size()) {
             throw new IllegalArgumentException(
                     "invalid query " + query + ": only a single file parameter is supported");
@@ -214,7 +214,7 @@ final class SnapshotPost implements RequestBody.Sink, NodeFrameDecoder.Sink {
         reject(HttpStatus.SERVICE_UNAVAILABLE_503, error);
     }
 
-    /** Responds before the end of the body, and then discards the rest. */
+    /** Responds before the whole body has been read, and then discards the rest of the body. */
     private void respondEarly(int status, JsonObject json) {
         if (stopReading()) {
             Callback discard = Rejections.lingering(request, response, callback);

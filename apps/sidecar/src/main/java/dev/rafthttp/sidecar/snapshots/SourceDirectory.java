@@ -19,7 +19,10 @@ public final class SourceDirectory {
     /** The option that sets the directory, for error messages. */
     public static final String OPTION = "--snapshot-source-dir";
 
-    /** Excludes path separators, so that a name cannot escape the directory through a symbolic link. */
+    /**
+     * The pattern for valid file names. Path separators are not allowed, because a path could leave the directory
+     * through a symbolic link.
+     */
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9_.-]{0,254}");
 
     /**

@@ -27,7 +27,7 @@ final class Spool implements SnapshotSource {
 
     private static final int BUFFER_BYTES = 64 << 10;
 
-    /** Disk space reserved at a time when the snapshot size is unknown. */
+    /** The increment in which disk space is reserved when the snapshot size is unknown. */
     private static final long RESERVATION_BYTES = 4 << 20;
 
     private enum State {
@@ -102,7 +102,10 @@ final class Spool implements SnapshotSource {
         }
     }
 
-    /** Returns the file with space reserved for another buffer, or null if there is no space or the spool is closed. */
+    /**
+     * Reserves disk space for one more buffer and returns the spool file. Returns null if there is no space or the
+     * spool is closed.
+     */
     private synchronized @Nullable FileChannel fileWithSpace() {
         if (state != State.COPYING) {
             return null;

@@ -8,7 +8,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
 /**
- * Creates spool files and reserves space for them within the snapshot store's free disk space and quota. Thread-safe.
+ * Creates spool files and reserves disk space for them. Reservations are limited by the snapshot store's free space and
+ * quota. Thread-safe.
  */
 final class SpoolSpace {
     private final FileSnapshotStore store;
@@ -20,8 +21,8 @@ final class SpoolSpace {
 
     /** Opens an unlinked file, which disappears when its channel is closed or the process exits. */
     FileChannel open() throws IOException {
-        // If the process is killed before the file is opened, the transport later recognizes the file by its name and
-        // deletes it.
+        // If the process is killed before the file is unlinked, the transport later recognizes the leftover file by its
+        // name and deletes it.
         Path file = Files.createTempFile(store.directory(), "upload-spool-", ".tmp");
         return FileChannel.open(
                 file,

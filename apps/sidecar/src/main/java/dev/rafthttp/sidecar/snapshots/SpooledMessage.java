@@ -20,20 +20,24 @@ import org.eclipse.jetty.util.IO;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An encoded MsgSnap in a spool file. After {@link #parse}, it serves the message's {@code snapshot.data} as a source.
- * One thread at a time appends and parses; any thread may then read or close it.
+ * An encoded MsgSnap in a spool file. After {@link #parse}, the message's {@code snapshot.data} can be read from the
+ * file. Only one thread at a time may append or parse. Afterward, any thread may read or close the message.
  */
 final class SpooledMessage implements AutoCloseable {
     private static final int MAX_VARINT_BYTES = 10;
 
-    /** Maximum size of one read or write. The JDK caches a direct buffer as large as each thread's largest I/O call. */
+    /**
+     * The maximum size of one read or write. It is limited because the JDK caches a direct buffer for each thread,
+     * sized for that thread's largest I/O call.
+     */
     private static final int IO_BYTES = 64 << 10;
 
     private final SpoolSpace space;
     private final long bytes;
 
     /**
-     * Bytes buffered because they arrived on an event loop, which must not block on disk I/O. Holds at most one read.
+     * Bytes that arrived on an event loop and have not been written yet, because an event loop must not block on disk
+     * I/O. Contains the data of at most one read.
      */
     private ByteString unwritten = ByteString.EMPTY;
 
@@ -59,7 +63,9 @@ final class SpooledMessage implements AutoCloseable {
         this.bytes = bytes;
     }
 
-    /** Appends the next part. After a failure the rest is discarded, and {@link #parse} throws. */
+    /**
+     * Appends the next part of the message. If a write fails, all later parts are discarded and {@link #parse} throws.
+     */
     void append(ByteBuffer part) {
         if (failure != null) {
             return;
@@ -136,7 +142,7 @@ final class SpooledMessage implements AutoCloseable {
         }
     }
 
-    /** Collects the fields other than the snapshot data, within a size limit. */
+    /** Collects all fields except the snapshot data, and enforces a limit on their total size. */
     private final class Outline {
         private final ByteString.Output message = ByteString.newOutput();
         private final ByteString.Output snapshot = ByteString.newOutput();

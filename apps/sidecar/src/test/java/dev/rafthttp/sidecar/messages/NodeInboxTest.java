@@ -126,7 +126,7 @@ class NodeInboxTest {
         assertThat(take(1)).contains(message(other.peer, 0, 10));
     }
 
-    /** Small messages reach the count limit first, and large ones the byte limit. */
+    /** Small messages reach the count limit first, and large messages reach the byte limit first. */
     @ParameterizedTest
     @ValueSource(ints = {1000, 100_000})
     void shouldDequeueEqualBytesPerPeer(int size) {

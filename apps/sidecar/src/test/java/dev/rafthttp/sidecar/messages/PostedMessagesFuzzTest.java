@@ -46,7 +46,7 @@ public class PostedMessagesFuzzTest {
     private static final List<Object> OFFERED = new ArrayList<>();
     private static final Outgoing OUTGOING = outgoing();
 
-    /** The response to a body, and the messages sent before it. */
+    /** The response to a request body, and the messages that were sent while the body was read. */
     private record Outcome(int status, JsonObject responseBody, List<Object> sent) {
         /** Compares outcomes, ignoring the error text, which depends on how much of the body has arrived. */
         boolean matches(Outcome other) {

@@ -63,7 +63,10 @@ class ReadersTest {
         executor.shutdownNow();
     }
 
-    /** Stubs the parts of a Jetty interface that a reader uses, including the interfaces that it returns. */
+    /**
+     * Creates a stub of a Jetty interface with the methods that a reader calls. Interfaces returned by those methods
+     * are stubbed too.
+     */
     private <T> T part(Class<T> type, ByteArrayEndPoint connection) {
         HttpFields.Mutable headers = HttpFields.build();
         Object part = Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (proxy, method, args) -> {
@@ -203,7 +206,10 @@ class ReadersTest {
         assertLastReaderReceivesMessages();
     }
 
-    /** The new reader connects from the completion callback of a disconnected reader that is already detached. */
+    /**
+     * The old reader has disconnected and is already detached. The new reader connects from the old reader's completion
+     * callback.
+     */
     @Test
     void shouldDeliverMessagesWhenReaderConnectsWhileOldReaderCloses() throws Exception {
         ByteArrayEndPoint older = new ByteArrayEndPoint();

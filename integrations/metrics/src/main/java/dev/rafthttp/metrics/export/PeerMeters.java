@@ -262,7 +262,7 @@ final class PeerMeters implements PeerListener {
         return value ? 1 : 0;
     }
 
-    /** Caches a metric's counters by lane and type, to avoid allocation on the message path. */
+    /** Caches a metric's counters by lane and type, to avoid an allocation for each message. */
     private final class ByType {
         private final Metric metric;
         private final AtomicReferenceArray<@Nullable LongAdder> cache =

@@ -95,7 +95,7 @@ public final class PrometheusMetrics implements MultiCollector {
 
     private static HistogramDataPointSnapshot histogram(Labels labels, Reading reading) {
         Map<Double, Long> buckets = new TreeMap<>(reading.buckets());
-        // A concurrently removed series has no buckets.
+        // A histogram needs the +Inf bucket, which is missing if the series was removed concurrently.
         buckets.putIfAbsent(Double.POSITIVE_INFINITY, 0L);
         return HistogramDataPointSnapshot.builder()
                 .labels(labels)

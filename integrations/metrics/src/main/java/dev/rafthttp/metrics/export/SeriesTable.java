@@ -19,7 +19,8 @@ final class SeriesTable {
     private final Listener listener;
 
     /**
-     * Notifies metrics libraries that require series to be registered up front. Called while holding the table's lock.
+     * Notified when a series is added or removed, for metrics libraries that require explicit registration. Called
+     * while holding the table's lock.
      */
     interface Listener {
         default void added(Series series, Supplier<Reading> value) {}
