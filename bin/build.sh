@@ -21,7 +21,7 @@ is_stale() {
         -type f -newer "$1" | head -n 1)" ]
 }
 
-# build MODULE FILE [MVN-OPTION]...: builds the module if FILE, its final build output, is stale.
+# build MODULE FILE [MVN-OPTION]...: builds MODULE if FILE is stale. FILE is the last file that the build writes.
 build() {
     module=$1
     built=$home/$module/target/$2

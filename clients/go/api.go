@@ -16,7 +16,8 @@ import (
 )
 
 const (
-	// PUT /v1/peers blocks on a disk write, so a short timeout would only queue more requests behind it.
+	// The timeout is long because PUT /v1/peers waits for a disk write. Retrying sooner would only queue more requests
+	// behind the first one.
 	callTimeout = time.Minute
 	dialTimeout = 5 * time.Second
 	// Limits how much of an error response is read. The sidecar's error messages are a single line.

@@ -8,7 +8,7 @@ import (
 const (
 	// Matches the sidecar's per-peer queue limit.
 	maxBacklogMessages = 4096
-	// Added to the size of each message, so that a byte limit also bounds small messages.
+	// The fixed overhead added to each message's size, so that the byte limit also bounds the number of small messages.
 	overheadBytes = 128
 )
 
@@ -19,7 +19,7 @@ type backlog[K comparable, T sized] struct {
 	key      K
 	messages []T
 	bytes    int
-	// The deficit round robin counter: the bytes that this backlog may still write in its turn.
+	// The deficit round robin counter: the number of bytes that this backlog may still write in its current turn.
 	deficit int
 }
 
@@ -40,8 +40,9 @@ func (p *pool[K, T]) weight(message T) int {
 	return min(message.size()+overheadBytes, p.limit/2)
 }
 
-// add enqueues a message. It returns the backlog if one was created, and any dropped messages: the new message if its
-// backlog is full, or messages from the longest backlogs if the pool is full.
+// add enqueues a message. It returns the backlog if a new one was created, and any messages that were dropped. If the
+// message's backlog is full, the new message is dropped. If the pool is full, messages are dropped from the longest
+// backlogs.
 func (p *pool[K, T]) add(key K, message T) (created *backlog[K, T], dropped []T) {
 	target, weight := p.byKey[key], p.weight(message)
 	if target != nil && (len(target.messages) >= maxBacklogMessages || target.bytes+weight > p.limit/2) {
@@ -74,7 +75,7 @@ func (p *pool[K, T]) pop(b *backlog[K, T]) T {
 }
 
 // shed frees at least the given number of bytes by dropping the newer half of the longest backlogs. It skips backlogs
-// below half the average size, so that groups that keep up do not lose messages.
+// smaller than half the average size, so that only overloaded groups lose messages.
 func (p *pool[K, T]) shed(bytes int) (dropped []T) {
 	target := max(0, p.bytes-bytes)
 	backlogs := slices.Collect(maps.Values(p.byKey))

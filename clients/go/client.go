@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-// The reconnect backoff range. A sidecar needs about a second to restart.
+// The minimum and maximum reconnect delays. A sidecar takes about a second to restart.
 const (
 	minBackoff = 100 * time.Millisecond
 	maxBackoff = time.Second
@@ -34,9 +34,10 @@ type Config struct {
 	Token func() (string, error)
 	// TLS is the configuration for an https URL. If nil, the system root CAs are used.
 	TLS *tls.Config
-	// Stop is called once if the node must stop: its member was removed from the cluster (RemovedError), or the sidecar
-	// belongs to another member (WrongSidecarError). The client no longer sends or receives. Stop runs on its own
-	// goroutine and may call Close. If it is nil, the client logs an error.
+	// Stop is called once if the node must stop, either because its member was removed from the cluster (RemovedError)
+	// or because the sidecar belongs to another member (WrongSidecarError). After that, the client no longer sends or
+	// receives messages. Stop runs on its own goroutine and may call Close. If Stop is nil, the client logs an error
+	// instead.
 	Stop func(error)
 	// Draining is called when the sidecar begins to shut down, and again if the client reconnects during the shutdown.
 	// The sidecar keeps forwarding messages until the client is closed or the grace period expires, so a leader should
@@ -83,7 +84,7 @@ type Groups[M any] interface {
 	// queued separately from other messages. When 64 MiB are queued, the client drops messages from the longest
 	// backlogs, and the sending nodes are notified through ReportDropped.
 	Step(context.Context, Envelope[M]) error
-	// ReportUnreachable reports, once for all groups, that messages to a member were probably lost.
+	// ReportUnreachable reports that messages to a member were probably lost. A single call applies to all groups.
 	ReportUnreachable(member uint64)
 	// ReportDropped reports that a group's messages to a reachable member were dropped.
 	ReportDropped(member, group uint64)
@@ -144,7 +145,7 @@ func (e *WrongSidecarError) Error() string {
 type Client[M any] struct {
 	config Config
 	codec  Codec[M]
-	// Nil unless codec implements SnapshotCodec.
+	// snapshotCodec is nil unless codec implements SnapshotCodec.
 	snapshotCodec SnapshotCodec[M]
 	node          Groups[M]
 	api           *api
@@ -153,7 +154,7 @@ type Client[M any] struct {
 	cancel        context.CancelFunc
 	running       sync.WaitGroup
 	stopping      sync.Once
-	// Nil while the sidecar is not connected.
+	// session is nil while the client is disconnected from the sidecar.
 	session    atomic.Pointer[session[M]]
 	dropped    atomic.Uint64
 	reports    *reports
@@ -225,8 +226,8 @@ func (c *Client[M]) runSessions() {
 		case c.closed.Err() != nil:
 		case !connected.IsZero():
 			c.log.Warn("lost the connection to the sidecar; reconnecting", "error", err)
-			// Reset the backoff only after a long session. Otherwise, two nodes that share a sidecar would evict each
-			// other in a tight loop.
+			// Reset the backoff only after a long-lived session. Otherwise, two nodes connected to the same sidecar
+			// would keep disconnecting each other in a tight loop.
 			if time.Since(connected) > maxBackoff {
 				retry = backoff{}
 			}
@@ -237,7 +238,7 @@ func (c *Client[M]) runSessions() {
 	}
 }
 
-// stop cancels all requests and notifies the node once.
+// stop cancels all requests and calls Config.Stop. Only the first call has any effect.
 func (c *Client[M]) stop(reason error) {
 	c.stopping.Do(func() {
 		c.cancel()

@@ -74,7 +74,7 @@ func TestDisconnectDiscardsQueuedMessages(t *testing.T) {
 
 func TestSuspensionDiscardsBufferedMessages(t *testing.T) {
 	f := connected(t)
-	// Create a second session whose last clock tick predates the suspension.
+	// Simulate a process suspension by creating a second session whose last clock tick is maxSuspension in the past.
 	s := &session[message]{Client: f.Client, startTime: time.Now().Add(-maxSuspension)}
 	s.ctx, s.end = context.WithCancelCause(context.Background())
 	s.read(io.NopCloser(strings.NewReader(framed(message{msgHeartbeat, 1, "old"}))))

@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 )
 
-// A conn invokes a callback when it is closed. net/http detects a lost connection immediately, but does not abort the
-// request while the request body is blocked in Read.
+// A conn is a net.Conn that invokes a callback when it is closed. The callback is needed because net/http does not
+// abort a request on a lost connection while it is blocked reading the request body.
 type conn struct {
 	net.Conn
 	isClosed atomic.Bool

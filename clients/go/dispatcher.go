@@ -28,8 +28,8 @@ func (d delivery) done() {
 	}
 }
 
-// A dispatcher delivers each sequence on its own goroutine, so that a blocked sequence does not delay the others. The
-// dispatcher is shared across sessions, so a sequence never has two goroutines.
+// A dispatcher delivers each sequence on its own goroutine, so that a blocked sequence does not delay the others. All
+// sessions share one dispatcher, so a reconnect cannot start a second goroutine for the same sequence.
 type dispatcher struct {
 	mutex sync.Mutex
 	// A backlog stays in the pool for as long as the goroutine that drains it is running.
@@ -37,7 +37,8 @@ type dispatcher struct {
 	spawn func(func())
 }
 
-// dispatch enqueues a delivery without blocking. It returns any dropped deliveries, which may include earlier ones.
+// dispatch enqueues a delivery without blocking. It returns the deliveries that were dropped, which may include
+// previously queued ones.
 func (d *dispatcher) dispatch(key sequence, next delivery) []delivery {
 	d.mutex.Lock()
 	created, dropped := d.add(key, next)

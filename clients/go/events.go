@@ -32,7 +32,8 @@ func (id *decimalID) UnmarshalText(text []byte) error {
 	return err
 }
 
-// An event contains the fields of all events that the client handles.
+// An event is the decoded payload of a sidecar event. Its fields are the union of the fields of all event types that
+// the client handles.
 type event struct {
 	Status, Reason, Error string
 	Peer, ReportedBy      hexID

@@ -30,7 +30,7 @@ type message struct {
 	text     string
 }
 
-// String abbreviates long texts.
+// String returns a description of the message, replacing long text with its length.
 func (m message) String() string {
 	if len(m.text) > 100 {
 		return fmt.Sprint(m.to, " ", len(m.text), " bytes")
@@ -38,7 +38,8 @@ func (m message) String() string {
 	return fmt.Sprint(m.to, " ", m.text)
 }
 
-// testCodec cannot encode the text "unencodable" or decode "undecodable". Each MsgSnap has term 7 and index 9.
+// testCodec is a Codec that fails to encode the text "unencodable" and fails to decode the text "undecodable". It
+// encodes every MsgSnap with term 7 and index 9.
 type testCodec struct{ beforeMarshal, beforeUnmarshal func(message) }
 
 func (c testCodec) Marshal(m message) ([]byte, error) {
@@ -97,8 +98,8 @@ func enveloped(group, member uint64, m message) string {
 
 func word(value uint64) string { return string(binary.BigEndian.AppendUint64(nil, value)) }
 
-// A recorder is a node that records its calls. For messages that start with "blocked", Step waits until the unblock
-// channel is closed.
+// A recorder is a fake node that records the calls it receives. If a message's text starts with "blocked", Step waits
+// until the unblock channel is closed.
 type recorder struct {
 	unblock          chan struct{}
 	steps, snapshots chan string
@@ -134,21 +135,23 @@ func (r *recorder) ReportSnapshot(member, group, replica uint64, received bool) 
 	r.snapshots <- fmt.Sprint(member, "/", group, "/", replica, " ", received)
 }
 
-// A fixture combines a client, its node, and a scripted sidecar for member 1 in cluster 2 with peer 3.
+// A fixture combines a client, its node, and a scripted sidecar. The sidecar is member 1 of cluster 2, and its peer is
+// member 3.
 type fixture struct {
 	*testing.T
 	*recorder
 	*Client[message]
 	server *httptest.Server
 	codec  testCodec
-	// Hides the codec's SnapshotCodec methods.
+	// If set, the codec passed to the client does not implement SnapshotCodec.
 	copiesSnapshots bool
 
 	// The client's output: request lines, frames, other request bodies, and log lines.
 	requests, posted, bodies, logged chan string
 	// Data for the sidecar to write to each streaming response. An empty string closes the response.
 	events, messages, largeMessages chan string
-	// Response statuses for PUT /v1/peers and POST /v1/snapshots. Each request blocks until one is available.
+	// Status codes to return for PUT /v1/peers and POST /v1/snapshots. Each request blocks until the test provides a
+	// status code.
 	statuses chan int
 	// Holding this lock pauses reading of POST /v1/messages.
 	reading sync.RWMutex
@@ -195,7 +198,7 @@ func (f *fixture) awaitSession() *fixture {
 	return f
 }
 
-// Write receives the client's log.
+// Write captures the client's log output.
 func (f *fixture) Write(line []byte) (int, error) {
 	f.Log(strings.TrimSpace(string(line)))
 	f.logged <- string(line)
@@ -298,7 +301,7 @@ func (f *fixture) expect(from chan string, lines ...string) {
 	}
 }
 
-// await skips lines until one contains the text.
+// await consumes lines until it finds one that contains the given text.
 func (f *fixture) await(from chan string, text string) {
 	f.Helper()
 	for !strings.Contains(receive(f, from, text), text) {

@@ -7,8 +7,8 @@ import (
 	"slices"
 )
 
-// The frame format is described in docs/reference/http-api.md. A marker is eight ASCII bytes that replace the length
-// field.
+// Frame markers. Each marker is eight ASCII bytes that appear in place of the length field. The frame format is
+// described in docs/reference/http-api.md.
 const (
 	envelopeMarker = 0x454e56454c4f5045 // ENVELOPE
 	separateMarker = 0x5345504152415445 // SEPARATE
@@ -121,7 +121,7 @@ func fieldHeader(number byte, length int) []byte {
 	return binary.AppendUvarint([]byte{number<<3 | 2}, uint64(length))
 }
 
-// A field is a varint or length-delimited protobuf field, with the bytes around it.
+// A field is a varint or length-delimited protobuf field, together with the message bytes that precede and follow it.
 type field struct {
 	varint                  uint64
 	before, contents, after []byte

@@ -23,7 +23,7 @@ func TestGroupEnvelopesAndReports(t *testing.T) {
 
 func TestSingleGroupNodeDropsGroupMessages(t *testing.T) {
 	f := connected(t)
-	// Delivering the message to the nil Raft would panic.
+	// The Raft field is nil, so Step would panic if it delivered the message instead of dropping it.
 	oneGroup[message]{log: f.log}.Step(context.Background(), Envelope[message]{Group: 8})
 	f.await(f.logged, "requires StartGroups")
 }

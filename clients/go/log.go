@@ -8,7 +8,7 @@ import (
 
 const warnInterval = 5 * time.Second
 
-// A logger rate-limits warnings, separately for each message.
+// A logger rate-limits warnings. Each distinct log message is limited independently.
 type logger struct {
 	*slog.Logger
 	mutex    sync.Mutex
@@ -20,7 +20,8 @@ type warning struct {
 	suppressed int
 }
 
-// warn logs a message at most once per warnInterval. The set of messages must be finite.
+// warn logs a message at most once per warnInterval. The logger remembers every distinct message, so variable data must
+// be passed as attributes.
 func (l *logger) warn(message string, attributes ...any) {
 	l.mutex.Lock()
 	last := l.warnings[message]

@@ -9,7 +9,8 @@ import (
 	"sync"
 )
 
-// Bounds the number of fallback sets if the node keeps changing its peers while the sidecar is down.
+// The maximum number of peer sets retained as fallbacks. This bounds memory use if the node keeps changing its peers
+// while the sidecar is down.
 const maxPeerSets = 8
 
 // Peers is the cluster membership according to the local Raft node. Both fields may include the local member.
@@ -47,7 +48,7 @@ type members = map[uint64]struct{}
 type peerSet struct {
 	Peers   map[hexID]peerDocument `json:"peers"`
 	Removed []hexID                `json:"removed"`
-	// Nil once resolved. Guarded by peerState.mutex.
+	// result is set to nil after the result has been sent. Guarded by peerState.mutex.
 	result chan error
 }
 
@@ -70,18 +71,19 @@ func (s *peerSet) members() members {
 	return ids
 }
 
-// peerState tracks the desired peers, and holds messages to those that the sidecar has not added yet.
+// peerState tracks the desired peers. It holds back messages to a peer until the sidecar has added that peer.
 type peerState struct {
 	mutex sync.Mutex
 	// The last element is the desired set. Earlier sets are kept as fallbacks in case the sidecar rejects it.
 	sets   []*peerSet
 	closed bool
-	// Closed and replaced on every change.
+	// changed is closed and replaced on every state change to wake waiting goroutines.
 	changed chan struct{}
 
 	// The remaining fields are reset for each session.
 	queue *sendQueue
-	// The peers that the sidecar has confirmed, and the desired peers that it has not confirmed yet.
+	// known contains the peers that the sidecar has confirmed. missing contains the desired peers that are not yet
+	// confirmed.
 	known, missing members
 	acknowledged   *peerSet
 }
@@ -119,7 +121,8 @@ func (p *peerState) await(ctx context.Context, condition func() bool) error {
 	}
 }
 
-// awaitMember blocks while the member is a desired peer that the sidecar has not confirmed yet.
+// awaitMember blocks until the sidecar has added the member as a peer. It does not block if the member is not a desired
+// peer.
 func (p *peerState) awaitMember(ctx context.Context, member uint64) error {
 	return p.await(ctx, func() bool { _, isMissing := p.missing[member]; return !isMissing })
 }

@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	// The byte limit for queued bulk messages. One backlog may use half of it, which is four times the recommended
-	// in-flight limit for a follower.
+	// The byte limit for queued bulk messages. A single backlog may use up to 32 MiB, which is four times the
+	// recommended in-flight limit per follower.
 	maxBulkBytes = 64 << 20
 	// The byte limit for queued urgent messages. It is large enough for 100,000 groups to send one heartbeat each to
 	// two followers.
@@ -20,14 +20,15 @@ const (
 
 var errQueueClosed = errors.New("connection closed")
 
-// A sendQueue holds the outgoing messages of one session, and is the body of its POST /v1/messages.
+// A sendQueue holds the outgoing messages of one session. It also serves as the request body of the session's POST
+// /v1/messages.
 type sendQueue struct {
 	mutex    sync.Mutex
 	readable sync.Cond
 	closed   bool
 	// MsgApp, MsgProp and MsgSnap are bulk. All other messages are urgent, and are written first.
 	urgent, bulk scheduler
-	// Routes whose senders must be notified that a received message was dropped.
+	// The routes on which a received message was dropped. The sender on each route must be notified.
 	overflows map[route]struct{}
 	// Members whose messages are held until the sidecar has added them as peers.
 	held map[uint64]struct{}
@@ -42,7 +43,7 @@ type sendQueue struct {
 // A scheduler serves routes by deficit round robin.
 type scheduler struct {
 	pool[route, frame]
-	// The round-robin order. Excludes held backlogs.
+	// The backlogs in round-robin order, excluding those whose messages are on hold.
 	turns []*backlog[route, frame]
 }
 
@@ -53,7 +54,7 @@ func newSendQueue() *sendQueue {
 	return q
 }
 
-// offer enqueues frames. It returns any dropped frames, which may include earlier ones.
+// offer enqueues frames. It returns the frames that were dropped, which may include previously queued ones.
 func (q *sendQueue) offer(frames []frame) (dropped []frame, closed bool) {
 	q.mutex.Lock()
 	defer q.mutex.Unlock()
@@ -83,7 +84,7 @@ func (q *sendQueue) overflow(from route) {
 	q.readable.Signal()
 }
 
-// hold replaces the set of members whose messages are held.
+// hold pauses sending to the given members and resumes sending to all others.
 func (q *sendQueue) hold(members map[uint64]struct{}) {
 	q.mutex.Lock()
 	defer q.mutex.Unlock()
@@ -179,8 +180,8 @@ func (q *sendQueue) close() {
 	q.readable.Broadcast()
 }
 
-// discard drops the frames in a closed queue. It returns the frame count and the members that had queued or written
-// frames.
+// discard drops all frames from a closed queue. It returns the number of dropped frames and every member for which a
+// frame was queued during the session.
 func (q *sendQueue) discard() (dropped int, recipients []uint64) {
 	q.mutex.Lock()
 	defer q.mutex.Unlock()

@@ -12,17 +12,17 @@ import (
 
 const (
 	bufferBytes = 64 << 10
-	// The largest read buffer that is reused. Covers the usual MaxSizePerMsg of 1 MiB.
+	// The maximum size of a reusable read buffer. It is large enough for the usual MaxSizePerMsg of 1 MiB.
 	maxReusedBytes = 2 << 20
-	// The number of large group snapshots that may be queued for Raft. They do not count against the backlog's byte
-	// limit.
+	// The maximum number of large group snapshots waiting to be delivered to Raft. These snapshots do not count against
+	// the backlog's byte limit.
 	maxReceivedSnapshots = 4
 )
 
-// A receiver holds the state shared by a session's two readers.
+// A receiver holds the state shared by the two goroutines that read a session's messages and snapshots.
 type receiver struct {
-	// This lock is held from the arrival of an ungrouped MsgApp or MsgSnap until Step returns. It prevents entries from
-	// overtaking a snapshot that is being decoded, which would make the leader resend the snapshot.
+	// logOrder is held from the arrival of an ungrouped MsgApp or MsgSnap until Step returns. Without it, entries could
+	// reach Raft while an earlier snapshot is still being decoded, and the leader would resend the snapshot.
 	logOrder sync.Mutex
 	// Serializes the Step calls for ungrouped messages other than proposals.
 	stepping      sync.Mutex
@@ -37,7 +37,8 @@ type header struct {
 	separateBytes   uint64
 }
 
-// read delivers the frames in a response body until EOF or an error.
+// read reads frames from the response body and delivers their messages to Raft. It returns when the body ends or a read
+// fails.
 func (s *session[M]) read(body io.ReadCloser) error {
 	defer body.Close()
 	in := bufio.NewReaderSize(body, bufferBytes)
@@ -86,8 +87,8 @@ func readHeader(in *bufio.Reader) (h header, err error) {
 	return h, err
 }
 
-// deliver passes a message to Raft. It blocks only for ungrouped messages other than proposals. The caller reuses the
-// buffer unless it contains a large snapshot.
+// deliver passes a message to Raft. Proposals and group messages are queued, and all other messages are delivered
+// synchronously. The caller reuses the message buffer after the call, unless the message is a large snapshot.
 func (s *session[M]) deliver(h header, message []byte) {
 	ctx, kind := s.ctx, typeOf(message)
 	if h.hasSeparateData {
@@ -114,7 +115,8 @@ func (s *session[M]) deliver(h header, message []byte) {
 		case <-ctx.Done():
 			return
 		}
-		// Decode within the group's sequence so that later entries cannot overtake the snapshot.
+		// Queue the snapshot first and decode it on the group's delivery goroutine. This ensures that entries received
+		// during the slow decoding are delivered after the snapshot.
 		s.dispatch(false, delivery{from: h.from, release: func() { <-s.snapshotSlots }, step: func() {
 			if envelope, ok := s.decode(h.from, message); ok {
 				s.step(ctx, envelope)
@@ -165,8 +167,8 @@ func (s *session[M]) step(ctx context.Context, envelope Envelope[M]) {
 	}
 }
 
-// discardSeparateData drops a snapshot and deletes its separately stored data. Otherwise Raft would restore the
-// snapshot without data.
+// discardSeparateData drops a snapshot whose data is stored at the sidecar, and deletes that data. Delivering the
+// message would cause Raft to restore an empty snapshot.
 func (s *session[M]) discardSeparateData(group uint64, message []byte) {
 	term, index := snapshotPosition(message)
 	path := snapshotPath(group, term, index)

@@ -6,7 +6,8 @@ import (
 	"sync"
 )
 
-// reports queues delivery failures and snapshot results, so that callers never block on Raft.
+// reports queues notifications of delivery failures and snapshot results, so that the goroutines that produce them
+// never block on Raft.
 type reports struct {
 	mutex   sync.Mutex
 	wake    chan struct{}
@@ -96,7 +97,7 @@ func (r *reports) complete(to address, position int, received bool) {
 	r.results = append(r.results, snapshotResult{to, received})
 }
 
-// deliver passes queued reports to Raft until ctx is done.
+// deliver passes the queued notifications to Raft until ctx is done.
 func (r *reports) deliver(ctx context.Context, raft reporter) {
 	for {
 		select {

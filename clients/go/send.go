@@ -88,8 +88,8 @@ func (c *Client[M]) enqueue(s *session[M], frames []frame) {
 	}
 }
 
-// drop reports a dropped message to Raft. If the client is disconnected, it reports the member as unreachable, because
-// every group is affected.
+// drop reports a dropped message to Raft. If the client is disconnected, the loss affects every group, so the member is
+// reported as unreachable.
 func (c *Client[M]) drop(f frame, disconnected bool) {
 	c.dropped.Add(1)
 	switch {

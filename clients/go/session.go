@@ -12,8 +12,8 @@ import (
 
 const (
 	messagesPath = "/v1/messages"
-	// The longest tolerated process suspension. After a longer one, proposals in the socket buffers are too stale to
-	// deliver.
+	// The maximum time for which the process may be suspended without ending the session. After a longer suspension,
+	// proposals waiting in the socket buffers are too stale to deliver.
 	maxSuspension = 4 * time.Second
 	clockInterval = 250 * time.Millisecond
 )
@@ -99,7 +99,7 @@ func (s *session[M]) open() error {
 	for _, path := range []string{messagesPath, messagesPath + "/snapshots"} {
 		response, err := s.api.do(s.ctx, http.MethodGet, path+query, nil)
 		if len(bodies) > 0 && hasStatus(err, http.StatusNotFound) {
-			break // An older sidecar delivers snapshots with the other messages.
+			break // Older sidecars have no separate snapshot stream.
 		}
 		if err != nil {
 			return fmt.Errorf("GET %s failed: %w", path, err) // Canceling the context closes the other response.
@@ -107,7 +107,7 @@ func (s *session[M]) open() error {
 		bodies = append(bodies, response.Body)
 	}
 	s.peers.attach(s.queue, known)
-	// Publish the session before delivering any message, so that Raft's responses are not dropped.
+	// Publish the session before delivering any message. Otherwise, Send would drop Raft's responses to those messages.
 	s.session.Store(s)
 	for _, body := range bodies {
 		s.spawn(func() error { return s.read(body) })

@@ -13,10 +13,11 @@ import (
 
 const (
 	snapshotsPath = "/v1/snapshots"
-	// The number of large snapshots that may be queued. Raft sends one per replica and retries dropped ones.
+	// The maximum number of queued large snapshots. Raft sends at most one snapshot to each replica at a time, and
+	// retries if the snapshot is dropped.
 	maxLargeSnapshots = 256
-	// The limit on concurrent uploads per member. It exceeds the sidecar's default of 4 concurrent transfers, but stays
-	// well below the sidecar's connection limit.
+	// The maximum number of concurrent uploads per member. It is higher than the sidecar's default of 4 concurrent
+	// transfers, but well below the sidecar's connection limit.
 	maxUploadsPerMember = 8
 	// Matches the sidecar's Retry-After header.
 	retryDelay = time.Second
@@ -139,7 +140,7 @@ func (c *Client[M]) sendSeparately(ctx context.Context, snapshot Envelope[M], po
 	if err == nil {
 		err = s.upload(ctx, frame{route: to.route, message: message}, post)
 	}
-	// After a 502, the sidecar reports the result in a snapshot-status event.
+	// Do not report a failure for a 502 response, because the sidecar sends a snapshot-status event in that case.
 	if err != nil && !hasStatus(err, http.StatusBadGateway) {
 		c.reports.failSnapshot(pending)
 	}
@@ -182,10 +183,9 @@ func SeparateData(step context.Context) (bytes int64, ok bool) {
 	return bytes, ok
 }
 
-// ReceiveSnapshot passes the separate data of a MsgSnap to read, and then deletes it from the sidecar. Call it once for
-// each MsgSnap for which SeparateData is true. If read fails, the data remains and can be received again.
-//
-// term and index are those of the snapshot's metadata.
+// ReceiveSnapshot passes the data of a MsgSnap to the read function, and then deletes the data from the sidecar. Call
+// it once for each MsgSnap for which SeparateData returns true. If read fails, the sidecar keeps the data and the call
+// can be retried. term and index must match the snapshot's metadata.
 func (c *Client[M]) ReceiveSnapshot(ctx context.Context, term, index uint64, read func(io.Reader) error) error {
 	return c.ReceiveGroupSnapshot(ctx, 0, term, index, read)
 }
@@ -226,8 +226,8 @@ type SnapshotProgress struct {
 	Group uint64
 	// ID is PEER-TERM-INDEX, or PEER-GROUP-TERM-INDEX.
 	ID string
-	// State is queued, resuming, transferring or completing. The last update of an outbound transfer is finished or
-	// failed.
+	// State is "queued", "resuming", "transferring" or "completing". In the last update of an outbound transfer, it is
+	// "finished" or "failed".
 	State string
 	// TotalBytes is 0 while the size is unknown.
 	Bytes, TotalBytes, BytesPerSecond int64
@@ -235,7 +235,7 @@ type SnapshotProgress struct {
 	Remaining time.Duration
 	// Retries counts the interruptions of the transfer, by reason.
 	Retries map[string]int
-	// Error is the error that failed the transfer or caused the last retry.
+	// Error describes the error that caused the transfer to fail, or that caused the most recent retry.
 	Error string
 }
 

@@ -63,8 +63,8 @@ func TestSnapshotIsReportedExactlyOnce(t *testing.T) {
 			f := connected(t)
 			test.send(f)
 			f.expect(f.snapshots, fmt.Sprint("3/0/3 ", test.received))
-			// Send another snapshot as a barrier. A duplicate result for the first snapshot would arrive before this
-			// one's result.
+			// Send a second snapshot and wait for its result. If the first snapshot were reported twice, the duplicate
+			// would arrive first.
 			f.Send([]message{{msgSnap, 5, "next"}})
 			f.events <- finished + strings.Replace(finished, "3", "5", 1)
 			f.expect(f.snapshots, "5/0/5 true")

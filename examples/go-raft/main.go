@@ -20,7 +20,7 @@ func main() {
 		"PUT /kv/{name}": func(ctx context.Context, key, value string) (string, error) {
 			return s.propose(ctx, command{Key: key, Value: value, IsWrite: true})
 		},
-		// Reads go through the log to be linearizable.
+		// Replicate reads through the log so that they are linearizable.
 		"GET /kv/{name...}": func(ctx context.Context, key, _ string) (string, error) {
 			return s.propose(ctx, command{Key: key})
 		},

@@ -23,8 +23,8 @@ import (
 const (
 	tick    = 100 * time.Millisecond
 	timeout = 5 * time.Second
-	// The number of entries between snapshots. After compaction, the log retains a tenth of this number for lagging
-	// followers.
+	// The number of entries between snapshots. Compaction keeps the last snapshotEvery/10 entries so that lagging
+	// followers can catch up without a snapshot.
 	snapshotEvery = 1000
 	noGroup       = 0
 	// The in-flight limit per follower. A higher limit would overflow the sidecar's queue and cause retransmissions.
@@ -61,7 +61,8 @@ type store struct {
 	state   state
 	applied uint64
 	lead    uint64
-	// Closed and replaced when the leader changes, because proposals forwarded to the old leader may be lost.
+	// leaderLost is closed and replaced when the leader changes. This fails the pending proposals, which may have been
+	// lost if they were forwarded to the old leader.
 	leaderLost chan struct{}
 }
 
@@ -192,8 +193,8 @@ func (s *store) restore(snapshot *raftpb.Snapshot) {
 	}
 }
 
-// propose proposes a command and returns the key's value once it is applied locally. An empty key returns all pairs as
-// JSON.
+// propose proposes a command, waits until it is applied locally, and returns the key's value. If the key is empty, it
+// returns all key-value pairs as JSON.
 func (s *store) propose(ctx context.Context, c command) (string, error) {
 	return s.await(ctx, func(ctx context.Context, id uint64) error {
 		c.ID = id

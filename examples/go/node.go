@@ -127,7 +127,8 @@ func (n *node) send() error {
 	}
 }
 
-// read passes incoming messages to step until the sidecar stops or a newer reader replaces this one.
+// read passes incoming messages to step until the sidecar closes the response, either because it is stopping or because
+// another reader has connected.
 func (n *node) read() error {
 	response, err := n.get("/v1/messages?snapshot-data=inline")
 	if err != nil {

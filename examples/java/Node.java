@@ -135,7 +135,10 @@ class Node {
         }
     }
 
-    /** Passes incoming messages to {@link #step} until the sidecar stops or a newer reader replaces this one. */
+    /**
+     * Passes incoming messages to {@link #step} until the sidecar closes the response, either because it is stopping or
+     * because another reader has connected.
+     */
     private void read() throws Exception {
         try (DataInputStream in = new DataInputStream(get("/v1/messages"))) {
             while (true) {

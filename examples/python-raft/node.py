@@ -27,8 +27,8 @@ log = logging.getLogger("node")
 
 TICK_SECONDS = 0.1
 SNAPSHOT_EVERY = 1000  # entries
-# How long to wait for a leadership transfer. This is longer than the election timeout, after which Raft aborts the
-# transfer, and shorter than the sidecar's grace period.
+# How long to wait for a leadership transfer. Raft aborts a transfer after one election timeout, so this value is longer
+# than that. It is also shorter than the sidecar's shutdown grace period.
 HANDOVER_SECONDS = 2
 # A supervisor should not restart the node after this exit status.
 EXIT_STOPPED = 3
@@ -114,7 +114,7 @@ class Node:
                 self.raft.transfer_leadership(int(member, 16))
                 request.succeed("")
             case [operation, *_]:
-                # Reads go through the log to be linearizable.
+                # Replicate reads through the log so that they are linearizable.
                 entry_type = "EntryConfChange" if operation in ("add", "remove") else "EntryNormal"
                 if self.raft.propose([Entry(json.dumps([request.id, *request.command]).encode(), entry_type)]):
                     self.waiting[request.id] = (request, self.storage.term)

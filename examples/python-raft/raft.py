@@ -261,7 +261,7 @@ class Raft:
     def _on_follower_response(self, m, progress):
         progress.active = True
         if m.type == "MsgHeartbeatResp":
-            # Send an append to detect unreported message loss.
+            # If the follower is behind, send an append in case an earlier one was lost without being reported.
             if not progress.snapshot and (progress.probing or progress.match < self.storage.last_index):
                 progress.paused, progress.due = False, True
         elif m.reject:

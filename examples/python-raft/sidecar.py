@@ -23,15 +23,16 @@ import raftpb
 log = logging.getLogger("sidecar")
 
 MIN_BACKOFF_SECONDS, MAX_BACKOFF_SECONDS = 0.1, 1
-# PUT /v1/peers blocks on a disk write, so a short timeout would only queue more requests behind it.
+# The timeout is long because PUT /v1/peers waits for a disk write. Retrying sooner would only queue more requests
+# behind the first one.
 REQUEST_TIMEOUT_SECONDS = 60
-# The longest tolerated process suspension. After a longer one, proposals in the socket buffers are too stale to
-# deliver.
+# The maximum time for which the process may be suspended without ending the session. After a longer suspension,
+# proposals waiting in the socket buffers are too stale to deliver.
 MAX_SUSPENSION_SECONDS = 4
 WARN_INTERVAL_SECONDS = 5
 # The size limit per queue: twice Raft's in-flight limit.
 MAX_QUEUED_BYTES = 16 << 20
-# Added to the size of each message, so that a byte limit also bounds small messages.
+# The fixed overhead added to each message's size, so that the byte limit also bounds the number of small messages.
 OVERHEAD_BYTES = 1024
 MAX_PENDING_SNAPSHOTS = 256
 MAX_FRAME_BYTES = 1 << 40
@@ -427,8 +428,8 @@ class _Session:
         while True:
             with self._changed:
                 peers = self._await(lambda: client.desired_peers is not acknowledged and client.desired_peers)
-                # Treat members that are not in the new set as unconfirmed. The request may remove them even if its
-                # response is lost.
+                # Treat members that are not in the new set as unconfirmed, because the sidecar may remove them even if
+                # we never receive its response.
                 self._known_peers &= peers.urls.keys()
             body = {"peers": {f"{peer:x}": {"urls": [url]} for peer, url in peers.urls.items()},
                     "removed": [f"{member:x}" for member in peers.removed]}
@@ -498,7 +499,8 @@ def _request(connection, method, path, body=None, headers={}):
 
 
 def _read(response, length):
-    # Use a lazily filled mapping: zeroing a large bytearray would hold the GIL long enough to look like a suspension.
+    # Use an anonymous mmap for large messages, because its pages are allocated lazily. Zeroing a large bytearray would
+    # hold the GIL for so long that the client would mistake the pause for a process suspension.
     buffer = mmap.mmap(-1, length) if length > MAX_QUEUED_BYTES else bytearray(length)
     if length and response.readinto(buffer) < length:
         raise SidecarError("GET /v1/messages closed by the sidecar")

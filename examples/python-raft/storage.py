@@ -69,7 +69,8 @@ class Storage:
         self.commit = max(self.commit, snapshot.index)
 
     def sync(self):
-        # A change to the commit index alone needs no fsync, because the leader resends it.
+        # Skip the fsync if only the commit index changed, because the leader sends the commit index again after a
+        # restart.
         if self._db.in_transaction or self._synced != (self.term, self.vote):
             self._db.execute("UPDATE state SET term = ?, vote = ?, committed = ?",
                              [self.term, str(self.vote), self.commit])

@@ -93,12 +93,12 @@ func (r *replica) elect(t *testing.T) {
 	t.Fatal("no leader within ", timeout)
 }
 
-// groups is a member that hosts several groups.
+// groups is a test node that hosts replicas of several groups.
 type groups struct {
 	replicas map[uint64]*replica
 	// Holding this lock blocks delivery to group 1.
 	stall sync.RWMutex
-	// If set, loss reports are not passed to Raft.
+	// If set, Raft is not notified of lost messages.
 	ignoresReports atomic.Bool
 	hasDropped     atomic.Bool
 }
@@ -124,7 +124,7 @@ func startGroups(t *testing.T, member uint64) *groups {
 	return g
 }
 
-// Write scans the client's log, which is the only place where dropped incoming messages are visible.
+// Write scans the client's log output for dropped incoming messages, which the client does not expose in any other way.
 func (g *groups) Write(line []byte) (int, error) {
 	if strings.Contains(string(line), "backlog is full") {
 		g.hasDropped.Store(true)

@@ -26,8 +26,8 @@ pub(crate) const CHUNK_BYTES: usize = 64 << 10;
 
 const DIAL_TIMEOUT: Duration = Duration::from_secs(5);
 const CALL_TIMEOUT: Duration = Duration::from_secs(5);
-/// The size limit for buffered responses. The largest is the status of a large cluster, which is a
-/// few hundred KiB.
+/// The size limit for buffered responses. The largest expected response is the status of a large
+/// cluster, which is a few hundred KiB.
 const MAX_TEXT_BYTES: usize = 16 << 20;
 
 pub(crate) struct Api {
@@ -175,7 +175,8 @@ impl ResponseBody {
     }
 }
 
-/// Appends the source chain to the message, because hyper's top-level errors omit the cause.
+/// Converts a hyper error to an I/O error whose message includes the chain of causes, because
+/// hyper's own messages omit them.
 fn with_causes(error: hyper::Error) -> io::Error {
     let mut text = error.to_string();
     let mut source = error.source();

@@ -68,10 +68,11 @@ impl Client {
         envelopes.into_iter().for_each(|envelope| self.shared.outbox.send(envelope));
     }
 
-    /// Steps the received messages into the node in order, and reports drops and snapshot results.
+    /// Passes the received messages to `RawNode::step` in order, and notifies the node of dropped
+    /// messages and snapshot results.
     ///
-    /// Forwarded proposals are held until there is a leader, because raft-rs would drop them. If
-    /// this returns an error, the node must stop.
+    /// Forwarded proposals are held until there is a leader, because raft-rs would otherwise drop
+    /// them. If this method returns an error, the node must stop.
     pub fn deliver<S: Storage>(&self, node: &mut RawNode<S>) -> Result<(), Stop> {
         let arrivals = self.shared.inbox.take()?;
         for peer in arrivals.unreachable {
@@ -100,17 +101,18 @@ impl Client {
         Ok(())
     }
 
-    /// Steps a message. Rejections are normal in Raft and are only logged; the sender retries.
+    /// Passes a message to the node. Errors are only logged, because Raft rejects messages in
+    /// normal operation and the sender retries.
     fn step<S: Storage>(&self, node: &mut RawNode<S>, message: Message) {
         if let Err(reason) = node.step(message) {
             debug!(self.shared.log, "Raft rejected a message: {reason}");
         }
     }
 
-    /// Returns the received messages and reports. Multi-group nodes call this instead of
-    /// [`deliver`](Client::deliver).
+    /// Returns the received messages, delivery failures and snapshot results. Multi-group nodes
+    /// call this method instead of [`deliver`](Client::deliver).
     ///
-    /// If this returns an error, the node must stop.
+    /// If this method returns an error, the node must stop.
     pub fn take_arrivals(&self) -> Result<Arrivals, Stop> {
         let mut arrivals = self.shared.inbox.take()?;
         let proposals = self.shared.inbox.take_proposals().into_iter();

@@ -74,8 +74,8 @@ impl Dialer {
 
 async fn connect_tcp(address: &str) -> io::Result<TcpStream> {
     let stream = TcpStream::connect(address).await?;
-    // Detect a TCP self-connect: the kernel may pick an unused local destination port as the source
-    // port.
+    // Reject a socket that is connected to itself. This can happen when nothing is listening on a
+    // local port and the kernel picks that port as the source port.
     if stream.local_addr()? == stream.peer_addr()? {
         return Err(io::ErrorKind::ConnectionRefused.into());
     }

@@ -36,7 +36,7 @@ impl Address {
     }
 }
 
-/// The messages and reports received for a multi-group node.
+/// The received messages, delivery failures and snapshot results for a multi-group node.
 #[derive(Debug, Default)]
 #[non_exhaustive]
 pub struct Arrivals {
@@ -54,11 +54,11 @@ pub struct Arrivals {
 
 /// A received MsgSnapshot whose data is stored at the sidecar.
 ///
-/// Read the data with `Client::receive_group_snapshot`, then step the message.
+/// Read the data with `Client::receive_group_snapshot`, then pass the message to Raft.
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub struct SeparateSnapshot {
-    /// The MsgSnapshot and its addressing.
+    /// The MsgSnapshot, together with its group and sender.
     pub envelope: Envelope,
     /// The size of the snapshot data in bytes.
     pub data_bytes: u64,

@@ -47,7 +47,7 @@ impl Event {
     }
 }
 
-/// Turns events into reports for Raft, log lines and notifications.
+/// Handles sidecar events by logging them and notifying Raft and the configured listeners.
 pub(crate) struct EventHandler {
     inbox: Arc<Inbox>,
     outbox: Arc<Outbox>,

@@ -9,7 +9,8 @@ use crate::envelope::Address;
 
 /// The message limit per flow. Matches the sidecar's per-peer limit.
 pub(crate) const MAX_MESSAGES: usize = 4096;
-/// Added to each message's size so that the byte limit also bounds small messages.
+/// The fixed overhead added to each message's size, so that the byte limit also bounds the number
+/// of small messages.
 pub(crate) const MESSAGE_OVERHEAD_BYTES: usize = 256;
 /// The number of bytes that a flow may write per round.
 const QUANTUM_BYTES: usize = 16 << 10;
@@ -42,14 +43,15 @@ struct Flow {
 pub(crate) struct FairQueue {
     /// The non-empty flows.
     flows: HashMap<FlowId, Flow>,
-    /// The round-robin order. Excludes held flows.
+    /// The flows in round-robin order, excluding those whose messages are on hold.
     turns: VecDeque<FlowId>,
     held: BTreeSet<u64>,
     usage: Usage,
 }
 
-/// Tracks queued bytes. Each message counts for at most a quarter of the limit, so that a message
-/// of any size can be queued. The uncounted bytes have a separate limit.
+/// Tracks the number of queued bytes. Each message is charged at most a quarter of the byte limit,
+/// so that a message of any size can be queued. Any bytes beyond that are tracked as excess bytes,
+/// which have their own limit.
 struct Usage {
     max_bytes: usize,
     bytes: usize,
@@ -57,7 +59,7 @@ struct Usage {
 }
 
 impl Usage {
-    /// Splits a message's weight into counted and excess bytes.
+    /// Returns the bytes of a message that count against the limit, and the excess bytes.
     fn split(&self, message: &QueuedMessage) -> (usize, usize) {
         let counted = message.weight().min(self.max_bytes / 4);
         (counted, message.weight() - counted)
@@ -106,7 +108,7 @@ impl FairQueue {
     }
 
     /// Shrinks the queue to `bytes` by dropping the newer half of the longest flows. Skips flows
-    /// below half the average size, so that groups that keep up do not lose messages.
+    /// smaller than half the average size, so that only overloaded groups lose messages.
     fn shed_to(&mut self, bytes: usize) -> Vec<QueuedMessage> {
         let mut dropped = Vec::new();
         while self.usage.bytes > bytes {
@@ -149,7 +151,7 @@ impl FairQueue {
         }
     }
 
-    /// Replaces the set of members whose messages are held in the queue.
+    /// Pauses sending to the given members and resumes sending to all others.
     pub fn hold(&mut self, members: &BTreeSet<u64>) {
         self.turns.extend(self.flows.keys().filter(|(member, _)| self.held.contains(member)));
         self.turns.retain(|(member, _)| !members.contains(member));

@@ -29,7 +29,8 @@ pub(crate) struct FakeSidecar {
 pub(crate) struct Script {
     /// The bearer token required on every request.
     token: Option<&'static str>,
-    /// Queued response statuses for `PUT /v1/peers`. Defaults to 200 when empty.
+    /// Status codes to return for upcoming `PUT /v1/peers` requests. If the queue is empty, the
+    /// status is 200.
     pub peer_statuses: Mutex<VecDeque<&'static str>>,
     /// Tests hold this lock to pause reading of the streaming POST.
     pub read_gate: Mutex<()>,
@@ -151,8 +152,8 @@ impl Script {
                 respond(&mut request, "200 OK", br#"{"member": "1", "cluster": "2", "peers": [{"id": "3"}]}"#)
             }
             name @ (EVENTS | MESSAGES | MESSAGES_WITH_SEPARATE_DATA | SNAPSHOTS) => {
-                // Register before responding, because the response triggers the client's next
-                // request.
+                // Register the connection before responding, because the client sends its next
+                // request as soon as it receives the response.
                 self.register(name, request.get_ref().duplicate());
                 respond(&mut request, "200 OK", if name == EVENTS { b"event: run\ndata: {}\n\n" } else { b"" });
             }
@@ -216,7 +217,8 @@ fn line(reader: &mut impl BufRead) -> String {
     line.trim_end().to_string()
 }
 
-/// Writes a response. Without a Content-Length header, closing the connection delimits the body.
+/// Writes a response. If there is no Content-Length header, the body ends when the connection is
+/// closed.
 fn respond(to: &mut BufReader<Box<dyn Connection>>, header: &str, body: &[u8]) {
     let response = [format!("HTTP/1.1 {header}\r\nConnection: close\r\n\r\n").as_bytes(), body].concat();
     // Ignore the error, because the client may have disconnected.

@@ -10,7 +10,8 @@ use crate::api::ResponseBody;
 use crate::envelope::{Address, Envelope};
 use crate::error::Error;
 
-// WIRE: these markers replace the length field. If both are present, SEPARATE precedes ENVELOPE.
+// WIRE: these markers appear in place of the length field. If a frame has both, SEPARATE precedes
+// ENVELOPE.
 const SEPARATE: u64 = u64::from_be_bytes(*b"SEPARATE");
 const ENVELOPE: u64 = u64::from_be_bytes(*b"ENVELOPE");
 /// WIRE: the largest valid frame length. A larger value indicates a framing error.
@@ -28,7 +29,8 @@ pub(crate) fn encode(to: Address, message: &Message) -> io::Result<Bytes> {
         header.put_u64(to.member);
     }
     header.put_u64(body.len() as u64);
-    // Prepend the header in place to avoid a third copy of a large message.
+    // Insert the header into the existing buffer to avoid allocating another copy of a large
+    // message.
     let mut frame = body;
     frame.reserve_exact(header.len());
     frame.splice(..0, header);

@@ -1,4 +1,4 @@
-//! Queues received messages and reports for the node's thread.
+//! Queues received messages and delivery notifications until the node's thread retrieves them.
 
 use std::io;
 use std::mem;
@@ -18,8 +18,9 @@ use crate::throttled_log::ThrottledLog;
 
 const MAX_BYTES: usize = 64 << 20;
 const MAX_PROPOSAL_BYTES: usize = 32 << 20;
-/// The longest tolerated process suspension. After a longer one, received messages are discarded,
-/// because a stale proposal could overwrite newer writes.
+/// The maximum time for which the process may be suspended without ending the session. After a
+/// longer suspension, received messages are discarded, because a stale proposal could overwrite
+/// newer writes.
 const MAX_SUSPENSION: Duration = Duration::from_secs(4);
 
 pub(crate) struct Inbox {
@@ -59,12 +60,14 @@ impl State {
         (self.proposals, self.proposal_bytes) = (Vec::new(), 0);
     }
 
-    /// Reserves space for a message and returns whether it fits. An empty inbox accepts any size.
+    /// Tries to reserve space for a message and returns whether it succeeded. An empty inbox
+    /// accepts a message of any size.
     fn reserve(&mut self, envelope: &Envelope, bytes: usize) -> bool {
         if bytes > LARGE_BYTES && envelope.message.get_msg_type() == MessageType::MsgSnapshot {
             return !mem::replace(&mut self.has_large_snapshot, true);
         }
-        // Group messages are limited only by bytes, so that one heartbeat from every group fits.
+        // The message count limit does not apply to group messages, because the inbox must be able
+        // to hold one heartbeat from every group.
         let fits_count = envelope.group != 0 || self.arrivals.messages.len() < MAX_MESSAGES;
         let fits = self.bytes == 0 || fits_count && self.bytes + bytes <= MAX_BYTES;
         if fits {
@@ -107,8 +110,8 @@ impl Inbox {
         state.last_tick = None;
     }
 
-    /// Enqueues a message, waiting while the inbox is full. Proposals are dropped instead of
-    /// waiting.
+    /// Enqueues a message, waiting for space if the inbox is full. Ungrouped proposals never wait;
+    /// they are dropped if the proposal queue is full.
     pub async fn push(&self, envelope: Envelope, bytes: usize) {
         if envelope.group == 0 && envelope.message.get_msg_type() == MessageType::MsgPropose {
             return self.push_proposal(envelope.message, bytes);
@@ -146,7 +149,7 @@ impl Inbox {
         }
     }
 
-    /// Adds reports for Raft.
+    /// Records delivery failures or snapshot results for the node to retrieve.
     pub fn report(&self, report: impl FnOnce(&mut Arrivals)) {
         self.update(|state| report(&mut state.arrivals));
     }

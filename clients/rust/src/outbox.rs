@@ -30,13 +30,14 @@ const BULK_BYTES: usize = 64 << 20;
 /// The byte limit for urgent messages. It is large enough for one heartbeat to each of 100,000
 /// replicas.
 const URGENT_BYTES: usize = 32 << 20;
-/// Large snapshots are bounded by count because they have no size limit.
+/// The maximum number of queued large snapshots. A byte limit is not used because a snapshot can be
+/// of any size.
 const MAX_LARGE_SNAPSHOTS: usize = 64;
 
 /// The outgoing queues. Any thread may enqueue; only session tasks dequeue. The inbox and the
 /// logger are called outside the lock.
 pub(crate) struct Outbox {
-    /// `None` between sessions.
+    /// The current session's queues, or `None` while disconnected.
     queues: Mutex<Option<Queues>>,
     inbox: Arc<Inbox>,
     dropped: AtomicU64,
@@ -52,7 +53,7 @@ struct Queues {
     /// The number of snapshots awaiting a result, per replica. A count is sufficient because Raft
     /// does not match results to individual snapshots.
     pending_snapshots: BTreeMap<Address, usize>,
-    /// The members with queued or written messages.
+    /// The members for which a message was queued during this session.
     recipients: BTreeSet<u64>,
     writer: Option<Waker>,
     snapshot_writer: Option<Waker>,
@@ -73,7 +74,7 @@ impl Outbox {
         Outbox { queues: Mutex::new(None), inbox, dropped: AtomicU64::new(0), drop_log: ThrottledLog::new(log) }
     }
 
-    /// Runs `action` under the lock. Returns `None` between sessions.
+    /// Runs `action` on the queues while holding the lock. Returns `None` if there is no session.
     fn with_queues<T>(&self, action: impl FnOnce(&mut Queues) -> T) -> Option<T> {
         self.queues.lock().unwrap().as_mut().map(action)
     }
@@ -94,8 +95,9 @@ impl Outbox {
         });
     }
 
-    /// Discards the queues and reports every recipient as unreachable. Messages that were already
-    /// written may also be lost in socket buffers.
+    /// Discards the queues and reports every recipient as unreachable. This includes the recipients
+    /// of messages that were already written, because those messages may have been lost in socket
+    /// buffers.
     pub fn end_session(&self) {
         let Some(queues) = self.queues.lock().unwrap().take() else { return };
         let discarded = queues.urgent.len() + queues.bulk.len() + queues.large_snapshots.len();
@@ -108,7 +110,7 @@ impl Outbox {
         });
     }
 
-    /// Replaces the set of members whose messages are held in the queues.
+    /// Pauses sending to the given members and resumes sending to all others.
     pub fn hold(&self, members: &BTreeSet<u64>) {
         self.with_queues(|queues| {
             queues.urgent.hold(members);
@@ -220,7 +222,7 @@ impl Outbox {
         }
     }
 
-    /// Reports a snapshot result if a snapshot to the replica is pending.
+    /// Reports a snapshot result to Raft. Does nothing if no snapshot is pending for the replica.
     pub fn complete_snapshot(&self, to: Address, status: SnapshotStatus) {
         if self.with_queues(|queues| queues.remove_pending(to)) == Some(true) {
             self.inbox.report(|arrivals| arrivals.snapshots.push((to, status)));

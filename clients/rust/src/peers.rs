@@ -33,8 +33,8 @@ pub(crate) struct Peers {
 
 #[derive(Default)]
 struct State {
-    /// The last set is the desired one. Earlier sets are kept as fallbacks until the sidecar
-    /// accepts a later one.
+    /// The requested peer sets, oldest first. The last one is the desired set. Earlier sets are
+    /// kept as fallbacks until the sidecar accepts a later one.
     sets: Vec<Arc<PeerSet>>,
     /// The peers confirmed by the sidecar.
     known: BTreeSet<u64>,
@@ -97,8 +97,8 @@ impl Peers {
         loop {
             let desired = self.update(|state| {
                 let desired = state.sets.last()?.clone();
-                // Treat members that are not in the new set as unconfirmed. The request may remove
-                // them even if its response is lost.
+                // Treat members that are not in the new set as unconfirmed, because the sidecar may
+                // remove them even if we never receive its response.
                 state.known.retain(|member| desired.members.contains(member));
                 Some(desired)
             });

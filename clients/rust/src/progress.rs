@@ -17,8 +17,8 @@ pub struct SnapshotProgress {
     pub group: u64,
     /// The transfer ID: `PEER-TERM-INDEX` or `PEER-GROUP-TERM-INDEX`.
     pub id: String,
-    /// One of `queued`, `resuming`, `transferring` or `completing`. The last update of an outbound
-    /// transfer is `finished` or `failed`.
+    /// One of `queued`, `resuming`, `transferring` or `completing`. In the last update of an
+    /// outbound transfer, the state is `finished` or `failed`.
     pub state: String,
     /// The number of bytes received so far.
     pub bytes: u64,
@@ -30,7 +30,7 @@ pub struct SnapshotProgress {
     pub remaining: Option<Duration>,
     /// The number of retries, keyed by reason.
     pub retries: BTreeMap<String, u64>,
-    /// The error that failed the transfer or caused the last retry.
+    /// The error that caused the transfer to fail, or that caused the most recent retry.
     pub error: Option<String>,
 }
 

@@ -83,7 +83,8 @@ impl Shared {
                     self.is_connected.send_replace(true);
                     tasks.join_next().await.and_then(|result| result.ok()?.err())
                 }
-                // Prefer an error from the event stream, such as member-removed, as the cause.
+                // If the event stream has already failed, for example because the member was
+                // removed, use that error as the cause.
                 Err(reason) => Some(tasks.try_join_next().and_then(|result| result.ok()?.err()).unwrap_or(reason)),
             };
             tasks.shutdown().await;
@@ -100,8 +101,8 @@ impl Shared {
                 warn!(self.log, "cannot connect to the sidecar; retrying: {reason}");
             }
             is_outage = true;
-            // Reset the backoff only after a long session. Otherwise, two nodes that share a
-            // sidecar would evict each other in a tight loop.
+            // Reset the backoff only after a long-lived session. Otherwise, two nodes connected to
+            // the same sidecar would keep disconnecting each other in a tight loop.
             if was_connected && started.elapsed() > MAX_BACKOFF {
                 backoff = MIN_BACKOFF;
             }
@@ -110,8 +111,9 @@ impl Shared {
         }
     }
 
-    /// Opens the session's requests. The event stream opens first so that no report is missed, and
-    /// the outbox opens before the readers so that no Raft response is dropped.
+    /// Opens the session's requests. The event stream is opened first, so that no dropped message
+    /// or snapshot result goes unreported. The outbox is opened before any message is read, so that
+    /// Raft's responses are not dropped.
     async fn connect(self: &Arc<Self>, session: u64, tasks: &mut Tasks) -> Result<(), Error> {
         let known_peers = events::check_status(&self.api, &self.config).await?;
         let mut events = self.api.get("/v1/events").await?;
@@ -199,8 +201,8 @@ impl Shared {
         }
     }
 
-    /// Posts a large snapshot. Returns `Ok` once the sidecar has read it; the result follows as an
-    /// event.
+    /// Posts a large snapshot. Returns `Ok` once the sidecar has read it. The sidecar reports the
+    /// result of the transfer later in an event.
     async fn post_snapshot(&self, to: Address, message: Message) -> Result<(), Error> {
         let frame = spawn_blocking(move || frame::encode(to, &message)).await.map_err(io::Error::other)??;
         let mut response = self.api.request(Method::POST, MESSAGES, &[], Full::new(frame)).await?;

@@ -27,14 +27,16 @@ use crate::frame;
 use crate::session::Shared;
 
 const SNAPSHOTS: &str = "/v1/snapshots";
-/// The channel capacity in chunks, large enough to keep both threads busy.
+/// The number of chunks that the channel can hold. It is large enough to keep both the caller's
+/// thread and the client's thread busy.
 const CHANNEL_CAPACITY: usize = 4;
-/// The limit on concurrent uploads per member. It exceeds the sidecar's default of 4 concurrent
-/// transfers, but stays well below the sidecar's connection limit.
+/// The maximum number of concurrent uploads per member. It is higher than the sidecar's default of
+/// 4 concurrent transfers, but well below the sidecar's connection limit.
 const MAX_UPLOADS_PER_MEMBER: usize = 8;
 /// Matches the sidecar's `Retry-After` header.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
-/// How long an upload waits for a session. Connecting to a running sidecar is much faster.
+/// How long an upload waits for the client to connect. If the sidecar is running, connecting takes
+/// far less time than this.
 const SESSION_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A chunk of data passed between threads. An empty chunk marks the end of the data; if the channel
@@ -97,7 +99,8 @@ impl Snapshots {
         let semaphore = self.uploads.lock().unwrap().entry(to.member).or_insert_with(new_semaphore).clone();
         let _permit = wait(self.spawn(|shared| async move {
             let permit = semaphore.acquire_owned().await.map_err(io::Error::other)?;
-            // On timeout, track_snapshot below reports the failure.
+            // Ignore a timeout here. If there is still no session, `track_snapshot` below reports
+            // the snapshot as failed.
             drop(
                 timeout(SESSION_TIMEOUT, shared.is_connected.subscribe().wait_for(|&is_connected| is_connected)).await,
             );
@@ -106,7 +109,8 @@ impl Snapshots {
         let outbox = &self.shared.outbox;
         let session = outbox.track_snapshot(to).ok_or_else(|| io::Error::other("not connected to the sidecar"))?;
         let response = frame::encode(to, message).map_err(Error::from).and_then(post);
-        // After 202 or 502, the sidecar emits the result as an event.
+        // After a 202 or 502 response, the sidecar reports the result in an event. In all other
+        // cases, the failure must be reported here.
         if !matches!(response, Ok(()) | Err(Error::Status { status: 502, .. })) {
             outbox.fail_snapshot(session, to);
         }
@@ -180,8 +184,8 @@ fn wait<T>(response: oneshot::Receiver<Result<T, Error>>) -> Result<T, Error> {
     response.blocking_recv().unwrap_or_else(|_| Err(io::Error::other("the client is closed").into()))
 }
 
-/// Writes the message frame followed by the snapshot data. Returns `Ok` early if the request is
-/// aborted, because the response contains the cause.
+/// Writes the message frame followed by the snapshot data. If the request is aborted, stops writing
+/// and returns `Ok`, because the caller obtains the error from the response.
 fn write(frame: Bytes, data: &mut impl Read, chunks: &mpsc::Sender<Chunk>) -> io::Result<()> {
     let mut chunk = frame;
     while chunks.blocking_send(Ok(chunk.clone())).is_ok() && !chunk.is_empty() {

@@ -34,8 +34,8 @@ impl TestClient {
         TestClient { client, woken, reports: Vec::new() }
     }
 
-    /// Waits for the given message or report, skipping unreachable reports, which can occur at any
-    /// time.
+    /// Waits for the given message or notification. Ignores "unreachable" notifications, which can
+    /// occur at any time.
     fn expect(&mut self, expected: &str) {
         let deadline = Instant::now() + TIMEOUT;
         loop {
@@ -193,8 +193,8 @@ fn assert_single_snapshot_report(end: impl FnOnce(&FakeSidecar, &TestClient), st
     harness.send_until_queued(&fake, &heartbeat(2, "connected"));
     end(&fake, &harness);
     harness.expect(&format!("snapshot 3 {status:?}"));
-    // Send another snapshot as a barrier. A duplicate result for the previous snapshot would arrive
-    // before this one's result.
+    // Send another snapshot and wait for its result. If the previous snapshot were reported twice,
+    // the duplicate would arrive first.
     fake.write(EVENTS, FINISHED);
     while fake.recorded.try_recv().is_ok() {}
     harness.send_until_queued(&fake, &heartbeat(2, "connected again"));
@@ -516,7 +516,8 @@ fn rejects_invalid_url() {
     }
 }
 
-/// Returns a message with every field set, including those that etcd lacks or uses differently.
+/// Returns a message with every field set, including the fields that are missing or have a
+/// different meaning in etcd.
 fn full_message(kind: MessageType, index: u64) -> Message {
     let mut entry = Entry { index: index + 1, term: 7, sync_log: true, ..Entry::default() };
     (entry.data, entry.context) = ("data".into(), "context of an entry".into());
@@ -619,8 +620,8 @@ fn round_trips_messages_and_snapshots_through_real_sidecars() {
     sender.client.send(vec![large.clone()]);
     assert!(receive() == large);
     sender.expect("snapshot 2 Finish");
-    // Send another snapshot as a barrier. A duplicate result for the previous snapshot would arrive
-    // before this one's result.
+    // Send another snapshot and wait for its result. If the previous snapshot were reported twice,
+    // the duplicate would arrive first.
     sender.client.send(vec![message(MessageType::MsgSnapshot, 9, "to an unknown peer")]);
     sender.expect("snapshot 9 Failure");
 }

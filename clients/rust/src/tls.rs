@@ -19,7 +19,8 @@ pub(crate) async fn connect(stream: TcpStream, name: &str, ca_file: &Path) -> io
         let certificate = certificate.map_err(|error| ca_error(&error))?;
         roots.add(certificate).map_err(|error| ca_error(&error))?;
     }
-    // The ring provider lacks post-quantum key exchange, but so does the sidecar's JVM.
+    // The ring provider does not support post-quantum key exchange. This is acceptable because the
+    // sidecar's JVM does not support it either.
     #[allow(deprecated)]
     let provider = tokio_rustls::rustls::crypto::ring::default_provider();
     let config = ClientConfig::builder_with_provider(Arc::new(provider))

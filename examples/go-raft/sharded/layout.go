@@ -12,7 +12,8 @@ import (
 
 const (
 	maxGroups = 100_000
-	// The maximum number of members. The low byte of a replica ID is the member's index, and the rest is the group ID.
+	// The maximum number of members. A replica ID stores the member's index in its low byte and the group ID in the
+	// remaining bytes.
 	positions = 256
 )
 

@@ -68,8 +68,8 @@ func (s *store) propose(ctx context.Context, group uint64, c command) error {
 			s.waiting[c.ID] = applied
 			return node.Propose(data)
 		})
-		// Retry only rejected proposals, such as when there is no leader. Retrying an accepted one could apply it
-		// twice.
+		// Retry only if Raft rejected the proposal, for example because there is no leader. Retrying an accepted
+		// proposal could apply it twice.
 		if err != nil {
 			retry = time.After(tick)
 		}

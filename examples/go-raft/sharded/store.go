@@ -17,18 +17,18 @@ import (
 )
 
 const (
-	// Leaders send heartbeats on every tick.
+	// The Raft tick interval. Leaders send heartbeats on every tick.
 	tick = 100 * time.Millisecond
-	// The number of ticks between campaigns of a new group's initial leader while it waits for the other members to
-	// start.
+	// The interval, in ticks, at which a new group's designated leader retries its campaign while the other members are
+	// starting.
 	campaignTicks = 10
 	// The index and term of the empty snapshot that every replica starts from. The snapshot lists the voters.
 	initial uint64 = 1
-	// The log is compacted when it exceeds twice its last compacted size plus this margin. This bounds write
-	// amplification.
+	// The log is compacted when it grows beyond twice its size after the last compaction, plus this many bytes. This
+	// bounds write amplification.
 	compactionBytes = 1 << 20
-	// The in-flight limit per follower. It is divided among the groups because they share the sidecar's queue. The
-	// per-group minimum preserves the throughput of a busy group.
+	// The limit on in-flight bytes per follower. It is divided among the groups because they share the sidecar's queue.
+	// Each group is still allowed minGroupInflightBytes, so that a busy group keeps a reasonable throughput.
 	maxInflightBytes      = 8 << 20
 	minGroupInflightBytes = 128 << 10
 )
@@ -48,8 +48,8 @@ type store struct {
 	layout
 	wal  *wal.Log // Accessed only by run.
 	wake chan struct{}
-	// An unresponsive replica is sent only every nth heartbeat, which limits it to about five heartbeats per election
-	// timeout.
+	// Only one in every heartbeatDivisor heartbeats is sent to an unresponsive replica. This amounts to about five
+	// heartbeats per election timeout.
 	heartbeatDivisor int
 
 	// Serializes leadership transfers. SIGTERM and the draining event may arrive together, and a second transfer would
@@ -65,7 +65,7 @@ type store struct {
 	heartbeats  int // The number of heartbeats and heartbeat responses received.
 }
 
-// quietLogger discards Raft's INFO output, which is about a dozen lines per group and election.
+// quietLogger discards Raft's INFO output, because each election logs about a dozen lines per group.
 type quietLogger struct{ raft.Logger }
 
 func (quietLogger) Info(...any)          {}
@@ -128,9 +128,11 @@ func (s *store) markDue(r *replica) {
 	}
 }
 
-// Step delivers a message to its group. A store that moves replicas would create unknown groups here.
+// Step delivers a message to its group. A store that moves replicas between members would also create a replica here
+// when the group is unknown.
 func (s *store) Step(_ context.Context, envelope etcdraft.Envelope) error {
-	// The sidecar authenticates members but not replicas. A forwarded proposal retains its original sender.
+	// The sidecar authenticates only the sending member, so check that the sending replica belongs to that member.
+	// Proposals are exempt because a forwarded proposal keeps the ID of its original sender.
 	m, group := envelope.Message, envelope.Group
 	isFromMember := m.GetFrom() == s.replicaOn(envelope.Member, group) || m.GetType() == raftpb.MsgProp
 	if !isFromMember || m.GetTo() != s.replicaOn(s.local, group) {
@@ -233,7 +235,7 @@ func (s *store) run(client *etcdraft.Client) {
 	}
 }
 
-// tick ticks all groups at once, so that their heartbeats share packets.
+// tick advances the logical clocks of all groups at once, so that their heartbeats can be sent in the same packets.
 func (s *store) tick(mayCampaign bool) {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
@@ -265,8 +267,8 @@ func (s *store) begin() round {
 	return next[:count]
 }
 
-// isSurplus reports whether a heartbeat should be dropped. Raft has no flow control for heartbeats, so a slow member
-// would otherwise accumulate an ever-growing backlog.
+// isSurplus reports whether m is a heartbeat that should be dropped. Raft has no flow control for heartbeats, so they
+// would otherwise pile up without bound when a member is slow.
 func (s *store) isSurplus(m *raftpb.Message) bool {
 	if m.GetType() != raftpb.MsgHeartbeat {
 		return false

@@ -9,8 +9,8 @@ use raft::{Error, GetEntriesContext as Context, RaftState, Storage, StorageError
 use crate::Result;
 
 /// Persists the Raft state in one file. Each record consists of a length, a checksum, and a
-/// `Message` whose entries are the new entries and whose context is the hard state. The first
-/// record may also contain a snapshot.
+/// `Message`. The message stores the new entries in `entries` and the hard state in `context`. The
+/// first record may also contain a snapshot.
 pub struct Disk {
     path: PathBuf,
     file: File,
@@ -63,8 +63,8 @@ impl Disk {
         Ok(self.file.sync_data()?)
     }
 
-    /// Rewrites the file with the snapshot and all later entries. `kept` is the number of earlier
-    /// entries to retain.
+    /// Rewrites the file so that it contains the snapshot and all later entries. `kept` is the
+    /// number of entries before the snapshot index to retain as well.
     pub fn compact(&mut self, snapshot: Snapshot, kept: u64) -> Result<()> {
         let (index, term) = (snapshot.get_metadata().index, snapshot.get_metadata().term);
         if self.term(index) != Ok(term) {

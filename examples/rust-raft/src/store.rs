@@ -12,14 +12,16 @@ use slog::Logger;
 use crate::disk::Disk;
 use crate::{Result, parse_id};
 
-/// By default, raft-rs sends heartbeats every 2 ticks and starts an election after 20 to 40.
+/// The Raft tick interval. By default, raft-rs sends heartbeats every 2 ticks and starts an
+/// election after 20 to 40 ticks.
 const TICK: Duration = Duration::from_millis(50);
 pub const TIMEOUT: Duration = Duration::from_secs(5);
-/// How long to wait for a leadership transfer. This is longer than the election timeout, after
-/// which Raft aborts the transfer, and shorter than the sidecar's 5 s grace period.
+/// How long to wait for a leadership transfer. Raft aborts a transfer after one election timeout,
+/// so this value is longer than that. It is also shorter than the sidecar's 5 s shutdown grace
+/// period.
 const TRANSFER_TIMEOUT: Duration = Duration::from_secs(2);
-/// The number of entries between snapshots. After compaction, the log retains a tenth of this
-/// number for lagging followers.
+/// The number of entries between snapshots. Compaction keeps the last `SNAPSHOT_EVERY / 10` entries
+/// so that lagging followers can catch up without a snapshot.
 const SNAPSHOT_EVERY: u64 = 1000;
 
 pub enum Event {
@@ -87,8 +89,8 @@ impl Store {
                     Event::Signal if is_signaled => return Ok(()),
                     Event::Signal | Event::Draining => {
                         is_signaled |= matches!(event, Event::Signal);
-                        // Both events may arrive together. A second transfer would make two members
-                        // campaign.
+                        // `Signal` and `Draining` may arrive together. Start only one transfer,
+                        // because a second one would make two members campaign.
                         if transfer_deadline.is_none() && self.transfer_leadership() {
                             transfer_deadline = Some(Instant::now() + TRANSFER_TIMEOUT);
                         }
@@ -185,7 +187,7 @@ impl Store {
             }
             self.set_peers();
         } else if !entry.data.is_empty() {
-            // Skip the empty entry that each new leader appends.
+            // Only non-empty entries contain a command. Each new leader appends an empty entry.
             let (key, value): (String, Option<String>) = serde_json::from_slice(&entry.data)?;
             if let Some(value) = value {
                 keys.insert(key.clone(), value);
@@ -205,11 +207,13 @@ impl Store {
         self.client.set_peers(urls.iter().map(|(&id, url)| (id, vec![url.clone()])), removed.iter().copied());
     }
 
-    /// Handles a request. Returns `None` for a proposal, whose response is sent once it is applied.
+    /// Handles a request and returns the response. Returns `None` if the request was proposed to
+    /// Raft; the response is then sent when the proposal is applied.
     fn handle_request(&mut self, id: Vec<u8>, route: &str, body: String) -> Result<Option<String>> {
         match route.split('/').collect::<Vec<_>>()[..] {
             ["PUT", "kv", key] => self.node.propose(id, serde_json::to_vec(&(key, Some(body)))?)?,
-            // Reads go through the log to be linearizable. An empty key returns all pairs as JSON.
+            // Replicate reads through the log so that they are linearizable. If the key is empty,
+            // the response contains all key-value pairs as JSON.
             ["GET", "kv", key] => self.node.propose(id, serde_json::to_vec(&(key, None::<String>))?)?,
             ["PUT" | "DELETE", "members", member] => {
                 let mut change = ConfChange::default();

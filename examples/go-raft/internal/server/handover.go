@@ -8,8 +8,8 @@ import (
 	"go.etcd.io/raft/v3/tracker"
 )
 
-// How long to wait for a leadership transfer. This is longer than the election timeout, after which Raft aborts the
-// transfer, and shorter than the sidecar's 5 s grace period.
+// How long to wait for a leadership transfer. Raft aborts a transfer after one election timeout, so this value is
+// longer than that. It is also shorter than the sidecar's 5 s shutdown grace period.
 const handOverTimeout = 2 * time.Second
 
 // Successor returns the most up-to-date active follower. It returns raft.None if this member is not the leader or has
@@ -24,8 +24,8 @@ func Successor(status raft.Status) uint64 {
 	return best
 }
 
-// AwaitHandOver waits up to 2 s for isDone to report that leadership has been transferred. The transfer spares the
-// cluster an election timeout when this member stops.
+// AwaitHandOver waits up to 2 s for isDone to report that leadership has been transferred. Transferring leadership
+// before this member stops means that the cluster does not have to wait for an election timeout.
 func AwaitHandOver(isDone func() bool) {
 	for deadline := time.Now().Add(handOverTimeout); !isDone(); time.Sleep(5 * time.Millisecond) {
 		if time.Now().After(deadline) {

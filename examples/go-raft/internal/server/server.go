@@ -64,7 +64,8 @@ func ParseID(hex string) (uint64, error) {
 	return id, nil
 }
 
-// A Handler handles a request, given its {name} path value and its body. An error results in status 503.
+// A Handler handles a request. It receives the {name} path value and the request body. If it returns an error, the
+// response status is 503.
 type Handler func(ctx context.Context, name, body string) (string, error)
 
 func (do Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {

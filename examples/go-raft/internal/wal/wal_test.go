@@ -24,7 +24,7 @@ func open(t *testing.T, dir string) *Log {
 	return l
 }
 
-// write appends an entry and records the group ID as the vote.
+// write appends an entry to the group's log and sets the hard state's vote to the group ID.
 func write(t *testing.T, l *Log, group, index uint64) {
 	t.Helper()
 	check(t, l.Add(group, raft.Ready{MustSync: true, HardState: &raftpb.HardState{Term: new(uint64(1)), Vote: &group},

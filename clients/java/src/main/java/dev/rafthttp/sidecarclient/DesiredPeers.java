@@ -41,7 +41,10 @@ final class DesiredPeers {
     private final SidecarHttp http;
 
     // The fields below are guarded by this.
-    /** The last set is the desired one. Earlier sets are kept as fallbacks until the sidecar accepts a later one. */
+    /**
+     * The requested peer sets, oldest first. The last one is the desired set. Earlier sets are kept as fallbacks until
+     * the sidecar accepts a later one.
+     */
     private final List<PeerSet> sets = new ArrayList<>();
 
     /** The peers confirmed by the sidecar. */
@@ -134,8 +137,8 @@ final class DesiredPeers {
         while (sets.isEmpty() || last().equals(accepted)) {
             wait();
         }
-        // Treat members that are not in the new set as unconfirmed. The request may remove them even if its response is
-        // lost.
+        // Treat members that are not in the new set as unconfirmed, because the sidecar may remove them even if we
+        // never receive its response.
         known.retainAll(last().members());
         return last();
     }

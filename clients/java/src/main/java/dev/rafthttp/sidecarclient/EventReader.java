@@ -47,8 +47,8 @@ final class EventReader {
     /**
      * Handles events until the end of the stream.
      *
-     * @throws IOException if reading fails or events were missed. Missed events may include reports, so the session
-     *     must be restarted
+     * @throws IOException if reading fails or events were missed. The session must then be restarted, because the
+     *     missed events may have described dropped messages or snapshot results
      */
     void read(ServerSentEvents events) throws IOException {
         for (Optional<ServerSentEvents.Event> next = events.next(); next.isPresent(); next = events.next()) {

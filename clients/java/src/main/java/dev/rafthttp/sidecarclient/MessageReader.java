@@ -28,7 +28,10 @@ import java.util.function.BooleanSupplier;
 final class MessageReader implements NodeFrameDecoder.Sink, GroupDispatcher.Handler, AutoCloseable {
     private static final int READ_BYTES = 64 << 10;
 
-    /** The maximum array size. Only snapshots can approach it, because the sidecar limits other messages. */
+    /**
+     * The maximum message size, which is the JVM's array size limit. Only snapshots can be this large, because the
+     * sidecar limits the size of other messages.
+     */
     private static final int MAX_MESSAGE_BYTES = Integer.MAX_VALUE - 8;
 
     private final RateLimitedLogger dropLog = new RateLimitedLogger(MessageReader.class);
@@ -140,7 +143,7 @@ final class MessageReader implements NodeFrameDecoder.Sink, GroupDispatcher.Hand
         if (!isSessionLive.getAsBoolean()) {
             return RaftCallback.ACCEPTED;
         }
-        // Copy the fields so that the stage does not retain the message.
+        // Copy the fields needed for logging, so that the lambda below does not keep the whole message in memory.
         MemberId peer = envelope.peer();
         long group = envelope.group();
         MessageType type = envelope.message().getType();

@@ -81,7 +81,7 @@ final class MessageWriter {
                     .mapToLong(name -> counts.get(name).getAsLong())
                     .sum();
         } catch (RuntimeException malformed) {
-            // The caller logs the response.
+            // Treat a malformed response as a failure. The caller logs the response body.
             return 0;
         }
     }

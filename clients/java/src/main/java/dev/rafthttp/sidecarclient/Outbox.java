@@ -33,7 +33,7 @@ final class Outbox {
      */
     private static final long MAX_QUEUE_BYTES = 64L << 20;
 
-    /** Large snapshots are bounded by count because they have no size limit. */
+    /** The maximum number of queued large snapshots. A byte limit is not used because a snapshot can be of any size. */
     private static final int MAX_LARGE_SNAPSHOTS = 64;
 
     private final RateLimitedLogger dropLog = new RateLimitedLogger(Outbox.class);
@@ -53,7 +53,7 @@ final class Outbox {
     private Set<MemberId> heldMembers = Set.of();
     private boolean closed;
 
-    /** A notification that the client dropped a group's incoming messages from a member. */
+    /** A notification to a member that this client dropped messages received from that member for a group. */
     record Overflow(long group, MemberId member) {}
 
     record Batch(List<Overflow> overflows, List<Envelope> messages) {}
@@ -69,7 +69,8 @@ final class Outbox {
 
     /** Queues or drops a message. Never blocks. */
     void send(Envelope envelope) {
-        // Protobuf caches the size, so computing it here keeps the work outside the lock.
+        // Compute the size before acquiring the lock. Protobuf caches the result, so later calls under the lock are
+        // cheap.
         boolean isLarge = envelope.message().getSerializedSize() > NodeFrames.LARGE_BYTES;
         lock.lock();
         try {
@@ -102,7 +103,7 @@ final class Outbox {
         if (!queue.offer(message, MAX_MESSAGES)) {
             dropped = List.of(message);
         } else if (queue.bytes() > MAX_QUEUE_BYTES && queue.messages() > 1) {
-            // Drop at least a sixteenth of the limit, so that the queue need not be searched for every new message.
+            // Free at least a sixteenth of the byte limit at once, to avoid scanning the queue for every new message.
             dropped = queue.drop(Math.max(queue.bytes() - MAX_QUEUE_BYTES, MAX_QUEUE_BYTES / 16), 0);
         }
         batchReady.signal();
@@ -157,10 +158,7 @@ final class Outbox {
         }
     }
 
-    /**
-     * Replaces the set of members whose messages are held. Releases the held messages of members that are no longer in
-     * the set.
-     */
+    /** Holds back messages to the given members, and releases any held messages to all other members. */
     void hold(Set<MemberId> members) {
         lock.lock();
         try {
@@ -220,8 +218,8 @@ final class Outbox {
     }
 
     /**
-     * Discards the queues and reports every recipient as unreachable. Messages that were already written may also be
-     * lost in socket buffers.
+     * Discards the queues and reports every recipient as unreachable. This includes the recipients of messages that
+     * were already written, because those messages may have been lost in socket buffers.
      */
     void close() {
         lock.lock();

@@ -8,7 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Tracks a session's in-flight snapshots and reports each one exactly once. Thread-safe. */
+/** Tracks a session's in-flight snapshots and reports the result of each one to Raft exactly once. Thread-safe. */
 final class PendingSnapshots {
     private final Reports reports;
 
@@ -38,14 +38,19 @@ final class PendingSnapshots {
         return true;
     }
 
-    /** Reports the result of the oldest pending snapshot to the replica, if any. */
+    /**
+     * Reports the given status for the oldest pending snapshot that was sent to the replica. Does nothing if no
+     * snapshot is pending.
+     */
     synchronized void complete(Replica replica, SnapshotStatus status) {
         report(replica, 0, status);
     }
 
     /**
-     * Reports a snapshot as failed. Call this when the sidecar will not send a status event for the snapshot. If the
-     * snapshot was already matched to another snapshot's event, fails the replica's oldest pending snapshot instead.
+     * Reports a snapshot as failed. Call this method when the sidecar will not send a status event for the snapshot.
+     *
+     * <p>Status events identify only the replica, so an event for another snapshot may already have completed this one.
+     * In that case, the replica's oldest pending snapshot is reported as failed instead.
      */
     synchronized void fail(Envelope snapshot) {
         Replica replica = Replica.of(snapshot);

@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Session implements AutoCloseable {
     /**
-     * The longest tolerated process suspension. After a longer one, received messages are discarded, because a stale
-     * proposal could overwrite newer writes.
+     * The maximum time for which the process may be suspended without ending the session. After a longer suspension,
+     * received messages are discarded, because a stale proposal could overwrite newer writes.
      */
     static final Duration MAX_SUSPENSION = Duration.ofSeconds(4);
 
@@ -81,10 +81,11 @@ final class Session implements AutoCloseable {
     }
 
     /**
-     * Opens the requests, starting with the event stream so that no report is missed.
+     * Opens the streaming requests. The event stream is opened first, so that no dropped message or snapshot result
+     * goes unreported.
      *
-     * @param publish called once messages can be queued. It runs before any message is received, so that no Raft
-     *     response is dropped
+     * @param publish called as soon as outgoing messages can be queued. It runs before any message is received, so that
+     *     Raft's responses are not dropped
      */
     void connect(Runnable publish) throws IOException, InterruptedException, WrongSidecarException {
         SidecarHttp http = context.sidecar().http();

@@ -27,7 +27,10 @@ final class SessionLoop implements AutoCloseable {
     private final Consumer<WrongSidecarException> onWrongSidecar;
     private final Thread thread;
 
-    /** Between sessions, this is a closed session that drops and reports every message. */
+    /**
+     * The current session. While the client is disconnected, this is a closed session, which drops every message and
+     * reports the drop to Raft.
+     */
     private volatile Session current;
 
     private volatile boolean closed;
@@ -90,8 +93,8 @@ final class SessionLoop implements AutoCloseable {
             }
             long startNanos = System.nanoTime();
             Throwable cause = session.awaitEnd();
-            // Reset the backoff only after a long session. Otherwise, two nodes that share a sidecar would evict each
-            // other in a tight loop.
+            // Reset the backoff only after a long-lived session. Otherwise, two nodes connected to the same sidecar
+            // would keep disconnecting each other in a tight loop.
             if (TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos) > MAX_BACKOFF_MILLIS) {
                 backoffMillis = MIN_BACKOFF_MILLIS;
             }
@@ -111,7 +114,10 @@ final class SessionLoop implements AutoCloseable {
         }
     }
 
-    /** Describes a failure briefly. Jetty's EOF messages dump the whole connection state. */
+    /**
+     * Returns a short description of a failure. Jetty's EOF messages are replaced because they contain a dump of the
+     * entire connection state.
+     */
     private static String describe(Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof EOFException) {

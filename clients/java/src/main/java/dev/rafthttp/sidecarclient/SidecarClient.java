@@ -41,7 +41,10 @@ import org.slf4j.LoggerFactory;
 public final class SidecarClient implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SidecarClient.class);
 
-    /** How long an upload waits for a session. Connecting to a running sidecar is much faster. */
+    /**
+     * How long an upload waits for the client to connect. If the sidecar is running, connecting takes far less time
+     * than this.
+     */
     private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(5);
 
     private final LocalSidecar sidecar;
@@ -112,7 +115,8 @@ public final class SidecarClient implements AutoCloseable {
      * client is disconnected, or if 4,096 messages or 32 MiB are queued for the peer.
      */
     public void send(Message message) {
-        // The sidecar drops and counts messages to ID 0, which is not a valid MemberId.
+        // MemberId cannot represent ID 0, so address the envelope to the local member. The sidecar drops such a message
+        // and counts the drop.
         send(message.getTo() == 0 ? new Envelope(sidecar.member(), Envelope.NO_GROUP, message) : Envelope.of(message));
     }
 
@@ -173,12 +177,15 @@ public final class SidecarClient implements AutoCloseable {
         snapshots.sendFile(snapshot, name, awaitPendingSnapshots());
     }
 
-    /** Waits for a session, because snapshot results arrive on its event stream. */
+    /**
+     * Returns the current session's snapshot tracker, waiting for a connection first. A connection is required because
+     * snapshot results arrive on the session's event stream.
+     */
     private PendingSnapshots awaitPendingSnapshots() {
         try {
             return sessions.awaitSession(SESSION_TIMEOUT).outbox().snapshots();
         } catch (InterruptedException interrupted) {
-            // Preserve the interrupt so that the upload fails and is reported.
+            // Restore the interrupt flag, so that the upload fails and the failure is reported to Raft.
             Thread.currentThread().interrupt();
             return sessions.current().outbox().snapshots();
         }
@@ -239,7 +246,7 @@ public final class SidecarClient implements AutoCloseable {
         return sidecar.status();
     }
 
-    /** Stops sending and receiving, and drops queued messages. Returns within 6 s. */
+    /** Stops sending and receiving, and drops queued messages. Blocks for at most 6 seconds. */
     @Override
     public void close() {
         sessions.close();

@@ -29,14 +29,14 @@ final class SidecarSnapshots {
     private static final int READ_BYTES = 64 << 10;
 
     /**
-     * The limit on concurrent uploads per peer. It exceeds the sidecar's default of 4 concurrent transfers, but stays
-     * well below the sidecar's connection limit.
+     * The maximum number of concurrent uploads per peer. It is higher than the sidecar's default of 4 concurrent
+     * transfers, but well below the sidecar's connection limit.
      */
     private static final int MAX_UPLOADS_PER_PEER = 8;
 
     private final SidecarHttp http;
 
-    /** Upload permits per peer, so that a slow peer does not delay the others. */
+    /** Limits concurrent uploads. Each peer has its own semaphore, so that a slow peer does not delay the others. */
     private final Map<MemberId, Semaphore> posts = new ConcurrentHashMap<>();
 
     SidecarSnapshots(SidecarHttp http) {

@@ -15,7 +15,10 @@ import java.util.Optional;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ArgumentsSource;
 
-/** Compares the event parser with a block-by-block reference implementation of the HTML standard on arbitrary input. */
+/**
+ * Feeds arbitrary input to the event parser and compares the result with that of a simple reference parser based on the
+ * HTML standard.
+ */
 public class ServerSentEventsFuzzTest {
     private static final int ALLOCATED_PER_BYTE = 1_000;
 

@@ -108,7 +108,7 @@ class SidecarClientTest {
         ScriptedSidecar sidecar = sidecar(tcp);
         connected(tcp);
 
-        // Wait, because the headers of the POST request may still be in flight.
+        // Poll, because the sidecar may not have received the headers of the POST request yet.
         await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(sidecar.authorizations)
                         .hasSizeGreaterThanOrEqualTo(6)
@@ -175,8 +175,8 @@ class SidecarClientTest {
         await().atMost(TIMEOUT).until(() -> sidecar.readers.size() == 2 && client.isConnected());
 
         raft.leader.complete(null);
-        // Use an unreachable event as a barrier. Its callback runs on the thread that delivers proposals, so a stale
-        // proposal would be delivered first.
+        // Send an "unreachable" event and wait for its callback. The callback runs on the same thread that delivers
+        // proposals, so any stale proposal would be delivered before it.
         sidecar.events.get(1).write("event: unreachable\ndata: {\"peer\":\"b\"}\n\n");
 
         await().atMost(TIMEOUT).until(() -> !raft.reports.isEmpty());
@@ -587,7 +587,7 @@ class SidecarClientTest {
         return bytes.toByteArray();
     }
 
-    /** Records the messages and reports that it receives. */
+    /** A fake Raft node that records the messages and notifications it receives. */
     private static final class Raft implements RaftCallback {
         private final CompletableFuture<Void> leader = new CompletableFuture<>();
         private final Queue<Message> messages = new ConcurrentLinkedQueue<>();

@@ -43,7 +43,7 @@ class MicroRaftTest {
         String leader = RELAY.leader();
         RELAY.isolate(leader);
 
-        // Retry, because the new leader may also lose an election.
+        // Retry, because leadership may change again before the write is committed.
         await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> {
             KvNode next = MEMBERS.get(RELAY.leaderOtherThan(leader));
             assertThat(next.put("key", ByteString.copyFromUtf8("value"))).succeedsWithin(Duration.ofSeconds(5));

@@ -39,8 +39,8 @@ public final class Main {
     private Main() {}
 
     public static void main(String[] args) {
-        // Use a custom file name, because a logback.xml would also configure every program that has this jar on its
-        // class path.
+        // The configuration file is not named logback.xml, because Logback would then load it in every program that has
+        // this jar on its class path.
         System.getProperties().putIfAbsent("logback.configurationFile", "kvstore-logback.xml");
         StopSignal stop = new StopSignal();
         CompletableFuture<Integer> status = new CompletableFuture<>();

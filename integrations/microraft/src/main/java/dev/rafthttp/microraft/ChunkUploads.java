@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ChunkUploads {
     /**
-     * Chunks of at least this size are sent as snapshot uploads. Smaller chunks are sent as ordinary messages, which
-     * fit through a proxy with a 1 MB body limit.
+     * Chunks of at least this size are sent as snapshot uploads. Smaller chunks are sent as ordinary messages, and are
+     * small enough to pass through a proxy with a 1 MB body limit.
      */
     private static final int LARGE_BYTES = 512 << 10;
 
@@ -46,12 +46,17 @@ final class ChunkUploads {
     private final Map<RaftEndpoint, Key> inFlight = new HashMap<>();
     private final Map<RaftEndpoint, Upload> next = new HashMap<>();
 
-    /** @param term the message's term, included because a member ignores chunks sent in an earlier term */
+    /**
+     * Identifies a chunk upload.
+     *
+     * @param term the term of the message. It is part of the key because the receiver ignores chunks that were sent in
+     *     an earlier term
+     */
     private record Key(int term, long snapshotIndex, int chunkIndex) {}
 
     /**
-     * A chunk upload. The message announces the snapshot but does not contain the chunk, so the message is harmless if
-     * the receiver ignores the snapshot data.
+     * A chunk upload. The message describes the snapshot but does not contain the chunk itself, so it is harmless if
+     * the receiver ignores the accompanying data.
      *
      * @param data the 4-byte chunk index followed by the chunk
      */
@@ -128,9 +133,9 @@ final class ChunkUploads {
     }
 
     /**
-     * Reassembles a message from its announcement and snapshot data.
+     * Reconstructs the original message by inserting the uploaded chunk into the message that announced it.
      *
-     * @throws IOException if either is corrupt, or the chunk is too large for the heap
+     * @throws IOException if the message or the data is corrupt, or if the chunk is too large for the heap
      */
     static Message join(Message announcement, InputStream data) throws IOException {
         MessageContext.Builder context = MessageContext.parseFrom(announcement.getContext()).toBuilder();

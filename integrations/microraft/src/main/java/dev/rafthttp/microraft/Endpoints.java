@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-/** Resolves the member IDs in an entry or snapshot to endpoints, using the accompanying URLs. Immutable. */
+/** Resolves member IDs to endpoints, using the member URLs that are included in a log entry or snapshot. Immutable. */
 final class Endpoints {
     private final Map<Long, RaftEndpoint> withUrls = new HashMap<>();
 

@@ -51,8 +51,8 @@ final class GroupPeers {
                 new HashSet<>(report.getCommittedMembers().getMembers());
         Set<RaftEndpoint> now = new HashSet<>(report.getEffectiveMembers().getMembers());
         now.addAll(nowCommitted);
-        // Mark a member as removed only if its addition was committed. An uncommitted addition can also disappear
-        // because the log was truncated.
+        // Mark only previously committed members as removed. A member whose addition was never committed can also
+        // disappear from the group when the log is truncated, but that is not a removal.
         committed.stream()
                 .filter(member -> !now.contains(member))
                 .map(GroupPeers::id)

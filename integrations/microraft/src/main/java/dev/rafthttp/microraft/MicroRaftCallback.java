@@ -76,8 +76,8 @@ public final class MicroRaftCallback implements RaftCallback {
 
     private CompletionStage<Void> process(Message message) throws IOException {
         RaftNode target = node();
-        // Start the watch on the first message. Starting it in attach() would create a thread for a node that may never
-        // be started.
+        // Start the ElectionWatch when the first message arrives. Starting it in attach() would create a thread for a
+        // node that may never be started.
         if (!isWatching.get() && isWatching.compareAndSet(false, true)) {
             ElectionWatch.start(target);
         }

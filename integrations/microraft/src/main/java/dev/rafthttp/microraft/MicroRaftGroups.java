@@ -102,8 +102,8 @@ public final class MicroRaftGroups implements AutoCloseable {
     }
 
     /**
-     * Starts the transport. Add all restored groups before calling this method, or their messages are treated as
-     * messages for unknown groups.
+     * Starts the transport. Add all restored groups before calling this method; otherwise, messages for those groups
+     * are passed to the unknown group handler.
      *
      * @throws java.io.UncheckedIOException if the address cannot be bound
      * @throws IllegalStateException if the member was already started or closed
@@ -274,9 +274,11 @@ public final class MicroRaftGroups implements AutoCloseable {
         }
 
         /**
-         * Sets the function that maps a replica ID to its member. A recreated replica needs a new ID, which may combine
-         * the member ID with a counter. The function is called for each message, from any thread. By default, a replica
-         * has its member's ID.
+         * Sets the function that maps a replica ID to the member that hosts the replica. The function is called for
+         * each message, from any thread. By default, a replica's ID is the same as its member's ID.
+         *
+         * <p>A replica that is removed and created again needs a new ID. One way to generate such IDs is to combine the
+         * member ID with a counter.
          */
         public Builder memberOfReplica(LongFunction<MemberId> placement) {
             memberOf = placement;

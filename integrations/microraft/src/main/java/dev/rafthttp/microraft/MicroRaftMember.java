@@ -249,8 +249,8 @@ public final class MicroRaftMember implements AutoCloseable {
     }
 
     /**
-     * Adds each recipient as a peer before sending. A lagging member may request snapshot chunks from members that it
-     * does not know yet.
+     * A transport that adds each recipient as a peer before sending to it. This is needed because a lagging member may
+     * request snapshot chunks from members that are not yet its peers.
      */
     private record Sender(Transport transport, Consumer<RaftEndpoint> addPeer) implements Transport {
         @Override

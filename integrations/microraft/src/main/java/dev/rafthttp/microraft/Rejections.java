@@ -46,7 +46,8 @@ final class Rejections {
         if (lastAcceptedIndex > 0
                 && leads(leader, rejection.getTerm())
                 && !rejected.equals(latest.put(rejection.getFrom(), rejected))) {
-            // Omit the sequence number from all but the last rejection, because it triggers MicroRaft's next request.
+            // Omit the sequence number from the synthesized rejections. MicroRaft sends its next request when it sees
+            // the sequence number, which should happen only after the last rejection.
             Message.Builder synthetic = rejection.toBuilder().setContext(ByteString.EMPTY);
             long end = Math.max(lastAcceptedIndex + 2, nextIndex - MAX_SKIPPED_ENTRIES);
             for (; nextIndex > end; nextIndex--) {
@@ -58,8 +59,8 @@ final class Rejections {
     }
 
     /**
-     * Returns whether the node is the leader of the given term. A former leader would log a warning for each
-     * synthesized rejection.
+     * Returns whether the node is the leader in the given term. Rejections are synthesized only in that case, because a
+     * former leader would log a warning for each one.
      */
     private static boolean leads(RaftNode node, long term) {
         RaftTerm current = node.getTerm();

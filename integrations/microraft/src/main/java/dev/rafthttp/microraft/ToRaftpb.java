@@ -188,8 +188,8 @@ final class ToRaftpb {
     }
 
     /**
-     * Checks that a chunk's index, term, chunk count and members match its snapshot. These fields are not sent per
-     * chunk.
+     * Checks that a chunk's index, term, chunk count and members match those of its snapshot. They must match because
+     * the encoded message stores these fields only once, for the snapshot.
      */
     private static void requirePartOf(InstallSnapshotRequest install, SnapshotChunk chunk) {
         if (chunk.getIndex() != install.getSnapshotIndex()

@@ -142,7 +142,7 @@ class MicroRaftCallbackTest {
         assertThat(calls).containsExactly("terminate", cause);
     }
 
-    /** Returns a stub leader with the four methods that the callback uses. */
+    /** Returns a stub leader node that implements only the methods that the callback uses. */
     private RaftNode node() {
         return (RaftNode) Proxy.newProxyInstance(
                 RaftNode.class.getClassLoader(), new Class<?>[] {RaftNode.class}, (proxy, method, arguments) -> {

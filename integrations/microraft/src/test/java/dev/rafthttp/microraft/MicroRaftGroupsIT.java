@@ -212,8 +212,8 @@ class MicroRaftGroupsIT {
         RaftNode node = member(1).add(1, node(1, 0x21, 0x21, 0x12, 0x13)).join();
         eventually().until(() -> member(2).transport().activePeers() == 2);
 
-        // The heartbeats arrive in order. If the node accepted one of the first two, which are misaddressed, it would
-        // reject the third as stale.
+        // The first two heartbeats are misaddressed and must be ignored. The heartbeats arrive in order, so if the node
+        // accepted either of them, it would reject the third as stale.
         eventually().until(() -> {
             member(2)
                     .transport()
@@ -299,7 +299,10 @@ class MicroRaftGroupsIT {
         onLeader(group, leader -> leader.replicate(value));
     }
 
-    /** Changes the membership idempotently, because a change that fails on a deposed leader may still be committed. */
+    /**
+     * Applies a membership change unless it is already in effect. The check is needed because a change that fails on a
+     * deposed leader may still be committed.
+     */
     private void change(long group, long replica, MembershipChangeMode mode) {
         RaftEndpoint endpoint = MemberEndpoint.of(replica);
         onLeader(group, leader -> {
@@ -316,7 +319,7 @@ class MicroRaftGroupsIT {
         eventually().until(() -> register(group, replica).value.equals(value));
     }
 
-    /** Stores the last non-empty operation. */
+    /** A state machine that stores the last non-empty operation. */
     private static final class Register implements StateMachine {
         private volatile String value = "";
         private volatile boolean isFromSnapshot;

@@ -216,8 +216,8 @@ class MicroRaftMemberIT {
     }
 
     /**
-     * Changes the membership idempotently. A change that fails on a deposed leader may still be committed, and
-     * MicroRaft would reject the retry.
+     * Applies a membership change unless it is already in effect. A change that fails on a deposed leader may still be
+     * committed, in which case MicroRaft would reject a retry.
      */
     private void change(MemberEndpoint member, MembershipChangeMode mode) {
         onLeader(leader -> {
@@ -294,7 +294,10 @@ class MicroRaftMemberIT {
         }
     }
 
-    /** An in-memory store that serializes entries and members with the mapping, as a disk store would. */
+    /**
+     * An in-memory store that serializes entries and member lists with {@code RaftpbMapping}, as a persistent store
+     * would.
+     */
     private static final class Store extends NopRaftStore {
         private final NavigableMap<Long, Entry> entries = new TreeMap<>();
         private ByteString initialMembers = ByteString.EMPTY;

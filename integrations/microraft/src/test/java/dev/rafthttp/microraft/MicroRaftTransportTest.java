@@ -86,7 +86,7 @@ class MicroRaftTransportTest {
         }
     }
 
-    /** Returns a stub transport with the two methods that the adapter uses. */
+    /** Returns a stub transport that implements only the methods that the adapter uses. */
     private RaftTransport recording() {
         return (RaftTransport) Proxy.newProxyInstance(
                 RaftTransport.class.getClassLoader(),

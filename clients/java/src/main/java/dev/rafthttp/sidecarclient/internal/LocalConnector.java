@@ -11,9 +11,9 @@ import org.eclipse.jetty.io.ClientConnector;
 import org.eclipse.jetty.io.SelectorManager;
 
 /**
- * A Jetty connector that rejects TCP self-connections. When a local port without a listener is redialed repeatedly, the
- * kernel eventually picks it as the source port and the socket connects to itself (RFC 9293, section 3.5). Resetting
- * such a connection frees the port so that its owner can restart.
+ * A Jetty connector that rejects TCP self-connections. If a client repeatedly connects to a local port on which nothing
+ * is listening, the kernel eventually picks that port as the source port and the socket connects to itself (RFC 9293,
+ * section 3.5). This connector resets such a connection so that the server can bind the port when it restarts.
  */
 public final class LocalConnector extends ClientConnector {
     /** @param trusted the CAs for {@code https} servers; empty to use the JVM's trust store */

@@ -55,10 +55,16 @@ public final class NodeFrameDecoder implements AutoCloseable {
         /** Receives a message with an envelope prefix. Returns whether to continue with the next frame. */
         boolean envelope(Envelope envelope, int frameBytes);
 
-        /** Signals that the next message is a MsgSnap whose data, of the given size, is stored at the sidecar. */
+        /**
+         * Signals that the next message is a MsgSnap whose data is stored at the sidecar. {@code bytes} is the size of
+         * that data.
+         */
         default void separateData(long bytes) {}
 
-        /** Reports that the node dropped a group's incoming messages from a member. */
+        /**
+         * Called for an overflow frame, which indicates that the node dropped messages received from {@code member} for
+         * {@code group}.
+         */
         default void overflow(long group, MemberId member) {}
 
         /**
@@ -105,13 +111,16 @@ public final class NodeFrameDecoder implements AutoCloseable {
         Memory UNLIMITED = bytes -> {};
 
         /**
-         * Called before the decoder's heap usage changes to the given number of bytes.
+         * Called with the decoder's new total heap usage, in bytes, before the usage changes.
          *
          * @throws MemoryLimitException to reject the current frame
          */
         void use(long bytes);
 
-        /** Releases all current and future reservations. May be called from any thread. */
+        /**
+         * Releases the reserved memory, including any memory that is reserved after this call. May be called from any
+         * thread.
+         */
         default void close() {}
     }
 
@@ -146,7 +155,8 @@ public final class NodeFrameDecoder implements AutoCloseable {
     private Diversion diversion = DISCARD;
 
     /**
-     * Creates a decoder for messages of up to {@code maxBytes}. A decoded message may use up to twice that much heap.
+     * Creates a decoder for messages of up to {@code maxBytes} encoded bytes. After decoding, a message may occupy up
+     * to twice that many bytes of heap.
      */
     public NodeFrameDecoder(int maxBytes, Memory memory) {
         this.maxBytes = maxBytes;
@@ -338,14 +348,14 @@ public final class NodeFrameDecoder implements AutoCloseable {
                 scalars = Message.parser().parseFrom(body, 0, in.getTotalBytesRead());
             }
         } catch (IOException truncated) {
-            // Use the fields that were parsed before the truncation.
+            // The input was cut off in the middle of a field. Use the fields that were parsed so far.
         }
         return new Outline(frameStart, group, member, scalars, length);
     }
 
     /**
-     * Returns how many already buffered bytes the next call to {@link #decode} would parse. A message is parsed when
-     * its last byte arrives, so one byte can trigger megabytes of work.
+     * Returns the number of previously buffered bytes that the next call to {@link #decode} would parse. A message is
+     * parsed only when its last byte arrives, so even a one-byte input can cause megabytes to be parsed.
      *
      * @param arriving the size of the next input in bytes
      */

@@ -20,7 +20,7 @@ public final class NodeFrameEncoder {
         buffer.putMessage(message, size);
     }
 
-    /** Appends a message, with a prefix if it belongs to a group. */
+    /** Appends a message. A group message is preceded by an envelope prefix. */
     public void add(Envelope envelope) {
         if (envelope.group() != Envelope.NO_GROUP) {
             buffer.putLong(NodeFrames.ENVELOPE);

@@ -20,9 +20,7 @@ import java.util.Collection;
  * </pre>
  */
 public final class NodeFrames {
-    /**
-     * The size above which a MsgSnap is sent as an upload. Such a message should not share a request with heartbeats.
-     */
+    /** A MsgSnap larger than this is uploaded in a separate request, so that it does not delay heartbeats. */
     public static final int LARGE_BYTES = 512 << 10;
 
     static final long ENVELOPE = marker("ENVELOPE");
@@ -50,7 +48,10 @@ public final class NodeFrames {
                 .flip();
     }
 
-    /** Returns the prefix for a MsgSnap whose data, of the given size, is stored at the sidecar. */
+    /**
+     * Returns the frame prefix for a MsgSnap whose data is stored at the sidecar. {@code bytes} is the size of that
+     * data.
+     */
     public static ByteBuffer separateData(long bytes) {
         return ByteBuffer.allocate(2 * Long.BYTES)
                 .putLong(SEPARATE)

@@ -43,7 +43,7 @@ public final class SidecarHttp implements AutoCloseable {
     /** The connect and response timeout, which is generous for a sidecar on the same machine. */
     private static final long TIMEOUT_SECONDS = 5;
 
-    /** One selector thread and a few I/O threads. */
+    /** The thread pool size, which allows for one selector thread and a few I/O threads. */
     private static final int THREADS = 8;
 
     /**

@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
 public final class TokenFile implements Supplier<String> {
     private static final Logger LOG = LoggerFactory.getLogger(TokenFile.class);
 
-    /** Matches the size limit for a request's headers. */
+    /** The maximum file size. It matches the size limit for HTTP request headers. */
     private static final int MAX_BYTES = 8 << 10;
 
     private final Path path;

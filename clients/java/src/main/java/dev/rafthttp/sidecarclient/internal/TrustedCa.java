@@ -34,8 +34,8 @@ public final class TrustedCa {
     }
 
     /**
-     * Creates a TLS context factory for one client. While it is running, file changes apply to new connections within 2
-     * s.
+     * Creates a TLS context factory for one client. While the factory is running, changes to the CA file take effect
+     * for new connections within 2 seconds.
      */
     SslContextFactory.Client newSslContextFactory() {
         return new SslContextFactory.Client() {

@@ -6,8 +6,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
- * A one-shot signal that stops a command by aborting all of its waits. It is triggered when the user stops the process
- * or a member fails fatally. Thread-safe.
+ * A one-shot signal that stops a command by aborting any wait in progress. It is triggered when the user stops the
+ * process or a member encounters a fatal error. Thread-safe.
  */
 public final class StopSignal {
     /** The polling interval, which is negligible compared with the durations that the demo measures. */

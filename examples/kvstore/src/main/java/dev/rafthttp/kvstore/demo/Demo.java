@@ -24,7 +24,10 @@ import java.util.function.BooleanSupplier;
  * replicas are equal and contain every acknowledged write.
  */
 final class Demo {
-    /** The fraction of the run after which the leader is killed. By then, many writes have been acknowledged. */
+    /**
+     * The fraction of the run that elapses before the leader is killed. The delay ensures that many writes are
+     * acknowledged before the failover.
+     */
     private static final double KILL_AFTER = 0.3;
 
     private final DemoOptions options;
@@ -119,7 +122,8 @@ final class Demo {
         Duration pause = Duration.ofNanos(stats.firstAfterFailover().join() - killed);
         progress.note("member " + leader(cluster).id() + " is the new leader");
 
-        // After a snapshot, MicroRaft retains a tenth of the entries for lagging followers.
+        // MicroRaft keeps the last SNAPSHOT_EVERY / 10 entries after a snapshot. Wait for a snapshot well beyond that
+        // margin, so that the killed member cannot catch up from the log.
         long compactedIndex = victim.appliedIndex() + KvNode.SNAPSHOT_EVERY / 5;
         await(
                 "no snapshot was taken",

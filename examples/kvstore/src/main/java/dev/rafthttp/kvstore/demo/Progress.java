@@ -18,7 +18,7 @@ final class Progress {
     private final PrintStream out;
     private final long startNanos;
     private @Nullable ScheduledFuture<?> ticker;
-    /** The committed count at the last progress line. Accessed only by the timer thread. */
+    /** The number of committed writes when the last progress line was printed. Accessed only by the timer thread. */
     private long lastCommitted;
 
     Progress(KvCluster cluster, WriteStats stats, PrintStream out, long startNanos) {

@@ -31,7 +31,7 @@ record Summary(
         List<Replica> replicas,
         List<String> problems) {
 
-    /** Limits the output when a bug affects every key. */
+    /** The maximum number of problems to print, so that a bug that affects every key does not flood the output. */
     private static final int MAX_PRINTED_PROBLEMS = 20;
 
     /** Returns 1 if the replicas differ or an acknowledged write was lost, and 0 otherwise. */

@@ -74,8 +74,8 @@ final class KvHandler extends Handler.Abstract {
     }
 
     /**
-     * Reads the request body. An oversized body is drained, because many clients read the response only after sending
-     * the whole request.
+     * Reads the request body. A body that exceeds the size limit is still read to the end and discarded, because many
+     * clients do not read the response until they have sent the whole request.
      */
     private static void readValue(Request request, Response response, Callback callback, Consumer<ByteString> onValue) {
         ByteString.Output value = ByteString.newOutput();

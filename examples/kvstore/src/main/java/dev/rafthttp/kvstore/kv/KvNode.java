@@ -44,8 +44,8 @@ public final class KvNode implements KvStore, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(KvNode.class);
 
     /**
-     * The number of commits between snapshots. Small enough that one second of downtime requires a snapshot, and large
-     * enough that a transfer completes before the next snapshot is taken.
+     * The number of commits between snapshots. It is small enough that a member that is down for one second needs a
+     * snapshot to catch up, and large enough that a snapshot transfer completes before the next snapshot is taken.
      */
     public static final int SNAPSHOT_EVERY = 5_000;
 

@@ -18,7 +18,10 @@ public final class KvServer implements AutoCloseable {
     /** The maximum value size, well below the message size limit. */
     static final int MAX_VALUE_BYTES = 1 << 20;
 
-    /** One acceptor, one selector, and a few request threads. Requests do not hold a thread while waiting for Raft. */
+    /**
+     * The thread pool size, which allows for one acceptor, one selector, and a few request threads. Requests do not
+     * occupy a thread while they wait for Raft.
+     */
     private static final int THREADS = 6;
 
     private final Server server;

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class KvStateMachine implements StateMachine {
     /**
-     * The target size of a snapshot chunk. It is small enough that a demo snapshot spans several chunks, each sent in a
-     * separate message.
+     * The target size of a snapshot chunk. It is small enough that the demo's snapshots consist of several chunks, each
+     * of which is sent in a separate message.
      */
     static final int CHUNK_BYTES = 32 * 1024;
 

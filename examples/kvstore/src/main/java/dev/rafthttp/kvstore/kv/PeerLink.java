@@ -30,7 +30,7 @@ public interface PeerLink extends AutoCloseable {
     /** Returns whether a peer is believed to be reachable. */
     boolean isReachable(MemberId peer);
 
-    /** Stops sending and receiving. Returns in bounded time. */
+    /** Stops sending and receiving. Never blocks indefinitely. */
     @Override
     void close();
 }

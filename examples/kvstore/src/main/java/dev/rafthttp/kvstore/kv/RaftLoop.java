@@ -16,7 +16,10 @@ import org.slf4j.LoggerFactory;
 final class RaftLoop implements RaftNodeExecutor, RaftNodeLifecycleAware, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RaftLoop.class);
 
-    /** How long to wait for the thread to exit. No task runs this long, so a timeout means that the thread is stuck. */
+    /**
+     * How long to wait for the thread to exit. Tasks normally finish much sooner, so a timeout means that the thread is
+     * stuck.
+     */
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
 
     private final MemberId member;

@@ -16,7 +16,7 @@ public final class WriteStats {
     private static final long HIGHEST_NANOS = TimeUnit.MINUTES.toNanos(10);
 
     private static final int DIGITS = 3;
-    /** Limits the output when a bug affects every write. */
+    /** The maximum number of violations to record, so that a bug that affects every write does not flood the output. */
     private static final int MAX_VIOLATIONS = 5;
 
     private final LongAdder acknowledged = new LongAdder();
@@ -49,12 +49,17 @@ public final class WriteStats {
         }
     }
 
-    /** Records that the leader was killed, so the next acknowledgment is from a new leader. */
+    /**
+     * Records that the leader was killed. The next acknowledged write is treated as the first one after the failover.
+     */
     public void leaderKilled() {
         leaderKilled = true;
     }
 
-    /** Returns a future for the time of the first acknowledgment after {@link #leaderKilled}. */
+    /**
+     * Returns a future that completes with the time at which the first write is acknowledged after {@link
+     * #leaderKilled} is called.
+     */
     public CompletableFuture<Long> firstAfterFailover() {
         return firstAfterFailover;
     }

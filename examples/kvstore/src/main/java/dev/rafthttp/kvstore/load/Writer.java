@@ -84,8 +84,8 @@ final class Writer {
     }
 
     /**
-     * Returns a future that completes after {@link #stop} once the last write is acknowledged, or exceptionally if the
-     * writer fails.
+     * Returns a future that completes when {@link #stop} has been called and the last write has been acknowledged. It
+     * completes exceptionally if the writer fails.
      */
     CompletableFuture<Void> done() {
         return done;

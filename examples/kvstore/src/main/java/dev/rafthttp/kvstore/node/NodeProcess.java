@@ -63,8 +63,10 @@ final class NodeProcess implements AutoCloseable {
     }
 
     /**
-     * Starts the member. The sidecar need not be running yet. The client port is bound first: if it is in use, another
-     * instance of this member is probably running and must not be evicted from the sidecar.
+     * Starts the member. The sidecar does not have to be running yet.
+     *
+     * <p>The client port is bound before connecting to the sidecar. If the port is in use, another instance of this
+     * member is probably running, and connecting would disconnect that instance from the sidecar.
      *
      * @throws FatalException if the client port cannot be bound
      */

@@ -73,7 +73,10 @@ final class ReplicatedList {
         return true;
     }
 
-    /** Retries a request until a leader completes it. A failed attempt may have taken effect, so it must be idempotent. */
+    /**
+     * Retries a request until a leader completes it. The request must be idempotent, because a failed attempt may still
+     * have taken effect.
+     */
     private static <T> T onLeader(List<RaftNode> nodes, Function<RaftNode, T> request) throws InterruptedException {
         while (true) {
             for (RaftNode node : nodes) {
@@ -92,7 +95,10 @@ final class ReplicatedList {
         }
     }
 
-    /** Appends each new word and returns the list. The empty word is a read-only query. */
+    /**
+     * A state machine that appends each new word to a list and returns the list. An empty string reads the list without
+     * changing it.
+     */
     private static final class Words implements StateMachine {
         private final List<Object> words = new ArrayList<>();
 
