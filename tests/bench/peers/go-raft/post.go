@@ -11,10 +11,11 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// queueSize is the per-peer queue capacity. It matches the other transports in the comparison.
+// queueSize is the capacity of each peer's queue. The other transports in the comparison use the same capacity.
 const queueSize = 4096
 
-// posts is a naive transport that sends one request per message. A goroutine per peer preserves ordering.
+// posts is a naive transport that sends one request per message. It uses one goroutine per peer to preserve message
+// order.
 type posts struct {
 	node   raft.Node
 	queues map[uint64]chan *raftpb.Message

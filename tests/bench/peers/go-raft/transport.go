@@ -43,7 +43,8 @@ func Start(config sidecar.Config, node raft.Node) (*Client, error) {
 	return client, nil
 }
 
-// SetPeers adds new peers. The first time it sees the local member, it starts listening on that member's URL.
+// SetPeers adds any peers that are not yet known. The first call that includes the local member also starts listening
+// on that member's URL.
 func (c *Client) SetPeers(peers sidecar.Peers) {
 	for id, urls := range peers.URLs {
 		if c.known[id] {

@@ -23,11 +23,11 @@ const (
 	receiver       = 2
 	arrivalTimeout = 100 * time.Second
 
-	// A full window is refilled once 1/refillDivisor of it is free, as in WindowedLoad.
+	// When the window is full, the sender waits until 1/refillDivisor of it is free. WindowedLoad uses the same value.
 	refillDivisor = 8
 )
 
-// epoch is the monotonic origin of message timestamps.
+// epoch is the reference time for message timestamps, which use the monotonic clock.
 var epoch = time.Now()
 
 func nanos() int64 { return int64(time.Since(epoch)) }
@@ -49,7 +49,7 @@ type node struct {
 	latencies []int64
 }
 
-// arrived records a received message. stamp is a payload created by stamped.
+// arrived records a received message. The stamp argument contains the time at which the message was sent.
 func (n *node) arrived(k kind, stamp []byte) {
 	if n.latencies != nil && k == n.pacedKind {
 		n.latencies = append(n.latencies, nanos()-int64(binary.LittleEndian.Uint64(stamp)))
@@ -84,7 +84,8 @@ type bench struct {
 	captured      []message
 }
 
-// readMessages reads a file written by Capture, in which each message has a big-endian uint32 length prefix.
+// readMessages reads a file written by the Java class Capture. Each message is prefixed with its length as a big-endian
+// uint32.
 func readMessages(file string) (messages []message) {
 	rest, err := os.ReadFile(file)
 	fail(err)
@@ -95,7 +96,8 @@ func readMessages(file string) (messages []message) {
 	return messages
 }
 
-// loopbackBytes returns the kernel's loopback byte count, as in WireBytes, or 0 if it is unavailable.
+// loopbackBytes returns the number of bytes transferred over the loopback interface, or 0 if it is unavailable. It
+// reads the same kernel counter as the Java class WireBytes.
 func loopbackBytes() float64 {
 	interfaces, _ := os.ReadFile("/proc/net/dev")
 	found := regexp.MustCompile(`(?m)^\s*lo:\s*(\d+)`).FindSubmatch(interfaces)
@@ -131,7 +133,8 @@ func (b *bench) msgApp(at int64) message {
 	return newMsgApp(first, b.entries, b.size, at)
 }
 
-// saturate sends n MsgApps as fast as the window allows and returns the seconds until all have arrived.
+// saturate sends n MsgApps as fast as the window allows, waits for all of them to arrive, and returns the elapsed time
+// in seconds.
 func (b *bench) saturate(n uint64) float64 {
 	base := b.to.msgApps.load()
 	start := time.Now()

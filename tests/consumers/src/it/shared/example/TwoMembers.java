@@ -47,13 +47,17 @@ public final class TwoMembers {
         }
     }
 
-    /** Retries until the message arrives, as Raft does, because a stream may time out on a busy machine. */
+    /**
+     * Resends the message until it arrives, as Raft would. A message can be lost if a stream times out on a busy
+     * machine.
+     */
     private static void deliver(Message message, JettyRaftTransport sender, BlockingQueue<Message> inbox)
             throws InterruptedException {
         for (int tries = 0; tries < 60; tries++) {
             inbox.clear();
             sender.send(message);
-            // Compare with toString to exercise protobuf reflection, which exposes version and module conflicts.
+            // Compare the string forms, because toString uses protobuf reflection and fails on version or module
+            // conflicts.
             if (message.toString().equals(String.valueOf(inbox.poll(1, TimeUnit.SECONDS)))) {
                 return;
             }
@@ -72,7 +76,10 @@ public final class TwoMembers {
         return transport;
     }
 
-    /** Waits for both streams. Otherwise messages would use the pipeline and bypass much of the library. */
+    /**
+     * Waits until both streams are attached. Otherwise, messages would be sent over the pipeline and the streaming code
+     * would not be tested.
+     */
     private static void awaitStreams(JettyRaftTransport transport) throws InterruptedException {
         for (int tries = 0; !isAttached(transport, Lane.MESSAGE) || !isAttached(transport, Lane.MSGAPP); tries++) {
             if (tries == 6_000) {

@@ -215,7 +215,7 @@ class BlockDecoderTest {
             try {
                 decode(corrupted);
             } catch (CorruptFrameException | FrameTooLargeException expected) {
-                // Messages delivered before the error are still checked.
+                // Ignore the error. The messages that were delivered before it are checked below.
             }
             if (!received.equals(sent.subList(0, Math.min(received.size(), sent.size())))) {
                 undetected++;
@@ -304,7 +304,7 @@ class BlockDecoderTest {
         }
     }
 
-    /** Decodes like a real reader, calling again after each pause even if the input is exhausted. */
+    /** Decodes the input as a real reader would. Calls the decoder again after each pause, even if no input remains. */
     private void feed(BlockDecoder decoder, ByteBuffer in) {
         do {
             isPaused = false;

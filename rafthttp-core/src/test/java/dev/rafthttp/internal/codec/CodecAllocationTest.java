@@ -75,7 +75,7 @@ class CodecAllocationTest {
         assertThat(allocated).isLessThan(2L * FrameBuffer.ARRAY_BYTES);
     }
 
-    /** The baseline is the cost of building the same messages with reused builders. */
+    /** Compares the decoder's allocations with those needed to build the same messages using reused builders. */
     @ParameterizedTest
     @ValueSource(ints = {1, 64})
     void shouldAllocateOnlyMessagesWhenDecodingAppEntries(int entries) {
@@ -96,7 +96,7 @@ class CodecAllocationTest {
                         IGNORE);
             }
         };
-        // An entry that spans two reads needs its own protobuf stream and array.
+        // When an entry spans two reads, the decoder allocates an extra protobuf stream and array for it.
         long reads = stream.length / INPUT_BYTES + 1L;
         long limit = baseline + reads * 512;
         long allocated = Allocation.of(decoding);

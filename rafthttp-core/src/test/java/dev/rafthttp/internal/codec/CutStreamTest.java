@@ -30,7 +30,9 @@ class CutStreamTest {
         }
     }
 
-    /** Splits at regular intervals, shifting the offset so that the runs together cover every position. */
+    /**
+     * Splits the stream at regular intervals. Each run starts at a different offset, so that every position is tested.
+     */
     @ParameterizedTest
     @MethodSource(STREAMS)
     void shouldDecodeSameFramesWhenSplitAtRegularIntervals(GoldenCapture capture) {

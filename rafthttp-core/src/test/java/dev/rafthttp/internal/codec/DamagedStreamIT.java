@@ -78,7 +78,7 @@ class DamagedStreamIT {
         }
         byte[] bytes = stream.toByteArray();
         if (bytes.length > 64 << 10) {
-            return; // Large streams are slow and add no coverage.
+            return; // Skip large streams, which are slow to test and add no coverage.
         }
         RecordingSink whole = new RecordingSink();
         newDecoder.get().decode(stream.asReadOnlyByteBuffer(), whole);

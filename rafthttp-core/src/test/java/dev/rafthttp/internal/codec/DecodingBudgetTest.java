@@ -17,7 +17,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Verifies that decoders reserve a message's heap size before decoding it and enforce the limit. */
+/**
+ * Verifies that decoders reserve memory for a message before decoding it, and that they enforce the limit on the
+ * decoded size.
+ */
 class DecodingBudgetTest {
     private static final int MIB = 1 << 20;
     private static final FrameLimits LIMITS = new FrameLimits(8 * MIB);
@@ -111,7 +114,7 @@ class DecodingBudgetTest {
         assertThat(denying.allowsLongSteps).isTrue();
     }
 
-    /** Denies each request on the first attempt. */
+    /** A sink that denies each resource request the first time and grants it when it is retried. */
     private final class DenyingSink implements FrameDecoder.FrameSink {
         private long reserved;
         private boolean allowsLongSteps;

@@ -42,7 +42,10 @@ final class FuzzedStream {
     private final Function<FrameLimits, FrameDecoder> newDecoder;
     private final Supplier<FrameEncoder> newEncoder;
 
-    /** Reused for all inputs, in the same way that a stream writer reuses its buffer for all batches. */
+    /**
+     * The encoder's output buffer. It is reused for all inputs, just as a stream writer reuses its buffer for all
+     * batches.
+     */
     private final FrameBuffer buffer = new FrameBuffer();
 
     /** The result of decoding one input. */

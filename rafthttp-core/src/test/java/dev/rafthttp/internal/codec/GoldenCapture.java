@@ -48,7 +48,9 @@ final class GoldenCapture {
         return GoldenStream.DIRECTORIES.stream().flatMap(names).map(GoldenCapture::load);
     }
 
-    /** Returns the stream captures below 4 KiB, for tests with quadratic cost. */
+    /**
+     * Returns the stream captures that are smaller than 4 KiB, for tests whose running time is quadratic in the size.
+     */
     static Stream<GoldenCapture> shortStreams() {
         return streams().filter(capture -> capture.bytes.length < 4096);
     }

@@ -16,9 +16,12 @@ import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
 
-/** Converts messages to the captures' JSON format and normalizes absent fields, which differ between etcd versions. */
+/**
+ * Converts messages to the JSON format that describes the captures. Also fills in absent fields, because etcd versions
+ * differ in which fields they write.
+ */
 final class GoldenJson {
-    /** Larger data is represented by its length and hash. */
+    /** Data larger than this is represented by its length and hash. */
     private static final int LARGE_BYTES = 64 << 10;
 
     private GoldenJson() {}

@@ -93,7 +93,7 @@ class GroupCodecTest {
         for (int i = 0; i < 3000; i++) {
             long group = -random.nextInt(20);
             List<Message> before = sent.computeIfAbsent(group, any -> new ArrayList<>());
-            // A replica ID of 0 makes a heartbeat look like a link heartbeat.
+            // Avoid sender ID 0 for ungrouped messages, because it would make a heartbeat look like a link heartbeat.
             long from = group == 0 ? 1 : before.size() / 40;
             Message message = isMsgApp || random.nextInt(20) == 0
                     ? app(from, before.size() + before.size() / 25)

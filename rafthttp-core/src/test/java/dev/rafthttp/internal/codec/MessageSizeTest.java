@@ -131,7 +131,7 @@ class MessageSizeTest {
 
         long retained = retainedHeap(encoded);
         for (int attempt = 0; (retained > estimate || retained * 8 < estimate) && attempt < 9; attempt++) {
-            // Retry, because other test runner threads disturb the measurement.
+            // Measure again, because allocations by other test runner threads can distort the result.
             retained = retainedHeap(encoded);
         }
         assertThat(estimate).as(description).isBetween(retained, retained * 8);
@@ -241,7 +241,10 @@ class MessageSizeTest {
         }
     }
 
-    /** Asserts that the estimator reads a valid message to the end, by checking that an appended entry is counted. */
+    /**
+     * Asserts that the estimator reads a valid message to the end. To check this, appends an entry and verifies that
+     * the estimate includes it.
+     */
     private static void assertAllRead(ByteString bytes, long estimate) {
         try {
             Message.parseFrom(bytes);

@@ -29,7 +29,7 @@ class BatchSenderTest {
     private final Queue<Post> inFlight = new ArrayDeque<>();
     private final List<String> events = new ArrayList<>();
 
-    /** Concatenated bodies of the posts that received a response. */
+    /** The concatenated bodies of all posts for which the test has sent a response. */
     private final ByteArrayOutputStream accepted = new ByteArrayOutputStream();
 
     private final BatchSender sender = new BatchSender(

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests the {@code sendAll} pattern, which queues all messages before flushing. */
+/** Tests queueing several messages and then flushing them together, as {@code sendAll} does. */
 class BatchTest {
     private static final int QUEUE = 16;
 

@@ -20,7 +20,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests streams with checksums and compression by feeding a peer its own output. */
+/** Tests streams that use checksums and compression. The peer's output is fed back to it as input. */
 class BlockStreamTest {
     private static final Message SMALL = TestMessages.fromPeer(TestMessages.proposal(1, 1_000));
     private static final Message LARGE = TestMessages.fromPeer(TestMessages.proposal(2, 20_000));

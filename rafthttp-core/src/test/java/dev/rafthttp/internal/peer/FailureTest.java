@@ -51,7 +51,7 @@ class FailureTest {
             List.of(new IllegalStateException("broken"), new StackOverflowError("deep"), new OutOfMemoryError("full"));
 
     private final LogLines failedReports = LogLines.of(RaftReports.class);
-    /** Captures the loggers that would otherwise print thousands of lines of stack traces. */
+    /** Captures the output of these loggers, which would otherwise print thousands of lines of stack traces. */
     private final List<LogLines> stackTraces = Stream.of(
                     Pipeline.class, LimitedExecutor.class, Mailbox.class, PeerStats.class, Listeners.class)
             .map(LogLines::of)
@@ -260,7 +260,8 @@ class FailureTest {
 
         completions.forEach(StreamSink.WriteCompletion::succeeded);
 
-        // Honoring the stale completion would start a second write while the first is in flight.
+        // The writer must ignore the stale completion. Otherwise it would start a second write while the first is still
+        // in flight.
         assertThat(sink.writes()).hasSize(1);
         sink.succeed();
         fixture.executor.runAll();

@@ -91,7 +91,9 @@ final class PeerBench {
         return accept(type, new ScriptedInbound(closed));
     }
 
-    /** Sends messages with a pause after each, so that they are written on the calling thread. */
+    /**
+     * Sends the messages, advancing the clock after each one so that every message is written on the calling thread.
+     */
     void send(Message... messages) {
         for (Message message : messages) {
             peer.send(Envelope.of(message));

@@ -188,7 +188,7 @@ class PeerReceiveTest {
         StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
 
         receiver.receive(frames());
-        // Close the peer from a mailbox event, so that the stream remains open until the event returns.
+        // Close the peer from within a mailbox event, so that the stream is still open when the message arrives.
         bench.peer.mailbox().execute(() -> {
             bench.peer.close();
             receiver.receive(frames(heartbeat(1)));

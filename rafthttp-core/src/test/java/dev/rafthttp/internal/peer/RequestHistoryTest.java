@@ -17,7 +17,7 @@ class RequestHistoryTest {
 
     private final RequestHistory<String> history = new RequestHistory<>("unknown");
 
-    /** Returns "new", or the response to the original request. */
+    /** Records a request. Returns "new" if it has not been seen before, and the original response otherwise. */
     private String receive(String instance, long sequence) {
         return history.putIfAbsent(
                         new RequestHistory.RequestId(SENDER, instance, sequence),

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
  * executor.
  */
 class StreamWriterDrainTest {
-    /** Entry size at which one message fills a batch but still fits in a single write. */
+    /** An entry size that makes a single message large enough to fill a batch, but small enough for one write. */
     private static final int FULL_BATCH = 61 << 10;
 
     private final WriterBench bench = new WriterBench();

@@ -323,7 +323,7 @@ class StreamWriterPhaseTest {
         assertThat(bench.writer.status().queuedMessages()).isZero();
     }
 
-    /** Attaches a stream and leaves a drain of {@code heartbeat(2)} pending on the executor. */
+    /** Attaches a stream and queues {@code heartbeat(2)}. The task that writes it is left pending on the executor. */
     private void scheduleDrainOnExecutor() {
         bench.attach(sink);
         bench.offer(heartbeat(1));

@@ -85,7 +85,7 @@ class StreamWriterRaceIT {
         }
     }
 
-    /** Runs two actions concurrently, with a start offset that varies per round. */
+    /** Runs two actions concurrently. The delay between their start times varies from round to round. */
     private void race(Runnable one, Runnable two) throws Exception {
         CyclicBarrier start = new CyclicBarrier(2);
         int gap = round.getAndIncrement() % 64 - 32;

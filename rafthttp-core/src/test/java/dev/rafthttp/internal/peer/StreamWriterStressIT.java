@@ -292,8 +292,8 @@ class StreamWriterStressIT {
     }
 
     /**
-     * Randomly completes each write synchronously, asynchronously or with a failure, and acknowledges successful
-     * writes.
+     * A sink that randomly chooses whether each write succeeds synchronously, succeeds asynchronously or fails. It
+     * acknowledges successful writes.
      */
     private final class RandomSink implements StreamSink, FrameDecoder.FrameSink {
         private final SplittableRandom random;
@@ -307,7 +307,7 @@ class StreamWriterStressIT {
         private @Nullable ByteBuffer piece;
         private @Nullable Throwable closeCause;
 
-        /** Creates a sink that fails one in {@code failOneIn} writes, or none if it is 0. */
+        /** Creates a sink that fails one in {@code failOneIn} writes. If {@code failOneIn} is 0, no write fails. */
         RandomSink(SplittableRandom random, int failOneIn) {
             this.random = random;
             this.failOneIn = failOneIn;

@@ -5,8 +5,8 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a stream like the real server and client: retains unconsumed bytes and offers them again on resume. Not
- * thread-safe.
+ * Reads a stream in the same way as the real server and client. Bytes that the receiver does not consume are retained
+ * and offered again when reading resumes. Not thread-safe.
  */
 final class TestReader implements InboundStream {
     private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);

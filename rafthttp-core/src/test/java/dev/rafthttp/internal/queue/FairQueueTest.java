@@ -69,7 +69,7 @@ class FairQueueTest {
         return accepted;
     }
 
-    /** Dequeues about {@code bytes} bytes and returns the total per group. */
+    /** Dequeues about {@code bytes} bytes and returns the number of bytes dequeued for each group. */
     private Map<Long, Long> poll(long bytes) {
         Map<Long, Long> byGroup = new HashMap<>();
         for (long left = bytes; left > 0 && queue.messages() > 0; ) {
@@ -162,8 +162,8 @@ class FairQueueTest {
     }
 
     /**
-     * Each stalled group enqueues fewer bytes than the healthy group, but together the stalled groups enqueue far more
-     * than is dequeued.
+     * Each stalled group enqueues fewer bytes than the healthy group. Together, however, the stalled groups fill the
+     * queue much faster than it is drained.
      */
     @ParameterizedTest
     @CsvSource({"8192, 300", "65536, 1500"})

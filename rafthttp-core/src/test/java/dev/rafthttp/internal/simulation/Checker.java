@@ -48,8 +48,9 @@ final class Checker {
     private record Sent(Message message, long group, Link link, Sender sender, Lane lane, AtomicInteger missing) {}
 
     /**
-     * Identifies a sequence of messages that must be delivered in order. Ungrouped messages are also keyed by type,
-     * because the receiver queues proposals separately. Grouped messages are ordered across the whole lane.
+     * Identifies a sequence of messages that must be delivered in order. For ungrouped messages, the key includes the
+     * message type, because the receiver queues proposals separately. The messages of a group must stay in order within
+     * a lane regardless of their type.
      */
     private record Order(
             Link link,
@@ -194,7 +195,7 @@ final class Checker {
         return droppedFromBacklogs.computeIfAbsent(List.of(sender, receiver), any -> new AtomicInteger());
     }
 
-    /** Marks a link for checking after the current step. */
+    /** Marks a link as changed, so that its invariants are checked after the current step. */
     void changed(Link link) {
         changed.add(link);
     }
@@ -206,7 +207,7 @@ final class Checker {
         }
     }
 
-    /** Records a scenario, so that tests can assert that the simulation covers it. */
+    /** Records that a scenario occurred, so that tests can assert that the simulation covers it. */
     void saw(String scenario) {
         seen.add(scenario);
     }

@@ -18,7 +18,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** One process's in-memory snapshot directory. Methods throw {@link UncheckedIOException}. */
+/** The in-memory snapshot directory of one simulated process. I/O errors are thrown as {@link UncheckedIOException}. */
 final class Disk {
 
     /** A quota that is deliberately too small for the larger simulated snapshots. */
@@ -94,7 +94,9 @@ final class Disk {
         });
     }
 
-    /** Closes the disk and returns the bytes still in use, including deleted files that are still open. */
+    /**
+     * Closes the disk and returns the number of bytes still in use. This includes deleted files that are still open.
+     */
     long close() {
         return unchecked(() -> {
             FileStore space = Files.getFileStore(root);

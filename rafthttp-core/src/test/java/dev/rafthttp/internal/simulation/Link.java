@@ -27,7 +27,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** Wraps one real {@link Peer} for its lifetime and accounts for every message sent through it. */
+/** Wraps a real {@link Peer} and tracks the outcome of every message that is sent through it. */
 final class Link implements PeerListener {
 
     final Member owner;
@@ -48,7 +48,7 @@ final class Link implements PeerListener {
     private boolean waitsForSpace;
     long lostStreams;
 
-    /** Number of posts accepted by the receiver's Raft. */
+    /** Number of posted messages that the receiving Raft node accepted. */
     long acceptedPosts;
 
     private long arrived;
@@ -229,7 +229,7 @@ final class Link implements PeerListener {
         }
         long posts = Objects.requireNonNull(lanes.get(Lane.PIPELINE)).inFlight();
         require(posts <= owner.config.capacities().pipelineInFlight(), "too many posts are in flight");
-        // A dequeued post is not counted as sent until it has a connection.
+        // A post that has been dequeued is not counted as sent until its connection is established.
         require(
                 accounted <= offered && offered - accounted <= posts + snapshotsInFlight,
                 "offered != queued + sent + dropped");

@@ -33,10 +33,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/** One incarnation of a member: its links and a simulated Raft node that is occasionally slow. */
+/**
+ * A simulated member process, from startup until it stops or crashes. It consists of the links to its peers and a
+ * simulated Raft node that is occasionally slow.
+ */
 final class Member implements RaftCallback {
 
-    /** The group that accepts no messages until {@link #stall} completes. */
+    /** The ID of the stalled group. Messages for this group are not accepted until {@link #stall} completes. */
     static final long STALLED_GROUP = 1;
 
     final MemberId id;
@@ -99,7 +102,7 @@ final class Member implements RaftCallback {
         this.snapshotScheduler = new SnapshotScheduler(config, host);
     }
 
-    /** Gives the member a snapshot directory. Used only in runs with snapshots. */
+    /** Sets the member's snapshot directory. Called only in runs that send snapshots. */
     void mount(Disk mounted, boolean supportsUploads) {
         disk = mounted;
         uploads = supportsUploads ? startUploads() : null;
@@ -185,7 +188,7 @@ final class Member implements RaftCallback {
     /** Occasionally sends a message in the middle of a step, simulating another thread. */
     void interleave() {
         if (interleaves && !links.isEmpty() && world.chance(12)) {
-            // Prevent nesting, so that the concurrent messages form one ordered sequence.
+            // Prevent recursive calls, so that the messages of the simulated thread are sent in a well-defined order.
             interleaves = false;
             Link link = world.anyOf(links());
             link.send(checker.newMessage(link, Checker.Sender.CONCURRENT, 100), true);

@@ -73,10 +73,7 @@ final class Network {
     /** Batch streams that are open on the sending side. */
     private final Set<DialedStream> batches = new HashSet<>();
 
-    /**
-     * Batch posts that were started during a partition. The streams that they belong to are broken but have not timed
-     * out yet.
-     */
+    /** Batch posts that were started during a partition. Their streams are broken but have not timed out yet. */
     private final List<Socket> silencedPosts = new ArrayList<>();
 
     private long extraLatency;
@@ -134,7 +131,10 @@ final class Network {
         return silencedPosts.stream().anyMatch(Socket::isOpen);
     }
 
-    /** Partitions a member for the given time. The affected connections never recover. */
+    /**
+     * Isolates a member from the network for the given time. Connections broken by the partition remain broken after it
+     * ends.
+     */
     void isolate(Member member, long nanos) {
         isolated = member.id.value();
         partitionEnd = world.now() + nanos;
@@ -169,7 +169,7 @@ final class Network {
         return near;
     }
 
-    /** Passes a non-streaming request through the proxy to the member that owns the server-side socket. */
+    /** Forwards a non-streaming request through the proxy. {@code far} is the socket of the receiving member. */
     void pass(Socket far, ReplayingProxy.Exchange exchange) {
         proxy.pass(exchange, far.owner, losesPosts, response -> {
             if (far.isOpen()) {
@@ -284,7 +284,7 @@ final class Network {
         return List.of(extensions.header().orElse("base").split(", "));
     }
 
-    /** Feeds a receiver from a socket. */
+    /** Passes the bytes that arrive on the socket to the receiver. */
     private void receive(Socket socket, StreamReceiver receiver, Runnable end) {
         socket.readBy(new Socket.Reader() {
             @Override
@@ -318,7 +318,10 @@ final class Network {
             this.listener = listener;
         }
 
-        /** Handles the request on the server. {@code sender} is the server's peer object for the client. */
+        /**
+         * Handles the request on the server. {@code sender} is the peer object that represents the client on that
+         * server.
+         */
         abstract void serve(Socket far, Peer sender);
 
         Socket near() {

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReplayingProxy {
     /**
-     * The maximum delay of a request. It is long enough that the stream, peer or process has often been replaced by the
-     * time the request arrives.
+     * The maximum delay of a request. It is long enough that a delayed request often arrives after its stream, peer or
+     * process has been replaced.
      */
     private static final long MAX_DELAY = 2 * World.SECONDS;
 

@@ -34,10 +34,11 @@ import org.slf4j.LoggerFactory;
  *
  * <ol>
  *   <li>Send messages while injecting faults. {@link Checker} and {@link Link#check} verify invariants after every
- *       step, in all phases.
- *   <li>Stop the faults. Every lane must reconnect and drain its queue, and all other connections must close.
- *   <li>Send without faults. Every message must arrive before a link heartbeat could flush it, even during stream
- *       renewal. A stalled peer must not block snapshots to others, and a stalled group must not block other groups.
+ *       step of this phase and of all later phases.
+ *   <li>Stop injecting faults. Every lane must reconnect and drain its queue, and all other connections must close.
+ *   <li>Send messages without faults. Every message must arrive without waiting for the next link heartbeat, even
+ *       while streams are being renewed. A stalled peer must not block snapshots to other peers, and a stalled group
+ *       must not block other groups.
  *   <li>Close everything. Every message must be accounted for, and no memory, compressor, connection, timer or file
  *       may leak.
  * </ol>
@@ -47,8 +48,8 @@ final class Simulation {
     private static final long FAULTS_NANOS = 3 * World.SECONDS;
 
     /**
-     * The time allowed for recovery. It covers the longest fault, one stream timeout, and redials with the maximum
-     * timeout and backoff.
+     * The time allowed for recovery. It is long enough for the longest fault to end, for a stream to time out, and for
+     * redials at the maximum dial timeout and backoff.
      */
     private static final long RECOVERY_NANOS = 60 * World.SECONDS;
 
@@ -226,7 +227,7 @@ final class Simulation {
             config.streamTimeout(Duration.ofSeconds(2)).pullStreams(Duration.ofSeconds(2), Duration.ofMillis(100));
         }
         if (hasQuietStreams && !world.chance(4)) {
-            // Use the shortest timeout that permits the quiet extension.
+            // Use the shortest stream timeout at which the quiet extension is still enabled.
             config.streamTimeout(Duration.ofSeconds(5));
         }
         if (hasCompression && !world.chance(4)) {
@@ -291,7 +292,7 @@ final class Simulation {
         return members.get((int) id.value() - 1);
     }
 
-    /** Sends a snapshot and often injects a fault at its sender or receiver. */
+    /** Sends a snapshot. In many cases, also injects a fault at the sender or the receiver. */
     private void snapshot(MemberId from, MemberId to) {
         member(from).links().stream().filter(link -> link.to.equals(to)).forEach(snapshots::sendAny);
         world.after(world.random.nextLong(world.chance(2) ? 30 * World.MILLIS : 100 * World.MILLIS), () -> {
@@ -387,7 +388,7 @@ final class Simulation {
             return;
         }
         if (world.chance(2)) {
-            // Simulate a machine failure, which leaves connections unclosed.
+            // Simulate a machine failure, in which the peers are not notified that their connections are gone.
             network.isolate(member, downNanos);
         }
         Optional<Disk> left = hasSnapshots ? Optional.of(member.disk().afterCrash(world.chance(3))) : Optional.empty();
@@ -483,7 +484,8 @@ final class Simulation {
     }
 
     /**
-     * Verifies group isolation: one group stalls, floods and sends oversized messages while two others stay healthy.
+     * Verifies that groups are isolated from each other. One group stalls, floods the queue and sends oversized
+     * messages, and two other groups must be unaffected.
      */
     private void withMisbehavingGroup() {
         Member sender = world.anyOf(members);
@@ -531,7 +533,7 @@ final class Simulation {
 
     /**
      * Verifies that a snapshot completes while snapshots to other peers are stalled. Uses the link that has sent the
-     * most snapshots, to expose leaked snapshot slots.
+     * most snapshots, because it is the most likely to have leaked a snapshot slot.
      */
     private void snapshotWithoutFaults() {
         List<Link> uploading = members.stream()

@@ -75,7 +75,7 @@ final class SnapshotRequests implements SnapshotClient {
             this.outcome = outcome;
             near = network.connect(client, server, far -> pass(far, request));
             near.onClose(cause -> end(() -> outcome.failed(new PeerUnreachableException("no response: " + cause))));
-            // Fail part requests less often, because they far outnumber the other request types.
+            // Inject fewer faults into part requests, because they are far more frequent than other requests.
             if (isFault(request instanceof Part ? 40 : 6)) {
                 world.after(world.random.nextLong(5 * World.MILLIS), near::reset);
             }
@@ -119,8 +119,8 @@ final class SnapshotRequests implements SnapshotClient {
             if (isCorrupted) {
                 world.flipBit(body.array());
             }
-            // Sometimes recompute the part checksum to hide the corruption. Skip compressed parts, which would fail to
-            // decompress.
+            // Sometimes recompute the checksum so that the corrupted part appears valid. Do not do this for compressed
+            // parts, which would fail to decompress.
             return isCorrupted && !part.isCompressed() && world.chance(3)
                     ? Part.of(part.id(), part.offset(), pieces)
                     : new Part(part.id(), part.offset(), part.crc32c(), pieces, part.isCompressed());
@@ -170,7 +170,7 @@ final class SnapshotRequests implements SnapshotClient {
         }
     }
 
-    /** Stubs etcd's single-request transfer, which is implemented in other modules. */
+    /** A stub for etcd's single-request snapshot transfer. The real implementation is in other modules. */
     @Override
     public SnapshotTransfer post(
             Message message, SourceReader data, SnapshotDelivery delivery, SnapshotScheduler.Share pacing) {

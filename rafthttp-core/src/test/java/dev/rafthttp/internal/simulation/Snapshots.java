@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  */
 final class Snapshots {
 
-    /** Fragments of the error messages that the simulation should cover. */
+    /** Substrings of the error messages that the simulation is expected to trigger. */
     private static final List<String> ERRORS =
             List.of("not enough space", "cannot rewind", "may or may not", "no progress", "was removed", "single post");
 
@@ -40,7 +40,7 @@ final class Snapshots {
 
     private record Report(Member from, MemberId to, SnapshotStatus status) {}
 
-    /** A message and its data, which may be sent several times. */
+    /** A snapshot message and its data. The same snapshot may be sent several times. */
     private static final class Content {
         final Message message;
         final ByteString data;
@@ -59,7 +59,10 @@ final class Snapshots {
         this.checker = checker;
     }
 
-    /** Creates a snapshot. Indexes and sizes repeat often, so that uploads find partial files from earlier attempts. */
+    /**
+     * Creates a snapshot. Indexes and sizes are often reused, so that an upload can encounter a partial file from an
+     * earlier attempt.
+     */
     private Content newContent(Link link, int bytes) {
         int same = world.chance(3) ? world.random.nextInt(bytes + 1) : bytes;
         ByteString data = Checker.DATA.substring(0, same).concat(Checker.DATA.substring(same + 1, bytes + 1));

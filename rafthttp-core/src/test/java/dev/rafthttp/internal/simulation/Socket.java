@@ -66,7 +66,7 @@ final class Socket implements StreamSink, InboundStream {
         this.window = window;
     }
 
-    /** Returns the client's end. */
+    /** Creates a connection and returns the client-side socket. */
     static Socket connect(World world, Member client, Member server, long latency) {
         int window = world.anyOf(List.of(4 << 10, 64 << 10, 256 << 10));
         Socket near = new Socket(world, client, latency, window);
@@ -91,7 +91,7 @@ final class Socket implements StreamSink, InboundStream {
                 && !flipsNext
                 && !hasFlipped
                 && !other.silenced
-                // A large write needs many round trips when the window is small.
+                // A pending write counts as a backlog, because it can take many round trips if the window is small.
                 && !writing.hasRemaining()
                 && Math.max(lastDue, other.lastDue) <= world.now() + latency;
     }
@@ -104,12 +104,15 @@ final class Socket implements StreamSink, InboundStream {
         onClose = closed;
     }
 
-    /** Mimics a write-only server, which notices a remote close only on its next write. */
+    /** Ignores a FIN until the next write, like a server that writes to a connection but never reads from it. */
     void ignoreFin() {
         onFin = () -> otherHasClosed = true;
     }
 
-    /** Sends a non-body event, which the other end handles in order with the body. */
+    /**
+     * Sends an event that is not part of the body, such as headers. The other end handles it after all previously sent
+     * bytes.
+     */
     void send(Runnable event) {
         transmit(NO_BYTES, event);
     }

@@ -18,8 +18,8 @@ final class World {
     static final long SECONDS = 1_000_000_000;
 
     /**
-     * The initial clock value. It is just below overflow, to catch code that compares timestamps instead of their
-     * differences.
+     * The initial clock value. The clock overflows after one second, which exposes code that compares timestamps
+     * directly instead of subtracting them.
      */
     private static final long FIRST_NANO_TIME = Long.MAX_VALUE - SECONDS;
 
@@ -54,7 +54,7 @@ final class World {
         }
     }
 
-    /** The threads of one process, which can be suspended together. */
+    /** Simulates the threads of one process. They can all be suspended at once. */
     final class Host implements Scheduler, Executor {
         private long suspendedUntil;
 

@@ -27,7 +27,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Receives uploads from member 2 into an in-memory directory. Tasks run when the virtual clock advances. */
+/**
+ * Test fixture that receives uploads from member 2 and stores them in an in-memory directory. Tasks run when the
+ * virtual clock advances.
+ */
 final class UploadFixture implements AutoCloseable {
     final PeerFixture member = new PeerFixture();
     final PeerEnvironment environment =

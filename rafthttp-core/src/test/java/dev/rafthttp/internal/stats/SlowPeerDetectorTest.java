@@ -28,7 +28,10 @@ class SlowPeerDetectorTest {
     /** A status change and the time at which it occurred, relative to the start of the latest {@link #run} call. */
     private record Change(boolean slow, Duration after) {}
 
-    /** Simulates the given duration. The function maps the current time to a round-trip time, both in milliseconds. */
+    /**
+     * Runs the detector for the given duration. {@code roundTripMillis} maps the current time in milliseconds to the
+     * simulated round-trip time.
+     */
     private void run(Duration time, LongUnaryOperator roundTripMillis) {
         changes.clear();
         long start = now;
@@ -147,7 +150,7 @@ class SlowPeerDetectorTest {
     void shouldMarkPeerSlowWhenStreamsAreLostRepeatedly() {
         run(Duration.ofMinutes(1), at -> 2);
         for (int i = 0; i < 3; i++) {
-            // One outage closes the streams of both lanes.
+            // A single outage closes the streams of both lanes, so it is reported twice.
             detector.lost(now);
             detector.lost(now + 1);
             detector.detached(Lane.MSGAPP);

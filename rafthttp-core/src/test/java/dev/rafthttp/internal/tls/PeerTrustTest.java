@@ -42,8 +42,8 @@ class PeerTrustTest {
     }
 
     /**
-     * An open connection is kept when its certificate expires, but must be rejected when the issuing CA is no longer
-     * trusted.
+     * Open connections tolerate expired certificates. Adding an expired certificate to the chain must not hide the fact
+     * that the issuing CA is no longer trusted.
      */
     @Test
     void shouldRejectUntrustedChainPaddedWithExpiredCertificate() {

@@ -111,7 +111,10 @@ class RevokedCertificatesTest {
                         .startsWith("CRL file " + file + " does not exist; expected a PEM or DER file"));
     }
 
-    /** Connections stay open when certificates expire, so that a cluster survives a forgotten renewal. */
+    /**
+     * An expired certificate does not close an open connection, so that a cluster survives a missed renewal. A revoked
+     * certificate must close the connection even if it has also expired.
+     */
     @Test
     void shouldRejectOpenConnectionWhenExpiredCertificateIsRevoked(@TempDir Path directory) throws Exception {
         X509Certificate expired = ca.issueExpired("forgotten", "127.0.0.1").certificate();

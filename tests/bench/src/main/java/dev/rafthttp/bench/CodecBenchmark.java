@@ -27,8 +27,8 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Benchmarks the msgappv2 codec on AppEntries frames in the steady state. One operation is one message. Encoded batches
- * are discarded, and the decoder uses the transport's read size.
+ * Benchmarks the msgappv2 codec on AppEntries frames in the steady state. Each operation processes one message. The
+ * encoder's output is discarded, and the decoder reads chunks of the same size as in the transport.
  */
 @Fork(value = 1, jvmArgs = "-Xmx2g")
 @Warmup(iterations = 3, time = 1)
@@ -120,7 +120,7 @@ public class CodecBenchmark {
                 written += drop();
             }
         }
-        // Do not clear an empty batch. The transport never does, and the buffer would count it as a small batch.
+        // Like the transport, never clear an empty buffer. Doing so would be recorded as a small batch.
         return batch.size() > 0 ? written + drop() : written;
     }
 
@@ -133,7 +133,7 @@ public class CodecBenchmark {
         return bytes;
     }
 
-    /** Decodes the input in read-sized chunks, as the transport does. */
+    /** Decodes the input in chunks the size of a socket read, as the transport does. */
     @Benchmark
     @OperationsPerInvocation(MESSAGES)
     public long decode() {
@@ -145,7 +145,7 @@ public class CodecBenchmark {
         return count.messages;
     }
 
-    /** Copies messages without decoding them. This is the lower bound for the decoder's allocations. */
+    /** Copies messages without decoding them, to establish a lower bound for the decoder's allocations. */
     @Benchmark
     @OperationsPerInvocation(MESSAGES)
     public Message rebuild() {

@@ -20,15 +20,15 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * Measures the latency, CPU time and context switches per MsgApp at a typical rate, which is too low for batching.
- * Includes all processes on the message path.
+ * Measures the latency, CPU time and context switches per MsgApp at a typical message rate. At this rate, messages are
+ * not batched. The results include every process that the messages pass through.
  */
 @Command(
         name = "paced",
         description = "Measure latency, CPU time and context switches per message at a low rate.",
         mixinStandardHelpOptions = true)
 final class Paced implements Callable<Integer> {
-    /** Time spent at the target rate between warm-up and measurement. */
+    /** How long to send at the target rate after the warm-up before measurement starts. */
     private static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     @Spec

@@ -20,9 +20,9 @@ import picocli.CommandLine.Spec;
  * Measures the cost per message and per peer as the number of peers grows. One sender and all receivers run in this
  * process.
  *
- * <p>Each connection creates two peers, one at each end, so the heap used per peer is half of the heap used per
- * connection. It includes the streams in both directions but not the receiver's server. The thread count includes only
- * the sender's threads.
+ * <p>Each connection creates two peers, one at each end, so the heap usage per peer is half the usage per connection.
+ * This figure includes the streams in both directions but excludes the receiver's server. The thread count includes
+ * only the sender's threads.
  */
 @Command(
         name = "peers",

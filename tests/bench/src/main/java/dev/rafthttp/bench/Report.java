@@ -43,7 +43,10 @@ final class Report implements Callable<Integer> {
     private static final List<String> PEERS = List.of("go", "go-3.4", "grpc", "tcp", "no-compression");
     private static final List<String> LARGE_HEAP = List.of("-Xmx2g", "-XX:+UseParallelGC");
 
-    /** JVM options for the memory benchmark. The heap is small because a JVM tends to grow to its heap limit. */
+    /**
+     * JVM options for the memory benchmark. The heap limit is low because a JVM tends to use all the heap that it is
+     * allowed.
+     */
     private static final List<String> SMALL_HEAP = List.of("-Xmx64m", "-XX:+UseSerialGC");
 
     private static final int WRITERS = 64;
@@ -129,7 +132,10 @@ final class Report implements Callable<Integer> {
                         new Bar("gRPC", false, table.median(StoreKind.MICRORAFT_GRPC, phase, Figure.WRITES))));
     }
 
-    /** Runs the {@code writes} command, which updates its own section of the page, and returns its exit status. */
+    /**
+     * Runs the {@code writes} command and returns its exit status. The command updates its own section of the benchmark
+     * page.
+     */
     private int measureGoStore() {
         List<String> arguments = new ArrayList<>(List.of("--rounds=" + rounds, "--out=" + docs));
         if (quick) {
@@ -142,7 +148,7 @@ final class Report implements Callable<Integer> {
         charts.add(new Chart(id, title, better, bars));
     }
 
-    /** Returns one bar per participating program. */
+    /** Returns one chart bar for each program that ran the scenario. */
     private static List<Bar> bars(Comparison comparison, Metric metric, String ourLabel) {
         List<Bar> bars = new ArrayList<>();
         comparison

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
 
-/** Options that set the number of runs and whether each run waits for a line on standard input. */
+/** Command-line options that control the number of runs and whether each run must be triggered from standard input. */
 final class Runs {
     @Option(names = "--runs", description = "number of runs (default ${DEFAULT-VALUE})")
     private int runs;

@@ -71,7 +71,7 @@ class CommandsIT {
     }
 
     @ParameterizedTest
-    @EnabledOnOs(OS.LINUX) // Context switch counts require Linux.
+    @EnabledOnOs(OS.LINUX) // Context switches can be counted only on Linux.
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "SIDECAR") // Sidecars need a nested Maven build.
     void shouldPrintLatencyAndCpuInPacedMode(Carrier carrier) {
         int status = run(("paced --runs 1 --warm-up 0 --seconds 1 --rate 200 --transport " + carrier).split(" "));
@@ -123,7 +123,7 @@ class CommandsIT {
     }
 
     @Test
-    @EnabledOnOs(OS.LINUX) // Context switch counts require Linux.
+    @EnabledOnOs(OS.LINUX) // Context switches can be counted only on Linux.
     void shouldCompareWritePerformanceAcrossTransports() {
         int status = run(
                 "writes",

@@ -10,7 +10,8 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Entry point that {@code bin/rafthttp-conformance} runs in JUnit's console launcher. Configured by system properties.
+ * The entry point of the conformance suite. {@code bin/rafthttp-conformance} runs this class in JUnit's console
+ * launcher and configures it with system properties.
  */
 final class Conformance {
     @TestFactory

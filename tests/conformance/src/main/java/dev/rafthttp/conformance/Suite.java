@@ -17,7 +17,10 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 
-/** Runs cases as dynamic tests against one implementation, and restarts it when a case has crashed it. */
+/**
+ * Runs the test cases as JUnit dynamic tests against one implementation. Restarts the implementation if a test case
+ * crashes it.
+ */
 final class Suite {
     private final Subject subject;
     private final boolean retry;

@@ -6,9 +6,9 @@ import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * Configures Awaitility to poll immediately and then every 10 ms. Its default of 100 ms accounted for a third of the
- * total test time. The interval grows during long waits because polling competes for CPU. JUnit registers this
- * extension automatically in every module that uses the testkit.
+ * Configures Awaitility to poll immediately and then every 10 ms. With the default interval of 100 ms, polling delays
+ * made up a third of the total test time. The interval grows during long waits to reduce CPU usage. JUnit registers
+ * this extension automatically in every module that uses the testkit.
  */
 public final class AwaitDefaults implements BeforeAllCallback {
     private static final long MIN_POLL_MILLIS = 10;

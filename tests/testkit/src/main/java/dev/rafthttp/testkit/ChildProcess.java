@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 public final class ChildProcess implements AutoCloseable {
-    /** Timeout for startup and shutdown. A JVM can take 30 s for either on a busy machine. */
+    /** The timeout for startup and shutdown. On a busy machine, a JVM can take 30 s to start or to exit. */
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private static final Set<Process> RUNNING = ConcurrentHashMap.newKeySet();

@@ -12,8 +12,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Builds a command line and runs it, either to completion with a timeout or in the background as a {@link
- * ChildProcess}. A missing program fails the test. Not thread-safe.
+ * Builds and runs a command. The command either runs to completion, subject to a timeout, or runs in the background as
+ * a {@link ChildProcess}. The test fails if the program is not installed. Not thread-safe.
  */
 public final class Command {
     private final ProcessBuilder builder;
@@ -177,13 +177,19 @@ public final class Command {
         return new ChildProcess(launch(), toString(), errors);
     }
 
-    /** Starts the command with standard output and standard error merged into one pipe, which blocks when full. */
+    /**
+     * Starts the command with standard output and standard error merged into one pipe. The process blocks when the pipe
+     * is full.
+     */
     public ChildProcess startUnread() {
         builder.redirectErrorStream(true).redirectOutput(Redirect.PIPE);
         return new ChildProcess(launch(), toString(), null);
     }
 
-    /** Starts the command with inherited output streams. Do not use this in tests, where Maven owns standard output. */
+    /**
+     * Starts the command with inherited output streams. Do not use this method in tests, because Maven uses the
+     * standard output of the test JVM.
+     */
     public ChildProcess startInherited() {
         builder.redirectErrorStream(false).redirectOutput(Redirect.INHERIT).redirectError(Redirect.INHERIT);
         return new ChildProcess(launch(), toString(), null);

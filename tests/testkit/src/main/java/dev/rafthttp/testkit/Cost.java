@@ -18,8 +18,8 @@ public final class Cost {
     private static final int LONG_BYTES = 64 << 10;
 
     /**
-     * On average, one generated input out of this many is also tested with its content repeated to form a long input.
-     * {@link FuzzCorpus} does the same for every corpus input.
+     * On average, one in this many generated inputs is also repeated to form a long input and tested again. {@link
+     * FuzzCorpus} repeats every corpus input in the same way.
      */
     private static final int REPEAT_ONE_IN = 1024;
 
@@ -29,10 +29,16 @@ public final class Cost {
      */
     private static final long MAX_CPU_NANOS = TimeUnit.MILLISECONDS.toNanos(Long.getLong("fuzz.cpuMillis", 3_600_000));
 
-    /** Allowance for Jazzer's instrumentation, which can allocate up to 30 times as much as the code under test. */
+    /**
+     * The multiplier for the allocation limit when running under Jazzer. Its instrumentation can allocate up to 30
+     * times as much memory as the code under test.
+     */
     private static final int INSTRUMENTATION_FACTOR = Long.getLong("fuzz.cpuMillis") == null ? 1 : 10;
 
-    /** An input fails only if it exceeds a limit this many times in a row, because the first run includes warm-up. */
+    /**
+     * An input fails only if it exceeds a limit this many times in a row. The first run may be more expensive because
+     * the JVM is still warming up.
+     */
     private static final int MAX_ATTEMPTS = 3;
 
     /** Fixed allocation allowance for builders, buffers and the fuzz target's bookkeeping. */

@@ -7,7 +7,7 @@ import java.net.ServerSocket;
 import java.net.SocketTimeoutException;
 import java.net.URI;
 
-/** A listening socket that never responds and detects connection attempts. */
+/** A listening socket that detects connection attempts but never responds to them. */
 public final class DialWatch implements AutoCloseable {
     private final ServerSocket socket;
 

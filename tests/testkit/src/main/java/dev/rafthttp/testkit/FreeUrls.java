@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * ephemeral range, so outgoing connections cannot occupy them.
  */
 public final class FreeUrls {
-    /** Ports per test fork. Forks run in parallel, each with its own range. */
+    /** The number of ports reserved for each forked test JVM. The JVMs run in parallel, so each needs its own range. */
     private static final int COUNT = 1_500;
 
     private static final int RUNNERS = 8;

@@ -9,7 +9,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
-/** Captures events at INFO and above from a logger and its descendants until closed. */
+/**
+ * Captures the log events of a logger and its descendants at level INFO or higher. Capturing stops when this object is
+ * closed.
+ */
 public final class LogLines implements AutoCloseable {
     private final List<ILoggingEvent> events = new CopyOnWriteArrayList<>();
     private final Logger logger;
@@ -17,7 +20,7 @@ public final class LogLines implements AutoCloseable {
     private final AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
         @Override
         protected void append(ILoggingEvent event) {
-            // Capture the name of the logging thread.
+            // Logback resolves the thread name lazily, so resolve it now, while still on the logging thread.
             event.prepareForDeferredProcessing();
             events.add(event);
         }
@@ -37,7 +40,7 @@ public final class LogLines implements AutoCloseable {
         return new LogLines(source.getName());
     }
 
-    /** Captures a logger by name, such as that of a package or an inaccessible class. */
+    /** Captures the logger with the given name. Use this for a package or for a class that the test cannot access. */
     public static LogLines named(String source) {
         return new LogLines(source);
     }

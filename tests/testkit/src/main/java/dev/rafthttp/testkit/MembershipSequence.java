@@ -13,10 +13,11 @@ import java.util.function.Predicate;
 import java.util.stream.LongStream;
 
 /**
- * A seeded sequence of membership changes, outages and restarts that always leaves a quorum running.
+ * A random sequence of membership changes, outages and restarts, generated from a seed. A quorum remains running after
+ * every step.
  *
- * <p>Members and addresses are integers, initially members 1 to 3 at addresses 1 to 3. Member IDs are never reused,
- * but addresses are.
+ * <p>Members and addresses are represented by integers. Initially, members 1 to 3 run at addresses 1 to 3. Addresses
+ * may be reused, but member IDs never are.
  */
 public final class MembershipSequence {
     /** The initial cluster size. The cluster is smaller than this only while a member is being replaced. */
@@ -125,7 +126,7 @@ public final class MembershipSequence {
             generateChange();
         }
         if (stopped != NO_MEMBER) {
-            // Exercise the hardest case: the stopped member restarts without knowing the leader's address.
+            // Test the hardest case, in which the stopped member does not know the leader's address when it restarts.
             if (changed != stopped && addresses.containsKey(changed) && random.nextInt(4) > 0) {
                 transferLeadership(changed);
             }

@@ -7,7 +7,10 @@ import java.util.SplittableRandom;
 
 /** Splits fuzz inputs into chunks to simulate network reads. The split is deterministic for a given input. */
 public final class RandomChunks {
-    /** Most chunks are shorter than a frame's length prefix, so that every field gets split. */
+    /**
+     * The exclusive upper bound on the size of most chunks. It is small so that even short fields, such as length
+     * prefixes, are split across chunks.
+     */
     private static final int SMALL_CHUNK_BYTES = 12;
 
     private RandomChunks() {}

@@ -18,7 +18,10 @@ import java.util.stream.Stream;
 public final class ReverseProxy implements AutoCloseable {
     private static final String CONFIGURATIONS = "tests/network/proxies/";
 
-    /** Matches the example address and ports in the configuration files, which are replaced with free ones. */
+    /**
+     * Matches the example address and ports in the configuration files, so that they can be replaced with the values
+     * for this test.
+     */
     private static final Pattern EXAMPLES = Pattern.compile("\\b(10\\.0\\.0\\.1|2380|2443|12380)\\b");
 
     /** The proxy implementation. Each has a configuration directory of the same name. */

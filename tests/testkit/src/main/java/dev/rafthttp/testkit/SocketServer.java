@@ -22,8 +22,9 @@ public final class SocketServer implements AutoCloseable {
     @FunctionalInterface
     public interface Handler {
         /**
-         * Serves a connection. The socket remains open if this method returns and is closed if it throws. A checked
-         * exception is treated as a normal disconnect; an unchecked one also makes {@link SocketServer#close} fail.
+         * Serves a connection. The socket remains open if this method returns normally, and is closed if it throws. A
+         * checked exception is treated as a normal disconnect. An unchecked exception causes {@link SocketServer#close}
+         * to fail.
          */
         void serve(Socket socket) throws IOException, InterruptedException;
     }
@@ -86,7 +87,7 @@ public final class SocketServer implements AutoCloseable {
         } catch (IOException | InterruptedException ended) {
             close(socket);
         } catch (RuntimeException e) {
-            // Ignore failures caused by the interrupt from close().
+            // Ignore the failure if the server is closed, because close() interrupts the handlers.
             if (!listener.isClosed()) {
                 failures.add(e);
             }

@@ -37,12 +37,14 @@ public final class TunnelProxy implements AutoCloseable {
         return Set.copyOf(targets);
     }
 
-    /** Returns the total TCP payload of all tunnels, in both directions. */
+    /** Returns the total number of bytes forwarded by all tunnels in both directions. */
     public long bytes() {
         return bytes.get();
     }
 
-    /** Makes the proxy close any tunnel that carries a push stream request. Finite requests are still forwarded. */
+    /**
+     * Makes the proxy close any tunnel that carries a push stream request. Non-streaming requests are still forwarded.
+     */
     public void blockStreams() {
         blocksStreams = true;
     }

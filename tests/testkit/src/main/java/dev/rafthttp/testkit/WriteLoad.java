@@ -15,7 +15,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** A closed-loop write generator with one thread per client. Thread-safe. */
+/**
+ * Generates write load with one thread per client. Each client waits for its write to complete before starting the next
+ * one. Thread-safe.
+ */
 public final class WriteLoad implements AutoCloseable {
     /** Timeout for each client thread to finish. */
     private static final Duration TIMEOUT = Duration.ofMinutes(3);

@@ -23,10 +23,13 @@ public final class Comparison {
     private final Scenario scenario;
     private final List<String> programs;
 
-    /** Per-round medians by program and metric. */
+    /** The median value of each round, keyed by program and metric. */
     private final Map<Source, Map<Metric, List<Double>>> rounds = new HashMap<>();
 
-    /** @param programs the program names in column order, rafthttp first; not all need to run this scenario */
+    /**
+     * @param programs the program names in column order, starting with rafthttp; may include programs that skip this
+     *     scenario
+     */
     public Comparison(Scenario scenario, List<String> programs) {
         this.scenario = scenario;
         this.programs = List.copyOf(programs);
@@ -134,7 +137,10 @@ public final class Comparison {
         return medianOf(ratios);
     }
 
-    /** Returns the per-round values for a cell. Only rafthttp has separate values for sidecar rows. */
+    /**
+     * Returns the values of a table cell, one per round. In sidecar rows, programs other than rafthttp use their
+     * regular results.
+     */
     private List<Double> values(String program, Row row) {
         Source source = new Source(program, program.equals(programs.get(0)) ? row.carrier() : Carrier.RAFTHTTP);
         return rounds.getOrDefault(source, Map.of()).getOrDefault(row.metric(), List.of());

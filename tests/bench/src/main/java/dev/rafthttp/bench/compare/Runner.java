@@ -33,7 +33,7 @@ public record Runner(
     /** The file that contains the captured stream, converted to the format that the Go programs read. */
     private static final Path MESSAGES = MODULE.resolve("target/replay.bin");
 
-    /** Builds and returns the programs, rafthttp first. Skips Go peers that cannot be built. */
+    /** Builds the programs and returns them with rafthttp first. Go programs that cannot be built are skipped. */
     public List<Program> programs(List<Scenario> scenarios, List<String> peers)
             throws IOException, InterruptedException {
         if (scenarios.stream().anyMatch(Scenario::isReplay)) {

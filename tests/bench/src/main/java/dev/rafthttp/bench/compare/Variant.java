@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** rafthttp with one feature disabled. Comparing against it shows the cost of that feature. */
+/** A variant of rafthttp with one feature disabled, used to measure the cost of that feature. */
 public enum Variant {
     NO_CHECKSUMS("no-checksums", "--peer-checksums=off"),
     NO_COMPRESSION("no-compression", "--peer-compression=off");

@@ -23,8 +23,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A write-only MicroRaft log that appends entries to a file and syncs it on flush, for parity with other Raft
- * libraries. The log is never read because members do not restart.
+ * A write-only MicroRaft log that appends entries to a file and syncs the file on flush, as other Raft libraries do.
+ * The log is never read because members do not restart.
  */
 final class LogFile implements MemberDisk, Closeable {
     private final RaftpbMapping mapping;

@@ -40,7 +40,8 @@ abstract class MicroRaftStore implements BiConsumer<String, byte[]>, Closeable {
                     log,
                     callback -> link(index, ports, callback),
                     removed -> {},
-                    // Distinct seeds prevent simultaneous elections.
+                    // Use a different seed for each member, so that their election timeouts do not expire at the same
+                    // time.
                     new Random(i));
             nodes.add(node);
             node.start();

@@ -29,7 +29,7 @@ final class GrpcLink implements Link {
     /** The message size limit, which is larger than any benchmark message. */
     private static final int MAX_MESSAGE_BYTES = 512 << 20;
 
-    /** Initial flow control window, large enough that it does not grow during a run. */
+    /** The initial flow control window. It is large enough that gRPC does not need to increase it during a run. */
     private static final int WINDOW_BYTES = 1 << 20;
 
     private static final String SERVICE = "raft";

@@ -10,14 +10,15 @@ public interface Link extends AutoCloseable {
     MemberId RECEIVER = new MemberId(2);
 
     /**
-     * Sends a message or buffers it until {@link #flush}. One thread may send MsgApp while another sends other types.
+     * Sends a message or buffers it until {@link #flush} is called. One thread may send MsgApp messages while another
+     * thread sends messages of other types.
      */
     void send(Message message);
 
-    /** Writes any buffered messages. The MsgApp sender must call this before it blocks. */
+    /** Writes any buffered messages. The thread that sends MsgApp messages must call this method before it blocks. */
     void flush();
 
-    /** Returns the external processes on the message path. */
+    /** Returns the external processes that messages pass through. */
     default List<ProcessHandle> processes() {
         return List.of();
     }

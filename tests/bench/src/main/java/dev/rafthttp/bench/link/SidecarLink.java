@@ -22,9 +22,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Two nodes in this process, connected through two sidecar processes. The sender writes frames to a chunked request,
- * and the receiver reads them from a streaming response. Use {@link #processes} to measure the sidecars, whose CPU time
- * is not included in that of this process.
+ * Connects two nodes in this process through two sidecar processes. The sender writes frames to a chunked request, and
+ * the receiver reads them from a streaming response. The CPU time of this process excludes the sidecars; use {@link
+ * #processes} to measure them.
  */
 final class SidecarLink implements Link {
 

@@ -68,7 +68,7 @@ final class TcpLink implements Link {
         others.close();
     }
 
-    /** One socket pair. Everything except reading is confined to the sending thread. */
+    /** The two sockets of one lane. Only the sending thread may use this class, except for the read loop. */
     private static final class Lane {
         /** The read buffer size. A smaller buffer needs more system calls, and a larger one exceeds the CPU cache. */
         private static final int READ_BYTES = 128 << 10;

@@ -9,9 +9,9 @@ import java.util.function.LongFunction;
 import org.HdrHistogram.Histogram;
 
 /**
- * Sends messages at a fixed rate and records their latency. The sender does not wait for delivery, so a stall in the
- * transport shows up in the latency of every message sent during the stall. To correct for coordinated omission, time
- * spent blocked in a send is added to the latency of later messages.
+ * Sends messages at a fixed rate and records their latency. The sender does not wait for delivery, so a transport stall
+ * increases the latency of every message that is sent while it lasts. To correct for coordinated omission, time spent
+ * blocked in a send is added to the latency of later messages.
  */
 public final class PacedLoad {
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);

@@ -9,9 +9,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Sends messages to many receivers in round-robin order. A receiver with a full window is skipped, like a follower
- * paused by Raft's flow control, so it does not delay the others. All methods except {@link #arrived} are confined to
- * the sending thread.
+ * Sends messages to many receivers in round-robin order. A receiver whose window is full is skipped so that it does not
+ * delay the others, just as Raft's flow control pauses a slow follower. All methods except {@link #arrived} must be
+ * called on the sending thread.
  */
 public final class RoundRobinLoad {
     private final List<MsgApps> messages = new ArrayList<>();
@@ -76,7 +76,9 @@ public final class RoundRobinLoad {
         return (System.nanoTime() - start) / 1e9;
     }
 
-    /** Parks until one of the full windows can be refilled. May return spuriously. */
+    /**
+     * Parks the calling thread until at least one receiver's window has room for more messages. May return spuriously.
+     */
     private static void awaitAnyRefill(List<WindowedLoad> loads, long[] left, long deadline) {
         for (int i = 0; i < left.length; i++) {
             if (left[i] > 0 && loads.get(i).signalAtRefill()) {

@@ -7,7 +7,7 @@ import java.util.function.LongFunction;
 
 /** Sends messages as fast as possible with a bounded number in flight. Confined to the sending thread. */
 public final class WindowedLoad {
-    /** Messages that do not arrive within this timeout count as lost. */
+    /** Messages that do not arrive within this timeout are considered lost. */
     static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(100);
 
     /** The sender waits until one eighth of a full window is free, so that it does not wake up for every message. */
@@ -32,7 +32,10 @@ public final class WindowedLoad {
         this.sent = received.count();
     }
 
-    /** Sends messages for the given time so that the JIT compiles the message path, which takes several seconds. */
+    /**
+     * Sends messages for the given time to warm up the JIT compiler, which needs several seconds to compile the hot
+     * path.
+     */
     public void warmUp(long count, int seconds) {
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
         do {
@@ -96,7 +99,10 @@ public final class WindowedLoad {
         failIfAny(missing(sent));
     }
 
-    /** Like {@link #awaitAll}, but returns the number of lost messages instead of throwing, and stops tracking them. */
+    /**
+     * Like {@link #awaitAll}, but returns the number of lost messages instead of throwing. Later calls do not wait for
+     * those messages.
+     */
     public long awaitAllButLost() {
         long lost = missing(sent);
         sent -= lost;

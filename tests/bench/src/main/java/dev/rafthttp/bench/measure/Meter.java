@@ -7,7 +7,8 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Measures the CPU time and context switches of this process and the given ones, from construction until {@link #stop}.
+ * Measures the CPU time and context switches of the current process and a set of other processes. Measurement starts on
+ * construction and ends when {@link #stop} is called.
  */
 public final class Meter {
     /** The interval between samples. It is long because sampling 150 threads takes a few milliseconds. */

@@ -4,7 +4,10 @@ import java.util.OptionalDouble;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** A metric that can be parsed from a result line. */
+/**
+ * A benchmark metric. Each constant defines a table label and a regular expression that extracts the metric's value
+ * from a line of benchmark output.
+ */
 public enum Metric {
     MESSAGES("messages/s", "([\\d.]+) msg/s"),
     MEGABYTES("MB/s", "([\\d.]+) MB/s"),

@@ -16,7 +16,8 @@ public final class ResidentMemory {
     private ResidentMemory() {}
 
     /**
-     * Returns {@code resident N MiB} for the program and {@code sidecar resident N MiB} for each child, if available.
+     * Returns the line {@code resident N MiB} for the program and a line {@code sidecar resident N MiB} for each child
+     * process. A line is omitted if its value is unavailable.
      */
     public static List<String> lines(ProcessHandle program) throws IOException {
         List<String> lines = new ArrayList<>();

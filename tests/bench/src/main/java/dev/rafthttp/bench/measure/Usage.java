@@ -12,8 +12,8 @@ import java.util.regex.Pattern;
 
 /**
  * Measures the CPU time and context switches of a process. Linux counts context switches per thread and discards the
- * count when the thread exits. This class retains the last known count of each thread, so the total omits only the
- * switches that an exited thread made after the last call to {@link #read}.
+ * count when the thread exits, so this class retains the last known count of each thread. Switches that occur between
+ * the last call to {@link #read} and a thread's exit are not counted.
  */
 public final class Usage {
     private static final Pattern SWITCHES = Pattern.compile("(?m)^(?:non)?voluntary_ctxt_switches:\\s*(\\d+)$");

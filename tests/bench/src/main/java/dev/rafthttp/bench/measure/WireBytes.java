@@ -8,8 +8,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Counts IP bytes on the loopback interface since construction, in both directions and for all processes in the network
- * namespace. Uses the kernel's counter so that all transports are comparable. Linux only.
+ * Counts the IP bytes transferred over the loopback interface since this object was created. The count covers both
+ * directions and all processes in the network namespace. It comes from the kernel, so all transports are measured in
+ * the same way. Linux only.
  */
 public final class WireBytes {
     private static final Path INTERFACES = Path.of("/proc/net/dev");

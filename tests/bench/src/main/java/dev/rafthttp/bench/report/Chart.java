@@ -13,7 +13,10 @@ import java.util.stream.Collectors;
  * @param title the metric and its unit
  */
 public record Chart(String id, String title, Better better, List<Bar> bars) {
-    /** Results that differ by less than this factor are treated as equal, because runs vary by that much. */
+    /**
+     * Results that differ by less than this factor are treated as equal, because such differences are within the normal
+     * variation between runs.
+     */
     private static final double NOISE = 1.1;
 
     private static final int WIDTH = 720;
@@ -35,7 +38,7 @@ public record Chart(String id, String title, Better better, List<Bar> bars) {
         }
     }
 
-    /** Returns the chart's values as alternative text. */
+    /** Returns the alt text for the chart image, which lists the chart's values. */
     String altText() {
         return title + ": "
                 + bars.stream().map(bar -> bar.label() + " " + bar.number()).collect(Collectors.joining("; "));

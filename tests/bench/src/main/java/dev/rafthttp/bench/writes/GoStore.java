@@ -58,7 +58,9 @@ final class GoStore implements Store {
     private final List<ChildProcess> proxies = new ArrayList<>();
     private final Sample startup;
 
-    /** Starts all processes concurrently, as a pod does, and waits for a leader. */
+    /**
+     * Starts all processes concurrently, like the containers of a Kubernetes pod, and waits for a leader to be elected.
+     */
     GoStore(StoreKind kind, LogLocation log, int size, @Nullable Path launcher) throws IOException {
         this.size = size;
         program = build(kind);
@@ -108,7 +110,10 @@ final class GoStore implements Store {
         }
     }
 
-    /** Routes each peer connection through the local member's HAProxy and then through the remote member's. */
+    /**
+     * Starts the members so that each peer connection passes through two HAProxy instances: the local member's and the
+     * remote member's.
+     */
     private void startWithHaproxy() throws IOException {
         List<URI> inbound = freeUrls();
         for (int i = 0; i < MEMBERS; i++) {

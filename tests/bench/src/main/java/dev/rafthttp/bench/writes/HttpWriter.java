@@ -46,7 +46,7 @@ final class HttpWriter implements Writer, AutoCloseable {
         try {
             exchange();
         } catch (IOException e) {
-            // Close the socket, or the unread error body would be parsed as the next response.
+            // Close the socket. Otherwise, the unread body of the error response would be parsed as the next response.
             socket.close();
             throw e;
         }

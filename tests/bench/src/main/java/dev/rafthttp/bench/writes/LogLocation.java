@@ -6,7 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
 
-/** The location of the Raft logs. Members call {@code fsync} in either case. */
+/** Where the Raft logs are stored. Members call {@code fsync} regardless of the location. */
 public enum LogLocation {
     /** Stores the logs in memory. This makes {@code fsync} nearly free and emphasizes the cost of the transport. */
     MEMORY(Path.of("/dev/shm")),
@@ -23,7 +23,10 @@ public enum LogLocation {
         return directory;
     }
 
-    /** Returns the table title. It includes the file system type, in case the build directory is not on a disk. */
+    /**
+     * Returns the table title. It includes the file system type, so that readers can tell whether the logs were really
+     * stored on a disk.
+     */
     String title() throws IOException {
         return (this == MEMORY ? "Log in memory (" : "Log on disk (")
                 + Files.getFileStore(directory).type() + ")";

@@ -12,13 +12,13 @@ public enum StoreKind {
     /** etcd's transport, embedded in the store. */
     GO_ETCD("etcd"),
     /**
-     * etcd's transport, routed through one HAProxy per member. This is a baseline for the cost of the two extra hops
-     * that any sidecar adds.
+     * etcd's transport, routed through one HAProxy per member. Any sidecar adds two network hops, and this
+     * configuration measures their baseline cost.
      */
     GO_HAPROXY("HAProxy"),
     /** One sidecar per member, which is the store's normal configuration. */
     GO_SIDECAR("sidecars"),
-    /** One direct HTTP request per message. */
+    /** A transport that sends each message directly to the peer in its own HTTP request. */
     GO_POST("POST per message"),
     MICRORAFT("MicroRaft, rafthttp"),
     MICRORAFT_GRPC("MicroRaft, gRPC");

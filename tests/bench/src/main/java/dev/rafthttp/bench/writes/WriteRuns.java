@@ -36,7 +36,10 @@ public record WriteRuns(
         int rounds,
         @Nullable Path launcher) {
 
-    /** Lower client counts need only a short warm-up because most of the code is already compiled. */
+    /**
+     * The warm-up time is divided by this value for all but the first client count, because most of the code has
+     * already been compiled by then.
+     */
     private static final int LATER_WARM_UP_DIVISOR = 5;
 
     public WriteRuns {
@@ -73,8 +76,8 @@ public record WriteRuns(
             if (kind.hasJvm() && warmUp > 0) {
                 store.measure(number, warmUp);
             }
-            // Wakeups are reported only for one writer, because concurrent writes share them. Memory use is reported
-            // only for multiple writers.
+            // Report wakeups only when there is a single writer, because one wakeup can serve several concurrent
+            // writes. Report memory usage only when there are multiple writers.
             Figure[] figures = number == 1
                     ? new Figure[] {WRITES, P50, P99, CPU, PROXY_CPU, WAKE_UPS}
                     : new Figure[] {WRITES, P50, P99, CPU, PROXY_CPU, RESIDENT};

@@ -41,7 +41,7 @@ public final class WriteTable {
                 .toList();
     }
 
-    /** Adds the given figures from one round's sample. */
+    /** Records the given figures of a sample as the results of one round. */
     void add(StoreKind kind, String phase, Sample sample, Figure... figures) {
         StringBuilder line = new StringBuilder(title + "; " + kind.title() + "; " + phase);
         for (Figure figure : figures) {
@@ -67,7 +67,10 @@ public final class WriteTable {
         return Median.of(values(new Row(phase, figure), kind));
     }
 
-    /** Returns the table as Markdown. Ratios are computed within each round to cancel out drift in machine speed. */
+    /**
+     * Returns the table as Markdown. Ratios are computed within each round, so that changes in machine speed between
+     * rounds do not affect them.
+     */
     public String markdown() {
         StringBuilder table = new StringBuilder(line(
                 title,
@@ -104,7 +107,8 @@ public final class WriteTable {
     private String cell(Row row, Ratio ratio) {
         List<Double> ours = values(row, ratio.ours());
         List<Double> theirs = values(row, ratio.baseline());
-        // Skip zero baselines: CPU time has a resolution of 10 ms, and HAProxy can start faster than that.
+        // Skip rounds whose baseline is zero. CPU time has a resolution of 10 ms, and HAProxy can use less than that to
+        // start.
         List<Double> quotients = IntStream.range(0, Math.min(ours.size(), theirs.size()))
                 .filter(round -> theirs.get(round) > 0)
                 .mapToObj(round -> ours.get(round) / theirs.get(round))

@@ -20,7 +20,10 @@ final class Acknowledgements {
 
     private static final int MESSAGE_COUNT = 100;
 
-    /** The number of messages to send to trigger backpressure. A receiver buffers fewer while Raft is blocked. */
+    /**
+     * The number of messages to send to trigger backpressure. It is more than a receiver can buffer while Raft is
+     * blocked.
+     */
     static final int BACKPRESSURE_MESSAGES = 20_000;
 
     private Acknowledgements() {}

@@ -87,7 +87,10 @@ final class BatchedStream {
         return response;
     }
 
-    /** Resends from an earlier offset. The body must extend at least to the current end of the stream. */
+    /**
+     * Resends data starting at an earlier offset. The body must include all bytes that have been sent since that
+     * offset.
+     */
     Response resend(long from, byte[] body) throws IOException, ProtocolViolationException {
         offset = from;
         return send(body);

@@ -48,7 +48,7 @@ final class Captures {
             long mark = subject.nextMark();
             feed.write(Checks.marked(subject, kind, mark));
             List<Delivery> delivered = subject.awaitDelivery(mark, feed);
-            // Wait for any remaining proposals, which may be delivered after later messages.
+            // Wait for any remaining proposals. They are queued separately, so other messages can overtake them.
             while (delivered.size() < expected.size()) {
                 delivered.add(subject.nextDelivery());
             }

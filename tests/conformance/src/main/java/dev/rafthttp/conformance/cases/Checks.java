@@ -46,7 +46,10 @@ final class Checks {
         }
     }
 
-    /** Returns a frame whose message carries the given mark, a unique number that identifies it on delivery. */
+    /**
+     * Returns a frame whose message contains {@code mark}, a unique number that is used to recognize the message when
+     * it is delivered.
+     */
     static byte[] marked(Subject subject, StreamKind kind, long mark) {
         return kind == StreamKind.MSGAPP
                 ? Frames.msgApp(subject.app(mark).bytes())
@@ -130,7 +133,7 @@ final class Checks {
         return feed.endsWithin(limit);
     }
 
-    /** Asserts that a new stream works and that no earlier message is delivered. */
+    /** Asserts that a new stream works and that no message from an earlier stream is delivered. */
     static void expectNewStream(Subject subject, StreamKind kind)
             throws ProtocolViolationException, IOException, InterruptedException {
         try (Feed next = subject.feed(kind)) {

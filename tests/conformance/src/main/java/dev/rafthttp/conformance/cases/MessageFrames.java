@@ -172,7 +172,10 @@ final class MessageFrames {
                         Checks.delivers(MESSAGE, subject -> message(subject, type)));
     }
 
-    /** Returns a message with a stale term, so that a real Raft node ignores most message types. */
+    /**
+     * Returns a message of the given type. Its term is stale, which causes a real Raft node to ignore the message in
+     * most cases.
+     */
     private static RaftMessage message(Subject subject, MessageType type) {
         RaftMessage message = RaftMessage.of(
                         type, subject.ids().peer(), subject.ids().member())

@@ -268,7 +268,7 @@ final class MsgAppFrames {
                 Frames.msgApp(expected(subject, 7, 10, 9).entry(entry(11)).bytes());
         byte[] entries = Frames.appEntries(List.of(entry(1), entry(2)), 5);
         int entry = entry(1).length;
-        // Truncate the frames in the middle and at the end of their fields: type, length, count, entry and commit.
+        // Choose offsets in the middle and at the end of the frame fields (type, length, count, entry and commit).
         int[] ofWhole = {1, 5, 9, whole.length - 1};
         int[] ofEntries = {5, 9, 13, 17, 17 + entry, entries.length - 8, entries.length - 1};
         for (int length : ofWhole) {

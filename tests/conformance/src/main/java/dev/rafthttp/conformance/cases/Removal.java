@@ -40,7 +40,7 @@ final class Removal {
     private static Script removed(Function<Subject, Request> request, Bytes body, int status, String bodyPrefix) {
         Script check = Checks.responds(request, body, status, bodyPrefix);
         return subject -> {
-            // Repeat the removal in case the previous case crashed the process.
+            // Remove the member again, because the process may have been restarted with empty state after a crash.
             subject.raft().removeOther(subject.nextTerm());
             check.run(subject);
         };

@@ -115,8 +115,8 @@ final class RequestHeaders {
                         "a stream request from an unknown member",
                         "404 `error sender not found`",
                         Checks.responds(
-                                // Omit the peer URLs, or the implementation could accept the unknown sender as a
-                                // remote.
+                                // Omit the peer URLs. Otherwise, the implementation could register the unknown sender
+                                // as a remote and accept it.
                                 subject -> from(subject, "abc123").without("X-PeerURLs"),
                                 ignored -> Checks.EMPTY,
                                 404,

@@ -102,7 +102,7 @@ final class Snapshots {
         return snap(subject, subject.ids().peer(), subject.ids().member());
     }
 
-    /** Returns a MsgSnap at an already committed index, so that a real Raft node does not load the data. */
+    /** Returns a MsgSnap whose index is already committed, so that a real Raft node does not try to load the data. */
     private static byte[] snap(Subject subject, long from, long to) {
         return RaftMessage.of(MessageType.MsgSnap, from, to)
                 .term(subject.nextTerm())

@@ -43,8 +43,8 @@ final class Upload implements AutoCloseable {
     }
 
     /**
-     * Replaces the MsgSnap at the end of the upload with a new message that has a higher term. The snapshot index is
-     * one that all members have already committed.
+     * Replaces the MsgSnap at the end of the upload with a new message that has a higher term. The message uses
+     * snapshot index 1, which all members have already committed.
      */
     void useMessage(long to, long snapshotTerm) {
         message = RaftMessage.of(MessageType.MsgSnap, subject.ids().peer(), to)
@@ -156,7 +156,7 @@ final class Upload implements AutoCloseable {
         return pollUntilDone(subject.request("DELETE", location));
     }
 
-    /** Repeats a bodiless request until the status is no longer 202. */
+    /** Repeats a request that has no body until the response status is no longer 202. */
     Response pollUntilDone(Request request) throws IOException, ProtocolViolationException {
         long start = System.nanoTime();
         Response response = subject.exchange(request, Checks.EMPTY);

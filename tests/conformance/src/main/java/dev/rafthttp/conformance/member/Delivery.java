@@ -12,7 +12,7 @@ import java.util.Optional;
  * @param value the text form of the message, or empty if the message content is not observable
  */
 public record Delivery(long mark, String value) {
-    /** The first number used to identify test messages. Large enough to differ from any real log index. */
+    /** The first number that is used to identify test messages. It is larger than any real log index. */
     static final long FIRST_MARK = 1L << 40;
 
     /** Creates an instance from an encoded message. */
@@ -21,7 +21,10 @@ public record Delivery(long mark, String value) {
         return new Delivery(mark, message.length == 0 ? "a link heartbeat" : RaftMessage.describe(message));
     }
 
-    /** Infers from a Raft response which test message was delivered. Returns empty for unrelated responses. */
+    /**
+     * Determines which test message was delivered by inspecting Raft's response. Returns empty if the response does not
+     * belong to a test message.
+     */
     static Optional<Delivery> ofResponse(byte[] message) {
         long mark = markOf(message, MessageType.MsgHeartbeatResp, MessageType.MsgAppResp);
         return mark == 0 ? Optional.empty() : Optional.of(new Delivery(mark, ""));

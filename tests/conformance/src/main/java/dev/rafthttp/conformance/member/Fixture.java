@@ -140,7 +140,7 @@ public final class Fixture {
         return memberTarget;
     }
 
-    /** Returns the relay port that the member dials to reach the peer. */
+    /** Returns the relay port to which the member connects in order to reach the peer. */
     int peerFrontend() {
         return peerFrontend;
     }

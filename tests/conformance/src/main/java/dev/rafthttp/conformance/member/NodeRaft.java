@@ -11,7 +11,10 @@ import java.time.Duration;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 
-/** Simulates a sidecar's node. Receives complete messages from {@code GET /v1/messages} and can send messages. */
+/**
+ * Simulates the Raft node behind a sidecar. It reads delivered messages from {@code GET /v1/messages} and can also send
+ * messages through the sidecar.
+ */
 public final class NodeRaft implements Raft {
     private static final Duration START_TIMEOUT = Duration.ofMinutes(1);
 

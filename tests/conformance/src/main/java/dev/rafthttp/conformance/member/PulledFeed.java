@@ -7,8 +7,8 @@ import java.io.IOException;
 import java.time.Duration;
 
 /**
- * A stream in etcd's dialect, written as the response to the implementation's {@code GET} request. The connection
- * thread sends link heartbeats until a test case claims the stream for its own use. {@code isClaimed} is guarded by
+ * A stream in etcd's dialect, written as the response to the implementation's {@code GET} request. The thread that
+ * serves the connection sends link heartbeats until a test case claims the stream. {@code isClaimed} is guarded by
  * {@code this}.
  */
 final class PulledFeed extends Feed {

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** Simulates the member behind a relay. Receives complete messages by dialing the relay's streams. */
+/** Simulates the member behind a relay. It opens streams to the relay and reads the delivered messages from them. */
 final class RelayedRaft implements Raft {
     private static final Duration START_TIMEOUT = Duration.ofMinutes(1);
 

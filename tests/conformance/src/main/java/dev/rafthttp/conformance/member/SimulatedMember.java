@@ -67,7 +67,10 @@ public final class SimulatedMember implements AutoCloseable {
         server.start(this::serve);
     }
 
-    /** Serves a connection until it is closed by the implementation or by the case that claimed its stream. */
+    /**
+     * Serves a connection until it is closed, either by the implementation or by a test case that has claimed the
+     * stream.
+     */
     private void serve(Socket socket) throws IOException, InterruptedException {
         try {
             HttpConnection connection = new HttpConnection(socket);
@@ -80,7 +83,9 @@ public final class SimulatedMember implements AutoCloseable {
         }
     }
 
-    /** Handles one request. Returns false if the request turned the connection into a stream. */
+    /**
+     * Handles one request. Returns false if the request opened a stream, in which case the connection cannot be reused.
+     */
     private boolean respond(HttpConnection connection, Headers request) throws IOException, InterruptedException {
         String path = request.path();
         if (request.method().equals("GET")) {
@@ -206,7 +211,9 @@ public final class SimulatedMember implements AutoCloseable {
         return kind == StreamKind.MSGAPP ? msgAppStreams : messageStreams;
     }
 
-    /** Claims an open stream from the implementation, waiting for one to be dialed if necessary. */
+    /**
+     * Claims a stream that the implementation has opened. If there is none, waits for the implementation to open one.
+     */
     PulledFeed claim(StreamKind kind, Duration limit) throws IOException, InterruptedException {
         long end = System.nanoTime() + limit.toNanos();
         while (true) {

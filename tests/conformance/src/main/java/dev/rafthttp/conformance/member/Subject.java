@@ -24,8 +24,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * The implementation under test, running as one member of a three-member cluster. The suite simulates the other two. If
- * a case crashes the process, it is restarted with a new data directory. Not thread-safe.
+ * The implementation under test. It runs as one member of a three-member cluster, and the suite simulates the other two
+ * members. If a test case crashes the process, the process is restarted with a new data directory. Not thread-safe.
  */
 public final class Subject implements AutoCloseable {
     /** Instance ID sent with every request, so that the simulated peer is not mistaken for a duplicate member. */
@@ -240,7 +240,7 @@ public final class Subject implements AutoCloseable {
                 .context(mark);
     }
 
-    /** Returns a MsgApp from the peer that carries {@code mark} as its index. No log contains that index. */
+    /** Returns a MsgApp from the peer with {@code mark} as its index. That index is beyond the end of any real log. */
     public RaftMessage app(long mark) {
         long newTerm = nextTerm();
         return RaftMessage.of(MessageType.MsgApp, ids().peer(), ids().member())
@@ -304,7 +304,7 @@ public final class Subject implements AutoCloseable {
         return next;
     }
 
-    /** Returns the messages that the peer received through POST requests and push streams. */
+    /** Returns the messages that the simulated peer has received, either in POST requests or on push streams. */
     public BlockingQueue<byte[]> arrivals() {
         return arrivals;
     }

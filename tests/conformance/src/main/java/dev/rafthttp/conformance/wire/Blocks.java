@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.zip.CRC32C;
 
-/** Encodes the blocks of one stream, including deliberately invalid ones. Not thread-safe. */
+/** Encodes the blocks of one stream. Can also produce deliberately invalid blocks. Not thread-safe. */
 public final class Blocks implements AutoCloseable {
     public static final int PLAIN = 0;
     public static final int SMALL = 1;

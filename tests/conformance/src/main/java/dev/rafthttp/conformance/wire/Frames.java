@@ -32,7 +32,7 @@ public final class Frames {
         return join(new byte[] {APP_ENTRIES}, u64(count));
     }
 
-    /** Returns an AppEntries frame, which continues from the previous frame on the stream. */
+    /** Returns an AppEntries frame. Its term and index are implied by the previous frame on the stream. */
     public static byte[] appEntries(List<byte[]> entries, long commit) {
         byte[][] parts = new byte[entries.size() + 2][];
         parts[0] = appEntriesHeader(entries.size());

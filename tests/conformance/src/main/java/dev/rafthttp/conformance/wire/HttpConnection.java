@@ -139,7 +139,7 @@ public final class HttpConnection implements AutoCloseable {
         return bytes;
     }
 
-    /** Closes the connection. The remote side sees an unfinished body as truncated. */
+    /** Closes the connection. If a body is still being written, the remote side receives it truncated. */
     @Override
     public void close() throws IOException {
         socket.close();

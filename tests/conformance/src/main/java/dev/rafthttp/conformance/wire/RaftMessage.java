@@ -68,7 +68,7 @@ public final class RaftMessage {
         return this;
     }
 
-    /** Sets a snapshot without data. */
+    /** Sets the {@code snapshot} field to a snapshot that has metadata but no data. */
     public RaftMessage snapshot(long index, long term, long... voters) {
         SnapshotMetadata.Builder metadata = message.getSnapshotBuilder().getMetadataBuilder();
         metadata.setIndex(index).setTerm(term);
@@ -76,7 +76,7 @@ public final class RaftMessage {
         return this;
     }
 
-    /** Appends bytes after the last field. */
+    /** Appends raw bytes to the encoded message. */
     public RaftMessage raw(byte[] bytes) {
         suffix = Frames.join(suffix, bytes);
         return this;

@@ -13,7 +13,9 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
 
-/** Runs the library next to Tomcat, which bundles its own servlet API. Also used by the Spring Boot 3 project. */
+/**
+ * Runs the library alongside Tomcat, which bundles its own servlet API. The Spring Boot 3 project also runs this test.
+ */
 class SpringBootTest {
     @SpringBootApplication
     @RestController
