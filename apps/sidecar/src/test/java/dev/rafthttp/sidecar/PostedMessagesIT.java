@@ -70,7 +70,7 @@ class PostedMessagesIT extends SidecarFixture {
     }
 
     @Test
-    void shouldAcceptJsonReaderOutputAsInput() throws Exception {
+    void shouldAcceptReceivedJsonMessagesWhenPostedUnchanged() throws Exception {
         a();
         bWithoutNode();
         BufferedReader lines = lines(nodeB.resolve("/v1/messages"), "Accept", JSON);

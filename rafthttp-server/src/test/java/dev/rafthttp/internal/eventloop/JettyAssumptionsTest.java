@@ -148,7 +148,7 @@ class JettyAssumptionsTest {
     }
 
     @Test
-    void shouldAttachOwnerToKeyUntilEndPointExists() throws Exception {
+    void shouldReplaceSelectionKeyAttachmentWhenEndPointIsCreated() throws Exception {
         BlockingQueue<Object> attachments = new LinkedBlockingQueue<>();
         CompletableFuture<SelectionKey> registered = new CompletableFuture<>();
         SelectorManager manager = new BareManager() {

@@ -55,7 +55,7 @@ class PeerPathsTest {
                 "/a",
                 "GET:"
             })
-    void shouldRejectMalformedRuleOrRaftPath(String rule) {
+    void shouldRejectInvalidPathRule(String rule) {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> PeerPaths.ETCD.with(rule))
                 .withMessage("invalid path rule \"" + rule + "\": expected " + PeerPaths.EXPECTED);

@@ -28,7 +28,7 @@ public enum Scenario {
     PACED("paced", "128 B at 2,000/s, all processes", "paced --size 128 --rate 2000 --seconds 6 --warm-up 10"),
     MIXED(
             "mixed",
-            "heartbeats at 200/s beside 1 MiB MsgApp",
+            "200 heartbeats/s under a load of 1 MiB MsgApps",
             "mixed --size 1048576 --rate 200 --count 5000 --window 32 --warm-up 7"),
     PEERS("peers", "256 peers in one process", "peers --from 1 --to 256 --factor 256 --size 128 --warm-up 2");
 

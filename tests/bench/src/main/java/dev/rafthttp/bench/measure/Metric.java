@@ -17,7 +17,7 @@ public enum Metric {
     SIDECAR_RESIDENT("peak resident MiB of a sidecar", "^sidecar resident ([\\d.]+) MiB"),
     P50("p50 µs", "p50=([\\d.]+)us"),
     P99("p99 µs", "p99=([\\d.]+)us"),
-    MAX("longest µs", "max=([\\d.]+)us"),
+    MAX("max µs", "max=([\\d.]+)us"),
     SWITCHES("context switches per message", "us/msg  ([\\d.]+) switches/msg"),
     SIDECARS_CPU("CPU µs per message of the sidecars alone", "sidecars cpu ([\\d.]+) us/msg"),
     SIDECARS_SWITCHES(
