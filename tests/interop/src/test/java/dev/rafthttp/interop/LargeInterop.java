@@ -20,8 +20,8 @@ abstract class LargeInterop extends ClusterScenarios {
     private static final int PUTS_TO_FORCE_SNAPSHOT = 6_000;
 
     private static final Pattern CLOSED_FOR_RENEWAL = Pattern.compile("so that it redials");
-    private static final Pattern DIAL_TIMEOUT = Pattern.compile(
-            "did not (respond|accept) within|failed to reopen|timed out waiting for a stream|(?i:timeout)");
+    private static final Pattern DIAL_TIMEOUT =
+            Pattern.compile("did not (respond|accept the stream) within|failed to reopen|timed out|(?i:timeout)");
 
     LargeInterop(Topology.Form form) {
         super(form);

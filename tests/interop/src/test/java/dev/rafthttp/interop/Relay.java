@@ -23,8 +23,10 @@ import java.util.stream.Stream;
 final class Relay implements AutoCloseable {
     private static final Duration API_TIMEOUT = Duration.ofMinutes(1);
 
-    private static final Pattern STREAM_TIMEOUT = Pattern.compile(": no (data|acknowledgement) for [0-9]+ ms");
-    private static final Pattern REQUEST_TIMEOUT = Pattern.compile("no response to .* is closed: .*(?i:timeout)");
+    private static final Pattern STREAM_TIMEOUT =
+            Pattern.compile(": (no data|no acknowledgement|write stalled) for [0-9]+ ms");
+    private static final Pattern REQUEST_TIMEOUT =
+            Pattern.compile("failed to forward \\S+ to member \\S+: .*(?i:timeout|timed out)");
     private static final Pattern WARNING = Pattern.compile("^\\S+ (WARN|ERROR) ");
 
     /**
@@ -47,6 +49,8 @@ final class Relay implements AutoCloseable {
         this.node = node;
         this.directory = TestDirectories.create(directory);
         List<String> all = new ArrayList<>(List.of("relay", "--listen-node=" + node, "--state-dir=" + directory));
+        // The relay logs stream and dial timeouts only at DEBUG level, and the tests count those lines.
+        all.add("--log-level=debug");
         all.addAll(options);
         command = Jvm.rafthttp(CHACHA, all).words();
         process = launch();

@@ -50,7 +50,7 @@ import org.yaml.snakeyaml.Yaml;
 class ResourceLimitsIT {
     private static final ByteString DATA = ByteString.copyFrom(new byte[1 << 20]);
     private static final Duration TIMEOUT = Duration.ofMinutes(4);
-    private static final Pattern QUEUE_FULL = Pattern.compile("reason=\"queue_full\".*} [1-9]");
+    private static final Pattern OVERFLOW = Pattern.compile("reason=\"(memory_limit|queue_full)\".*} [1-9]");
 
     @TempDir
     private static Path directory;
@@ -117,7 +117,7 @@ class ResourceLimitsIT {
                     Command metrics = Command.of("curl", "--silent", api.resolve("/metrics"));
                     await().atMost(TIMEOUT)
                             .pollInterval(Duration.ofSeconds(2))
-                            .until(() -> QUEUE_FULL.matcher(metrics.check()).find());
+                            .until(() -> OVERFLOW.matcher(metrics.check()).find());
                 }
                 probe(cgroup, "livenessProbe");
                 resumed.complete(null);
