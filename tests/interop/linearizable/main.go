@@ -73,8 +73,8 @@ func read(in io.Reader) ([]operation, error) {
 	}
 }
 
-// check checks the history for linearizability. It omits operations that cannot affect the result: unacknowledged gets,
-// and unacknowledged puts whose value was never read. Each such put would double the search space.
+// check reports whether the history is linearizable. It omits operations that cannot affect the result: unacknowledged
+// gets, and unacknowledged puts whose value was never read. Each such put would double the search space.
 func check(history []operation) porcupine.CheckResult {
 	seen := map[[2]string]bool{}
 	for _, o := range history {

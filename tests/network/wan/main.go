@@ -86,7 +86,7 @@ func open(network string) int {
 	if _, _, errno := syscall.Syscall(syscall.SYS_IOCTL, uintptr(tun), syscall.TUNSETIFF, uintptr(unsafe.Pointer(&request))); errno != 0 {
 		log.Fatal("cannot create TUN device: ", errno)
 	}
-	// Use CUBIC, the Linux default, because it fills the queue. BBR would not.
+	// Use CUBIC congestion control, the Linux default, because it fills the link's queue, whereas BBR does not.
 	ip := exec.Command("ip", "-batch", "-")
 	ip.Stdin = strings.NewReader(strings.NewReplacer("DEVICE", device, "NET", network).Replace(`
 		link set DEVICE txqueuelen 10000 up

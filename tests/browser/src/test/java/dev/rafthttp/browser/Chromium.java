@@ -16,7 +16,7 @@ import java.util.Map;
 
 /**
  * A headless Chromium tab driven by Playwright. Uses {@code chromium} and {@code node} from the PATH, so nothing is
- * downloaded. Confined to one thread, on which Playwright also calls the listeners.
+ * downloaded. Must be used from a single thread; Playwright calls the listeners on that thread too.
  */
 final class Chromium implements AutoCloseable {
     /** The timeout for browser operations. It is generous to tolerate a loaded machine. */

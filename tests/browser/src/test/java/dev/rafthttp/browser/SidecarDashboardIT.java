@@ -115,7 +115,7 @@ class SidecarDashboardIT extends SidecarFixture {
         assertThat(laneCell("In doubt")).hasText(lane.get("inDoubt").getAsString());
         assertThat(laneCell("Queued")).hasText(lane.get("queuedMessages").getAsString());
         assertThat(laneCell("Acknowledged")).hasText("1,234");
-        // The charts show only traffic between two samples, so keep sending.
+        // Keep sending messages, because the charts show only the traffic that occurs between two samples.
         await().pollInSameThread().atMost(Chromium.TIMEOUT).untilAsserted(() -> {
             post(frames(1, 1));
             assertThat(visible("#charts figure").innerText()).contains("MsgAppResp");

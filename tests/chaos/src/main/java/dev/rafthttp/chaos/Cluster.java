@@ -82,7 +82,8 @@ final class Cluster implements AutoCloseable {
         compose.join(kind.node(JOINER));
         Member joiner = member(JOINER, SIZE);
         members.add(joiner);
-        // Wait for the new member first. If another member is down, the new configuration needs it for a quorum.
+        // Wait for the new member to start before adding it. If another member is down, the enlarged cluster cannot
+        // reach a quorum without the new member.
         await("start of member " + joiner, START_TIMEOUT)
                 .until(() -> joiner.store().term() >= 0);
         await("addition of member " + joiner, START_TIMEOUT)
@@ -205,7 +206,8 @@ final class Cluster implements AutoCloseable {
     }
 
     /**
-     * Returns a condition that ignores request errors and backs off, because polling competes with the members for CPU.
+     * Returns an Awaitility condition that ignores request errors. The poll interval increases over time, because
+     * polling competes with the members for CPU.
      */
     static ConditionFactory await(String description, Duration timeout) {
         return Awaitility.await(description)

@@ -30,7 +30,10 @@ import picocli.CommandLine.Spec;
 final class ClusterCommand implements Callable<Integer> {
     private static final long[] SEEDS = {1, 2, 3};
 
-    /** The request timeout. It is sufficient for a healthy cluster, but lets writes fail quickly during a fault. */
+    /**
+     * The request timeout. It is long enough for a healthy cluster, and short enough that writes fail quickly during a
+     * fault.
+     */
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(1);
 
     private final Path directory;

@@ -27,13 +27,19 @@ import java.util.stream.Stream;
 final class Differential {
     static final List<Kind> KINDS = List.of(Kind.CONTROL, Kind.KV_GO, Kind.KV_SHARDED, Kind.KV_RUST, Kind.KV);
 
-    /** Maximum attempts for an inconclusive scenario. Retries run while the other clusters are idle. */
+    /**
+     * The maximum number of attempts for a scenario whose result is inconclusive. Retries run while the other clusters
+     * are idle.
+     */
     private static final int ATTEMPTS = 3;
 
     /** The request timeout, which is long enough to write a large value on a busy machine. */
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(3);
 
-    /** Disables the C2 compiler. With twelve sidecars running, it would saturate two cores for several minutes. */
+    /**
+     * JVM options for the sidecars. The C2 compiler is disabled because, with twelve sidecars running, it would
+     * saturate two cores for several minutes.
+     */
     private static final String SIDECAR_OPTIONS =
             "SIDECAR_JAVA_OPTS=-XX:TieredStopAtLevel=1 -Xmx" + OutageRun.SIDECAR_HEAP_MIB + "m";
 

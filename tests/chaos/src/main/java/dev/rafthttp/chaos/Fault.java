@@ -47,7 +47,7 @@ enum Fault {
             },
             (cluster, member) -> {});
 
-    @SuppressWarnings("ImmutableEnumChecker") // The lambdas are stateless.
+    @SuppressWarnings("ImmutableEnumChecker") // Safe to store in an enum, because the lambdas are stateless.
     private final Action injection;
 
     @SuppressWarnings("ImmutableEnumChecker")

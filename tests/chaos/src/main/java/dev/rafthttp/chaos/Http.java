@@ -21,7 +21,7 @@ final class Http {
     private final Duration timeout;
     private final HttpClient client;
 
-    /** @param timeout the request timeout */
+    /** Creates a client with the given request timeout. */
     Http(Duration timeout) {
         this.timeout = timeout;
         this.client = HttpClient.newBuilder()

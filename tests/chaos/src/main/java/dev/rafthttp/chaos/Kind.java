@@ -61,7 +61,7 @@ enum Kind {
     private final String node;
     private final String sidecar;
 
-    @SuppressWarnings("ImmutableEnumChecker") // The list is immutable.
+    @SuppressWarnings("ImmutableEnumChecker") // Safe to store in an enum, because the list is immutable.
     private final List<String> environment;
 
     /** @param environment the compose file variables, each as {@code NAME=VALUE} */

@@ -10,7 +10,7 @@ import java.util.List;
  * @param activity the additional activity during the outage
  */
 record Outage(String label, boolean targetsLeader, Fault fault, Activity activity) {
-    /** All scenarios, starting with those that leave the cluster reusable. */
+    /** All scenarios. Those that leave the cluster reusable are listed first. */
     static final List<Outage> ALL = List.of(
             leader(Fault.KILL_NODE),
             leader(Fault.PAUSE_NODE),

@@ -32,7 +32,7 @@ final class OutageRun {
      */
     private static final Duration SETTLE = Duration.ofSeconds(4);
 
-    /** Delay between a client's writes, long enough for five clusters to share two cores. */
+    /** The delay between a client's writes. It keeps the load low enough for five clusters to run on two cores. */
     private static final Duration PAUSE = Duration.ofSeconds(1);
 
     /**
@@ -107,7 +107,8 @@ final class OutageRun {
             // A follower does not forward proposals while saving a snapshot, which is slow on a busy machine.
             return List.of(survivor);
         }
-        // Avoid a stopped node. If it is only paused, requests wait in its socket buffer and are applied late.
+        // Do not write through a stopped node. If the node is only paused, requests would wait in its socket buffer and
+        // be applied late.
         return outage.fault().stopsNode(cluster.kind()) ? List.of(survivor, third) : cluster.members();
     }
 

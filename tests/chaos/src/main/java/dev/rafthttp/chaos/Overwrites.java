@@ -24,7 +24,9 @@ final class Overwrites implements AutoCloseable {
     private static final int KEYS_PER_CLIENT = 2;
     private static final Duration BURST_INTERVAL = Duration.ofMillis(75);
 
-    /** How long the burst continues after the fault is injected. This exceeds the shortest election timeout. */
+    /**
+     * How long the burst of writes continues after the fault is injected. This exceeds the shortest election timeout.
+     */
     private static final Duration BURST_AFTER_FAULT = Duration.ofMillis(1_500);
 
     private static final Duration FENCE_RETRY = Duration.ofMillis(500);

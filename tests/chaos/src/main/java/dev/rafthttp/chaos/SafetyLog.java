@@ -33,7 +33,7 @@ record SafetyLog(long checkers, List<String> violations) {
         }
     }
 
-    /** Returns whether all members ran a checker. Otherwise, the absence of violations proves nothing. */
+    /** Returns whether every member ran the safety checker. If not, violations may have gone undetected. */
     boolean isComplete() {
         return checkers >= Cluster.SIZE;
     }

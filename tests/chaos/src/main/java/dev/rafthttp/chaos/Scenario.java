@@ -43,7 +43,9 @@ interface Scenario {
         return all;
     }
 
-    /** Returns a scenario that injects one fault into the leader, where it is most disruptive. */
+    /**
+     * Returns a scenario that injects one fault into the leader, because faults on the leader are the most disruptive.
+     */
     static Scenario leaderFault(Fault fault) {
         return new Scenario() {
             @Override

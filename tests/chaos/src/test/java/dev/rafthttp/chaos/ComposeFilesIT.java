@@ -24,7 +24,7 @@ import org.yaml.snakeyaml.Yaml;
 class ComposeFilesIT {
     private static final Path ROOT = Checkout.root();
 
-    /** Covers Debian's docker-compose 1.29 and the current Compose plugin. */
+    /** Returns each compose file paired with Debian's docker-compose 1.29 and with the current Compose plugin. */
     static Stream<Arguments> programsAndFiles() {
         return Stream.of("docker-compose", "docker compose")
                 .flatMap(program -> Stream.of(Kind.values()).map(kind -> Arguments.of(program, kind)));

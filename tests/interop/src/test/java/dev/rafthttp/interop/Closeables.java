@@ -7,7 +7,8 @@ final class Closeables {
     private Closeables() {}
 
     /**
-     * Closes the resources in order. If any fail, throws one exception that has the failures attached as suppressed.
+     * Closes the resources in order. If any of them fail to close, throws a single exception with each failure attached
+     * as a suppressed exception.
      */
     static void closeAll(List<? extends AutoCloseable> resources) {
         IllegalStateException failure = null;

@@ -48,7 +48,8 @@ final class ControlPlane implements AutoCloseable {
                 clusters: [{name: test, cluster: {server: "%s", insecure-skip-tls-verify: true}}]
                 users: [{name: test, user: {token: "%s"}}]
                 """.formatted(URL, token));
-        // With leader election, both processes would exit after a 10 s etcd outage, and nothing would restart them.
+        // Disable leader election. Otherwise, the controller manager and the scheduler would exit after a 10 s etcd
+        // outage, and nothing would restart them.
         List<String> common = List.of("--kubeconfig=" + config, "--secure-port=0", "--leader-elect=false");
         start("kube-scheduler", common);
         List<String> controllers = new ArrayList<>(common);

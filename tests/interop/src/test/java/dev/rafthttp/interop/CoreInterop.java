@@ -36,7 +36,7 @@ abstract class CoreInterop extends LargeInterop {
         audit.allow("failed to process Raft message.*cannot process message from removed member");
         // Requests to the removed member can arrive after it has stopped Raft, or block until they are canceled.
         audit.allowFrom(added, "failed to process Raft message.*(raft: stopped|context canceled)");
-        // Promotion is attempted before the learner has caught up.
+        // The test may try to promote the learner before it has caught up.
         audit.allow("rejecting promote learner|failed to promote a member.*in sync with leader");
         audit.allow("the member has been permanently removed|data-dir used by this member must be removed");
         cluster.promote(added);

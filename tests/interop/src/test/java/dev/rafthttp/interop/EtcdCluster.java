@@ -190,7 +190,7 @@ final class EtcdCluster implements AutoCloseable {
                 });
     }
 
-    /** Returns the number of streams that the relays closed because of a read timeout. */
+    /** Returns the number of lines in the relays' logs that report a stream timeout. */
     long streamTimeouts() {
         return topology.relays().stream().mapToLong(Relay::streamTimeouts).sum();
     }

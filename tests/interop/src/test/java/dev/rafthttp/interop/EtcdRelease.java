@@ -15,7 +15,10 @@ import java.util.Optional;
  * @param flags additional version-specific member flags
  */
 record EtcdRelease(String version, String etcd, String etcdctl, String snapshotTool, List<String> flags) {
-    /** The system property that selects the etcd version. Defaults to the oldest version, which Debian ships. */
+    /**
+     * The system property that selects the etcd version. If it is not set, the tests use the oldest version, which is
+     * the one that Debian ships.
+     */
     private static final String PROPERTY = "etcd.version";
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);

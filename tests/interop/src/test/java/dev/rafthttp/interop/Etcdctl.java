@@ -14,7 +14,10 @@ import java.util.stream.Collectors;
 final class Etcdctl {
     private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(5);
 
-    /** The time limit for the process. It exceeds both {@link #COMMAND_TIMEOUT} and the 60 s performance check. */
+    /**
+     * The time limit for the etcdctl process. It exceeds both {@link #COMMAND_TIMEOUT} and the 60 s that etcdctl's
+     * performance check takes.
+     */
     private static final Duration PROCESS_TIMEOUT = Duration.ofSeconds(120);
 
     private final EtcdRelease release;

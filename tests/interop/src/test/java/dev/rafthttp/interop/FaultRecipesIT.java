@@ -173,7 +173,7 @@ class FaultRecipesIT {
                 dropFrom(follower),
                 dropTo(follower));
 
-        // Wait for more than one election.
+        // Wait until the follower has started more than one election.
         await("dropped vote messages").atMost(TIMEOUT).until(() -> relay.hits().get(0) >= 5);
         assertThat(relay.hits().get(1))
                 .as("vote requests of the unexpected type")

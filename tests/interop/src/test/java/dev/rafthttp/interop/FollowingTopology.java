@@ -113,7 +113,7 @@ final class FollowingTopology implements Topology {
     @Override
     public void update(MemberUrls member, String id) {}
 
-    /** Leaves the member's relay running so that the member learns of its removal. */
+    /** Removes a member but leaves its relay running, so that the member can still learn of its removal. */
     @Override
     public void remove(MemberUrls member, String id) {
         relays.remove(member.name());

@@ -128,7 +128,8 @@ final class History implements AutoCloseable {
                 throw new IllegalStateException("timed out waiting for history clients to stop");
             }
             for (Future<?> client : clients) {
-                // shutdown() cancels every client that is still scheduled, so any other client has failed.
+                // shutdown() cancels every client task that is still scheduled, so a task that was not canceled must
+                // have failed.
                 if (!client.isCancelled()) {
                     client.get();
                 }

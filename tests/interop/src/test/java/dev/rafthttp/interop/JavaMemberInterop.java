@@ -97,8 +97,8 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
         a = etcd("a", cluster.get("a"), FreeUrls.next(), directory.resolve("a"), bootstrap);
         b = etcd("b", cluster.get("b"), FreeUrls.next(), directory.resolve("b"), bootstrap);
         awaitHealthy(a, b);
-        // Wait for the Java member to commit an entry. Otherwise, the leader may compact its log before it has found
-        // out how far that member's log extends.
+        // Wait for the Java member to commit an entry. Otherwise, the leader might compact its log before it knows the
+        // Java member's last index.
         await("first committed entry").atMost(TIMEOUT).until(() -> java.committed() > 0);
     }
 
@@ -293,7 +293,10 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
         return member == a ? b : a;
     }
 
-    /** Clears the expected puts. The Java member does not decode puts that it receives in a snapshot. */
+    /**
+     * Clears the expected puts. This is needed after a snapshot, because the Java member does not decode the puts in a
+     * snapshot.
+     */
     void clearExpectedPuts() {
         acknowledged.clear();
     }

@@ -53,7 +53,7 @@ final class LogScan {
     private static final Pattern NOISE = Pattern.compile("(took|taking) too long|overloaded likely from slow disk"
             + "|^slow fdatasync"
             + "|^established TCP streaming connection"
-            // Logged every 30 s, so the cause may be an earlier scenario.
+            // etcd logs these warnings every 30 s, so they may have been caused by an earlier scenario.
             + "|^prober detected unhealthy status|^prober found high clock drift"
             + "|timed out waiting for read index response|ignored out-of-date read index response"
             + "|^timed out sending read state|^cannot fetch hash from slow remote peer"
@@ -63,7 +63,8 @@ final class LogScan {
             // Logged for leases and watches when the leader changes or a client disconnects.
             + "|current member isn't a leader|^failed to (send|receive) .* gRPC stream"
             + "|simple token is not cryptographically signed"
-            // Since etcd 3.6, logged for client requests slower than 300 ms and for a shared gRPC and HTTP port.
+            // Since 3.6, etcd warns about client requests that take more than 300 ms and about serving gRPC and HTTP on
+            // the same port.
             + "|^request stats$|^Running http and grpc server on single port");
 
     /**
@@ -73,7 +74,10 @@ final class LogScan {
     private static final Pattern IDENTITY_CHECK = Pattern.compile(
             "failed to find remote peer in cluster.*\"local-member-id\":\"(\\w+)\".*\"remote-peer-id-from\":\"\\1\"");
 
-    /** Matches lines logged by the Raft library: by source file up to etcd 3.5, and by logger name after that. */
+    /**
+     * Matches lines logged by the Raft library. They are identified by their source file up to etcd 3.5, and by their
+     * logger name in later versions.
+     */
     private static final Pattern RAFT_LOGGER = Pattern.compile("\"caller\":\"raft/|\"logger\":\"raft\"");
 
     private LogScan() {}

@@ -69,7 +69,7 @@ final class Namespaces implements AutoCloseable {
         try {
             Runtime.getRuntime().removeShutdownHook(deleteAtExit);
         } catch (IllegalStateException e) {
-            // The JVM is shutting down, so the hook deletes the namespaces.
+            // The JVM is shutting down, so the shutdown hook will delete the namespaces.
             return;
         }
         delete();

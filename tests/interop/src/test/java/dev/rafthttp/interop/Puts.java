@@ -26,7 +26,7 @@ final class Puts {
     /** Timeout for background puts. A put that times out, for example on a killed member, is not retried. */
     private static final Duration BACKGROUND_TIMEOUT = Duration.ofSeconds(3);
 
-    /** Timeout for puts that must succeed. These can take seconds on a busy machine. */
+    /** Timeout for puts that must succeed. It is long because a put can take seconds on a busy machine. */
     private static final Duration BULK_TIMEOUT = Duration.ofMinutes(3);
 
     /** Background writers per member. */

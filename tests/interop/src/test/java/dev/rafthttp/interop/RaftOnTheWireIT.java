@@ -72,7 +72,10 @@ class RaftOnTheWireIT {
                         raft.get("commit").getAsLong()));
     }
 
-    /** The detection delays are only printed, because they mostly consist of etcdctl startup and polling time. */
+    /**
+     * Prints the detection delays without asserting on them, because they consist mostly of etcdctl startup and polling
+     * time.
+     */
     @ParameterizedTest
     @EnumSource(names = {"PLAIN_RELAY", "RELAY_EACH"})
     @Timeout(value = 20, unit = TimeUnit.MINUTES)

@@ -125,7 +125,7 @@ final class Relay implements AutoCloseable {
                 .toList();
     }
 
-    /** Returns the number of stream read timeouts in the relay's log. */
+    /** Returns the number of lines in the relay's log that report a stream timeout. */
     long streamTimeouts() {
         return logged(STREAM_TIMEOUT);
     }

@@ -20,7 +20,7 @@ final class RelayedCluster implements MembershipSequence.Cluster, AutoCloseable 
     private final EtcdCluster etcd;
     private final FollowingTopology topology;
 
-    /** Maps each address number to its URLs. Only the frontend and target URLs are used, and they work on any host. */
+    /** The URLs for each address number. Only the frontend and target URLs are used; both are valid on any host. */
     private final Map<Integer, MemberUrls> addresses = new HashMap<>();
 
     private int writes;

@@ -43,7 +43,7 @@ class ResumedSnapshotIT {
         }
         try (EtcdCluster direct = start(Topology.Form.DIRECT_ON_HOSTS)) {
             EtcdMember follower = createLaggingFollower(direct);
-            // Allow as much time as the relayed cluster needed, counted from the first failed snapshot.
+            // After the first failed snapshot, wait for as long as the cluster with relays needed to catch up.
             long[] end = {Long.MAX_VALUE};
             Duration waited = restartOnUnstableLink(direct, follower, () -> {
                 if (failed(direct) > 0) {

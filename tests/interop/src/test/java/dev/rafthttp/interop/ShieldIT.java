@@ -115,7 +115,7 @@ class ShieldIT {
         assertHealthy(cluster);
     }
 
-    /** Posts a snapshot that declares a 1 TiB message, using several spellings of the request line. */
+    /** Posts a snapshot whose length prefix declares a 1 TiB message. Tries several variants of the request line. */
     private void assertSurvivesOversizedSnapshot(EtcdCluster cluster, MemberId from, String id) throws IOException {
         URI frontend = cluster.member("a").urls().frontend();
         for (String line : List.of("POST /raft/snapshot", "post /raft/snapshot", "POST /raft%2fsnapshot")) {

@@ -270,7 +270,8 @@ class VersionMatrixIT {
             step("rolling upgrade under load");
             EtcdRelease newest = releases.get(releases.size() - 1);
             EtcdRelease before = releases.get(releases.size() - 2);
-            // Retry the downgrade until the cluster version has been raised, a few seconds after the last upgrade.
+            // Retry the downgrade, because etcd rejects it until the cluster version is raised. That happens a few
+            // seconds after the last member is upgraded.
             String target = "3." + before.minor();
             Etcdctl etcdctl = new Etcdctl(
                     newest,

@@ -48,7 +48,7 @@ import java.util.stream.Stream;
  * heartbeats. Thread-safe.
  */
 final class Pair implements AutoCloseable {
-    /** IDs are long enough to be matched unambiguously in log lines. */
+    /** Generates member IDs that are long enough to be matched unambiguously in log lines. */
     private static final AtomicLong IDS = new AtomicLong(0xabcd000);
 
     private static final int TICKS_PER_SECOND = 100;

@@ -40,7 +40,7 @@ class ProxiesIT {
     private static final String TRUST_STORE = "javax.net.ssl.trustStore";
     private static final String PASSWORD = "public";
 
-    /** Kept on failure because it contains the proxy logs. */
+    /** Contains the proxy logs. The directory is kept if a test fails. */
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private static Path directory;
 
@@ -138,7 +138,9 @@ class ProxiesIT {
         });
     }
 
-    /** Warms up the JIT under light load. With all 26 members running, the compiler would be starved of CPU. */
+    /**
+     * Warms up the JIT compiler under light load, because it would be starved of CPU once all 26 members are running.
+     */
     private void warmUp() throws IOException {
         if (isWarm) {
             return;

@@ -49,7 +49,8 @@ class SquidIT {
 
     @BeforeAll
     static void startSquid() throws IOException {
-        // When started as root, Squid runs its helpers as another user.
+        // Make the directory readable by all users, because Squid runs its helpers as another user when it is started
+        // as root.
         Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
         Path passwords = Files.writeString(
                 directory.resolve("passwords"),

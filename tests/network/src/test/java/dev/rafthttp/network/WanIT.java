@@ -134,7 +134,7 @@ class WanIT {
         wan.pairs().forEach(Pair::awaitAttached);
         RoundTrip idle = roundTripAfter(IDLE, wan);
 
-        // Keep sending until after the link is stopped.
+        // Send for longer than the measurement, so that traffic is still flowing when the link is stopped.
         for (Pair pair : wan.pairs()) {
             var unused = pair.send(wan.link.equals(SATURATED) ? BULK : QUIET, LOADED.plusMinutes(2));
         }

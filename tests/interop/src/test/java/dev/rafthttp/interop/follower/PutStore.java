@@ -10,7 +10,7 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** A minimal etcd state machine that applies only puts, to verify that entries arrive intact. Thread-safe. */
 final class PutStore {
-    // WIRE: InternalRaftRequest{ID = 1, put = 4}, PutRequest{key = 1, value = 2}.
+    // Protobuf field numbers from etcd: InternalRaftRequest{ID = 1, put = 4} and PutRequest{key = 1, value = 2}.
     private static final int ID = 1;
     private static final int PUT = 4;
     private static final int KEY = 1;
@@ -50,8 +50,8 @@ final class PutStore {
                 puts.put(text(fields, KEY), text(fields, VALUE));
             }
         } catch (InvalidProtocolBufferException v2Request) {
-            // Ignore the v2 API requests that etcd 3.4 writes; they contain no puts. etcd itself also recognizes them
-            // by the parse failure.
+            // The entry is one of the v2 API requests that etcd 3.4 writes, which contain no puts. etcd also identifies
+            // these requests by their failure to parse.
         }
     }
 

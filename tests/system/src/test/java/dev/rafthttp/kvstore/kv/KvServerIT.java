@@ -137,8 +137,8 @@ class KvServerIT {
         URI url = leader();
         CountDownLatch blocked = new CountDownLatch(1);
         CountDownLatch release = new CountDownLatch(1);
-        // Block the Raft thread in a put callback. If the put has already completed, the callback runs on the test
-        // thread instead, so retry.
+        // Block the Raft thread in the callback of a put. Retry if the put completes before the callback is registered,
+        // because the callback then runs on the test thread.
         Thread test = Thread.currentThread();
         while (blocked.getCount() > 0) {
             CompletableFuture<Void> pending = leader.put("key", ByteString.copyFromUtf8("value"))

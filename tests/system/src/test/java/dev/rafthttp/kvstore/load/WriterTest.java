@@ -112,12 +112,12 @@ class WriterTest {
         writer.done().join();
     }
 
-    /** An in-memory store with its own thread that can be scripted to fail or lose writes. */
+    /** An in-memory store that runs on its own thread. It can be scripted to fail or lose writes. */
     private static final class ScriptedStore implements KvStore {
         private final ExecutorService thread = Executors.newSingleThreadExecutor();
-        /** Exceptions thrown by the next puts before the write is applied. */
+        /** Exceptions that subsequent puts throw before applying the write. */
         private final Queue<RuntimeException> failures = new ArrayDeque<>();
-        /** Exceptions thrown by the next puts after the write is applied. */
+        /** Exceptions that subsequent puts throw after applying the write. */
         private final Queue<RuntimeException> failuresAfterCommit = new ArrayDeque<>();
 
         private final Map<String, ByteString> entries = new TreeMap<>();

@@ -190,7 +190,8 @@ class NodeProcessIT {
         NodeProcess stopped = nodes.remove(follower);
         long appliedIndex = stopped.node().appliedIndex();
         stopped.close();
-        // MicroRaft retains a tenth of the snapshot interval in its log for lagging followers.
+        // After a snapshot, MicroRaft retains some entries for lagging followers: one tenth of the number of entries
+        // between snapshots.
         long requiredSnapshotIndex = appliedIndex + KvNode.SNAPSHOT_EVERY / 5;
         await().atMost(TIMEOUT)
                 .until(() -> leader().map(nodes::get)

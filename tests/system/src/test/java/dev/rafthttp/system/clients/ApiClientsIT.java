@@ -150,8 +150,8 @@ class ApiClientsIT extends SidecarFixture {
                         tool("node_modules/typescript/bin/tsc"),
                         "--strict",
                         "--noUncheckedIndexedAccess",
-                        // Checking the Node.js types is slow. The generated types are not in a *.d.ts file, so they are
-                        // still checked.
+                        // Skip the slow check of the Node.js type declarations. The generated types are still checked,
+                        // because they are not in a *.d.ts file.
                         "--skipLibCheck",
                         "--module",
                         "nodenext",

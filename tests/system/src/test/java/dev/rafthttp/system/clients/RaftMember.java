@@ -217,7 +217,10 @@ final class RaftMember implements AutoCloseable {
         return HTTP.send(request, BodyHandlers.ofString());
     }
 
-    /** Retries an idempotent request until it returns 200, since there may be no leader. Returns the body. */
+    /**
+     * Retries an idempotent request until the status is 200, and returns the response body. Requests fail while there
+     * is no leader.
+     */
     String requestUntilOk(String method, String path, String body) {
         return await(method + " " + path + " on member (logs in " + directory + ")")
                 .atMost(TIMEOUT)

@@ -50,7 +50,10 @@ class RollingUpgradeIT {
     /** Raises the snapshot timeout, because a restart on a loaded machine can exceed the default. */
     private static final String[] SIDECAR_OPTIONS = {"--peer-compression=zstd", "--peer-snapshot-timeout=5m"};
 
-    /** A group unknown to the store. The store ignores its messages, so the sidecar retains its snapshot data. */
+    /**
+     * A group that the store does not use. The store ignores this group's messages, so their snapshot data remains in
+     * the sidecar.
+     */
     private static final long SPARE_GROUP = GROUPS + 1;
 
     private static final int STORED_INDEX = 1;

@@ -50,7 +50,7 @@ class ShardedStoreIT {
     private static final int CLIENTS = 48;
     private static final int WRITES_PER_PHASE = 200;
 
-    /** Makes each phase write more than 1 MiB. */
+    /** Pads the values so that each phase of the test writes more than 1 MiB. */
     private static final String PADDING = "-".repeat(8_000);
 
     /** Contains the member logs. Kept if the test fails. */
@@ -173,7 +173,7 @@ class ShardedStoreIT {
     @Test
     void shouldHandOverAllGroupsWhenNodeAndSidecarReceiveSigterm() throws IOException {
         for (RaftMember member : members) {
-            // The election timeout outlasts the test, so only a handover can produce a new leader.
+            // The election timeout is longer than the test, so only a leadership transfer can produce a new leader.
             start(member, "5m", FEW_GROUPS);
         }
         awaitLeaders();
@@ -220,7 +220,7 @@ class ShardedStoreIT {
         return new Gson().fromJson(member.requestUntilOk("GET", "/kv/", ""), new TypeToken<Map<String, String>>() {});
     }
 
-    /** Polls infrequently, because each status request scans all groups. */
+    /** Returns an Awaitility condition that polls infrequently, because each status request scans all groups. */
     private static ConditionFactory eventually(String description) {
         return await(description).atMost(RaftMember.TIMEOUT).pollInterval(Duration.ofMillis(500));
     }

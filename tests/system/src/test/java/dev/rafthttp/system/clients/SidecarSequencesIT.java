@@ -74,8 +74,8 @@ class SidecarSequencesIT {
         private final Map<Integer, URI> addresses = new HashMap<>();
 
         /**
-         * The original {@code --members} value of each member. Reused on restart, so that a member is unaware of
-         * changes that it missed.
+         * The original {@code --members} value of each member. It is reused on restart, so that a restarted member does
+         * not know about changes made while it was down.
          */
         private final Map<Integer, String> initialMembers = new HashMap<>();
 
@@ -90,7 +90,10 @@ class SidecarSequencesIT {
             awaitConvergence();
         }
 
-        /** Starts the new member before adding it to the cluster, because the larger quorum may depend on it. */
+        /**
+         * Starts the new member before adding it, because the enlarged cluster may need the new member to reach a
+         * quorum.
+         */
         @Override
         public void add(int member, int address) {
             create(member, address);
@@ -154,7 +157,10 @@ class SidecarSequencesIT {
             members.get(member).startSidecar();
         }
 
-        /** Reads go through the log, so a member responds only after it has caught up. */
+        /**
+         * Writes a key and reads it from every member. Reads go through the Raft log, so a member responds only after
+         * it has caught up.
+         */
         @Override
         public void awaitConvergence() {
             String key = "key-" + written.size();
@@ -178,7 +184,7 @@ class SidecarSequencesIT {
             members.get(member).moveTo(url(address));
         }
 
-        /** Commits a member's URL, which adds the member if it is new. */
+        /** Commits a membership change that sets the member's URL. The change adds the member if it is new. */
         private void announce(int member) {
             RaftMember announced = members.get(member);
             other(member)

@@ -24,7 +24,10 @@ public final class Distribution {
         return unpacked.resolve("rafthttp-" + VERSION);
     }
 
-    /** Returns a launcher command with the default JVM options that runs in the parent of {@code home}. */
+    /**
+     * Returns a command that runs the launcher with the default JVM options. The working directory is the parent of
+     * {@code home}.
+     */
     public static Command rafthttp(Path home, List<String> arguments) {
         return command(home, Stream.concat(Stream.of(home.resolve("bin/rafthttp")), arguments.stream()));
     }

@@ -40,7 +40,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("service")
 class ResidentMemoryIT {
     /**
-     * Equivalent to 300 messages per second for ten minutes. Shorter soaks use a higher rate to reach the same total.
+     * The total number of messages, equivalent to 300 per second for ten minutes. Shorter runs send at a higher rate to
+     * reach the same total.
      */
     private static final int MESSAGES = 180_000;
 

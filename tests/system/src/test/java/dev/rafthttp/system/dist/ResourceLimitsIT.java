@@ -82,7 +82,10 @@ class ResourceLimitsIT {
         load.shutdownNow();
     }
 
-    /** The manifest sets no CPU limit, but a fully loaded machine grants only the requested CPU. */
+    /**
+     * Returns the CPU limits to test. The manifest sets no limit, but on a fully loaded machine a container receives
+     * only the CPU that it requests.
+     */
     static LongStream millicores() {
         return LongStream.of(quantity("resources.requests.cpu", "m"), 250).distinct();
     }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the distribution's unit, with all sandboxing enabled, under a real systemd in a container. */
+/** Runs the distribution's systemd unit, with all sandboxing options enabled, under a real systemd in a container. */
 @Tag("service")
 class SystemdIT {
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
@@ -36,7 +36,7 @@ class SystemdIT {
     @BeforeEach
     void boot() throws IOException {
         Path etc = Files.createDirectory(directory.resolve("etc"));
-        // zstd exercises native library loading, and the Unix socket exercises the runtime directory.
+        // Enable zstd to test that native libraries can be loaded, and use a Unix socket to test the runtime directory.
         Files.writeString(etc.resolve("sidecar.yaml"), """
                 name: a
                 initial-cluster: a=http://127.0.0.1:2380

@@ -51,7 +51,10 @@ class DocumentedCommandsIT {
         archiveClasses();
     }
 
-    /** Creates a CDS archive, which cuts startup time by a third. Much faster than {@code bin/create-cache}. */
+    /**
+     * Creates a CDS archive, which reduces startup time by a third. This is much faster than running {@code
+     * bin/create-cache}.
+     */
     private static void archiveClasses() throws Exception {
         URI node = FreeUrls.next();
         Command command = Command.of(

@@ -21,7 +21,7 @@ import java.util.regex.Pattern;
 final class PageRun implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
-    /** The shells to test. Blocks that run only once use zsh, which differs most from the others. */
+    /** The shells to test. Blocks that run in only one shell use zsh, because it differs most from the others. */
     private static final List<List<String>> SHELLS = List.of(List.of("bash"), List.of("dash"), List.of("zsh", "-f"));
 
     /** Matches a line of variable assignments. These are carried over to later blocks. */

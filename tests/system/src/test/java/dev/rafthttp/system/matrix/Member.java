@@ -57,7 +57,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A member configured for a {@link Combination} through the public API. Records all callbacks. */
 final class Member implements RaftCallback, AutoCloseable {
-    /** The receiver's message and POST size limit with {@link Ends#UNEQUAL}. */
+    /** The receiver's message size limit with {@link Ends#UNEQUAL}. */
     static final int LOW_LIMIT = 512 << 10;
 
     private static final String HOST = "127.0.0.1";

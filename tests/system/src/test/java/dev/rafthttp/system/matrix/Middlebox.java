@@ -23,7 +23,7 @@ final class Middlebox implements AutoCloseable {
     private static final Pattern LENGTH = Pattern.compile("\r\nContent-Length: (\\d+)");
     private static final String EXPECT = "Expect: 100-continue\r\n";
 
-    /** Larger writes are assumed to contain entry data. */
+    /** Writes larger than this are assumed to contain entry data rather than only headers. */
     private static final int MAX_HEADER_BYTES = 4 << 10;
 
     private final Route route;

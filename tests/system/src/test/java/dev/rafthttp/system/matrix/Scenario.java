@@ -251,7 +251,10 @@ final class Scenario {
         }
     }
 
-    /** Verifies that a pending MsgApp blocks later appends in its group but not heartbeats, and that none are lost. */
+    /**
+     * Verifies that a pending MsgApp blocks later appends in its group but does not block heartbeats, and that no
+     * append is lost.
+     */
     private void slowRaft() {
         CompletableFuture<Void> accepted = new CompletableFuture<>();
         receiver.appendResult = accepted;
@@ -306,7 +309,10 @@ final class Scenario {
         assertThat(encoding.bytesAfter() < encoding.bytesBefore()).isEqualTo(expectsCompression());
     }
 
-    /** Verifies that checksums detect a bit flip when TLS is off. Retries because the flip may hit HTTP framing. */
+    /**
+     * Verifies that checksums detect a flipped bit when TLS is off. Retries because the flipped bit may be in the HTTP
+     * framing rather than in a message.
+     */
     private void flipBit() {
         if (expectsChecksums() && !receiver.listensWithTls()) {
             eventually(() -> {

@@ -122,7 +122,7 @@ class RelaySmallHeapIT {
                 out.write(new byte[Math.min(CHUNK_BYTES, bytes - sent)]);
             }
         } catch (IOException ignored) {
-            // A response may still be readable.
+            // Ignore the write failure, because the server may have sent a response before closing the connection.
         }
         return socket;
     }
@@ -145,7 +145,7 @@ class RelaySmallHeapIT {
         return Message.newBuilder().setType(type).setFrom(0xb).setTo(0xa).setTerm(7);
     }
 
-    /** Returns the first 64 bytes of a message with a context of the given size. */
+    /** Returns the first 64 bytes of an encoded message whose context field has the given size. */
     private static byte[] prefixOf(Message.Builder message, int context) {
         byte[] encoded = message.setContext(ByteString.copyFrom(new byte[context]))
                 .build()
@@ -207,7 +207,7 @@ class RelaySmallHeapIT {
                 .doesNotContainKey("204");
         assertThat(relay.output()).contains("memory limit exceeded");
 
-        // Send twice the heap size sequentially to verify that memory is released.
+        // Verify that memory is released by sending, one at a time, messages that total twice the heap size.
         await().atMost(TIMEOUT).untilAsserted(this::assertForwardsLargeMessage);
         for (int i = 0; i < 2 * HEAP_MIB * (1 << 20) / limit; i++) {
             assertForwardsLargeMessage();

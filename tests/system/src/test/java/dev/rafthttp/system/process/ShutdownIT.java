@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 /** Sends SIGTERM to sidecar b while its node is attached. */
 class ShutdownIT extends SidecarFixture {
-    /** A grace period that outlasts every test. */
+    /** A grace period that is longer than any of the tests. */
     private static final String LONG_GRACE = "3600s";
 
     private ChildProcess sidecar;

@@ -129,7 +129,7 @@ class SidecarLargeSnapshotIT extends SidecarFixture {
                                 "--peer=b=" + linkToB,
                                 "--listen-peer-urls=" + listen,
                                 "--listen-node=" + node,
-                                // A restart may be slow on a busy machine.
+                                // Use a long snapshot timeout, because a restart may be slow on a busy machine.
                                 "--peer-snapshot-timeout=5m",
                                 "--snapshot-dir=" + directory.resolve(member),
                                 "--state-dir=" + directory.resolve("state-" + member)))
@@ -149,8 +149,9 @@ class SidecarLargeSnapshotIT extends SidecarFixture {
     }
 
     /**
-     * A TCP proxy that counts the bytes sent to sidecar b, including discarded bytes. At the limit, the proxy discards
-     * data until it is reset, so every fault interrupts the transfer regardless of timing.
+     * A TCP proxy that counts the bytes sent to sidecar b, including discarded bytes. Once the count reaches a limit,
+     * the proxy discards all data until it is reset. This ensures that every fault interrupts the transfer, regardless
+     * of timing.
      */
     private final class Link implements AutoCloseable {
         static final long BETWEEN_FAULTS = SIZE / (FAULTS + 1);

@@ -96,7 +96,7 @@ class SmallHeapIT extends SidecarFixture {
                 out.write(new byte[Math.min(CHUNK_BYTES, bytes - sent)]);
             }
         } catch (IOException ignored) {
-            // A response may still be readable.
+            // Ignore the write failure, because the server may have sent a response before closing the connection.
         }
         return socket;
     }
@@ -124,7 +124,7 @@ class SmallHeapIT extends SidecarFixture {
         return ByteBuffer.allocate(Long.BYTES).putLong(length).array();
     }
 
-    /** Returns the first 64 bytes of a message with a context of the given size. */
+    /** Returns the first 64 bytes of an encoded message whose context field has the given size. */
     private static byte[] messageHeader(int context) {
         byte[] encoded = Message.newBuilder()
                 .setType(MessageType.MsgHeartbeat)
@@ -190,8 +190,8 @@ class SmallHeapIT extends SidecarFixture {
         for (Map.Entry<String, List<Socket>> each : all.entrySet()) {
             List<String> statuses = new ArrayList<>();
             for (Socket socket : each.getValue()) {
-                // Complete the body in case the sidecar is still reading. The result is malformed or has no valid
-                // recipient.
+                // Send the rest of the body in case the sidecar is still reading. The complete message is malformed or
+                // has no valid recipient.
                 try {
                     socket.getOutputStream().write(new byte[9]);
                     socket.shutdownOutput();

@@ -9,7 +9,9 @@ import java.util.Base64;
 import java.util.UUID;
 import java.util.zip.CRC32C;
 
-/** The request types that a peer can send. They are handwritten to bypass the checks in our own client. */
+/**
+ * The request types that a peer can send. The requests are built by hand to bypass the checks in the library's client.
+ */
 enum RequestType {
     POST {
         @Override

@@ -220,8 +220,8 @@ final class Cluster implements AutoCloseable {
 
     /**
      * Returns whether a stream is allowed to close. If the receiver has stopped reading, the process under test may
-     * reset the stream to free the memory of a partially written message. On a busy machine, a healthy receiver can also
-     * pause for long enough, so the reset is accepted if the log confirms that cause.
+     * reset the stream to free the memory of a partially written message. On a busy machine, even a healthy receiver
+     * can pause long enough to cause such a reset, so the close is also allowed if the log shows that this happened.
      */
     private boolean mayClose(Member peer, ClosedStream stream) {
         Member receiver = stream.direction() == Direction.INBOUND ? peer : members.get(0);

@@ -69,7 +69,10 @@ final class Flood implements AutoCloseable {
         distribute(healthy, type, workload.large(), healthyBytes);
     }
 
-    /** Plans messages of one shape with a total footprint of {@code bytes}, distributed round-robin over the links. */
+    /**
+     * Schedules messages of one shape whose estimated heap size totals {@code bytes}. The messages are distributed
+     * round-robin over the links.
+     */
     private void distribute(List<Link> links, MessageType type, Shape shape, long bytes) {
         if (links.isEmpty()) {
             return;

@@ -75,7 +75,8 @@ record Scenario(
         List<Stall> stalls = stalls(random);
         // Favor small heaps, which fill faster and are more likely to expose a failure.
         int heapMib = pick(random, 64, 64, 64, 64, 96, 128, 128, 192, 256, 512);
-        // A standalone relay has one peer for each ordered pair of members, and rejects more than its heap supports.
+        // A standalone relay creates one peer for each ordered pair of members, and rejects configurations with more
+        // peers than its heap can support.
         int maxPeers = topology == Topology.RELAY_ALONE ? (int) Math.sqrt(heapMib - 24) : stalls.size();
         List<Stall> peers = stalls.stream().limit(maxPeers).toList();
         return new Scenario(

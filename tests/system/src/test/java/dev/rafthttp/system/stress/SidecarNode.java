@@ -32,8 +32,8 @@ final class SidecarNode extends Member {
     private static final int BUFFER_BYTES = 64 << 10;
 
     /**
-     * The total size of large requests to send as JSON. Later ones use binary frames, because JSON is slow to generate
-     * and parse.
+     * The maximum total size of the large requests that are sent as JSON. Further requests use binary frames, because
+     * JSON is slow to generate and parse.
      */
     private static final long JSON_BYTES = 12 << 20;
 

@@ -31,8 +31,8 @@ final class StressRun {
     private static final long RESIDENT_ALLOWANCE = 100 * MIB;
 
     /**
-     * The allowed permanent growth of the live heap after the first traffic, caused by loaded classes, metric series
-     * and reusable stream buffers.
+     * How much the live heap may grow during a run. The first messages cause classes to be loaded and metric series and
+     * stream buffers to be allocated, and this memory is never released.
      */
     private static final long WARM_UP_ALLOWANCE = 6 * MIB;
 
