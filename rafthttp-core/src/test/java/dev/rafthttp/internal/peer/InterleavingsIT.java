@@ -14,6 +14,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jetbrains.lincheck.Lincheck;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -68,6 +69,18 @@ class InterleavingsIT {
             dequeued.add(batch.takeMessages().get(0).envelope());
             batch.release();
         }
+    }
+
+    /**
+     * Initializes the classes under test outside the model checker. Lincheck deadlocks if it suspends a thread inside a
+     * static initializer while another thread needs the same class.
+     */
+    @BeforeAll
+    static void initializeClasses() {
+        MessageQueue queue = queueOf(2);
+        queue.offer(new QueuedMessage(FIRST));
+        queue.put(new QueuedMessage(SECOND));
+        drain(queue, new ArrayList<>());
     }
 
     @Test
