@@ -13,7 +13,6 @@ import dev.rafthttp.internal.peer.Extensions;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.StreamLimits;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.util.Buffers;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import java.io.ByteArrayOutputStream;
@@ -26,7 +25,6 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.eclipse.jetty.client.ByteBufferRequestContent;
 import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.client.Response;
 import org.eclipse.jetty.client.Result;
@@ -91,7 +89,7 @@ final class HttpBatches implements BatchSender.Transport {
                 })
                 // Disable the idle timeout, because the acknowledgement timeout already detects a silent stream.
                 .idleTimeout(0, TimeUnit.MILLISECONDS)
-                .body(new ByteBufferRequestContent(Protocol.OCTETS, Buffers.split(batch.body())))
+                .body(RequestBodies.of(Protocol.OCTETS, List.of(batch.body())))
                 .onResponseHeaders(response -> {
                     if (!isAccepted(response)) {
                         AnyHostClient.closeAfter(response);

@@ -6,7 +6,6 @@ import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.Poster;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.snapshot.UploadHeaders;
-import dev.rafthttp.internal.util.Buffers;
 import dev.rafthttp.raftpb.Message;
 import java.net.URI;
 import java.nio.ByteBuffer;
@@ -16,7 +15,6 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.eclipse.jetty.client.BufferingResponseListener;
-import org.eclipse.jetty.client.ByteBufferRequestContent;
 import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.client.Request;
 import org.eclipse.jetty.client.Response;
@@ -51,7 +49,7 @@ final class HttpPoster implements Poster {
             outcome.failed(new PeerUnreachableException("transport is not running"));
             return;
         }
-        List<ByteBuffer> body = List.of(Buffers.split(ByteBuffer.wrap(message.toByteArray())));
+        List<ByteBuffer> body = List.of(ByteBuffer.wrap(message.toByteArray()));
         Request post = http.newRequest(base);
         outcome.abortable(post::abort);
         headers.preparePost(post, peer)
@@ -67,7 +65,7 @@ final class HttpPoster implements Poster {
                 .onRequestContent((request, content) -> outcome.progressed())
                 .onResponseHeaders(response ->
                         ResponseErrors.closeUnlessSuccess(headers.cluster(), response, HttpStatus.NO_CONTENT_204))
-                .body(new ByteBufferRequestContent(Protocol.PROTOBUF, body))
+                .body(RequestBodies.of(Protocol.PROTOBUF, body))
                 .send(new BufferingResponseListener(MAX_RESPONSE_BYTES) {
                     @Override
                     public void onComplete(Result result) {

@@ -22,7 +22,6 @@ import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
 import dev.rafthttp.internal.snapshot.UploadRequest.Part;
 import dev.rafthttp.internal.snapshot.UploadRequest.ToUpload;
 import dev.rafthttp.internal.snapshot.UploadResponse.Status;
-import dev.rafthttp.internal.util.Buffers;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import dev.rafthttp.raftpb.Message;
@@ -32,8 +31,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
-import org.eclipse.jetty.client.ByteBufferRequestContent;
 import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.client.Request;
 import org.eclipse.jetty.client.Response;
@@ -100,11 +97,7 @@ final class HttpSnapshots implements SnapshotClient {
                 .onResponseContent((response, content) -> text.add(content));
         if (!(uploadRequest instanceof Cancel)) {
             List<ByteBuffer> body = uploadRequest instanceof Part part ? part.body() : List.of();
-            request.body(new ByteBufferRequestContent(
-                    UploadHeaders.PARTIAL_UPLOAD,
-                    body.stream()
-                            .flatMap(piece -> Stream.of(Buffers.split(piece)))
-                            .toList()));
+            request.body(RequestBodies.of(UploadHeaders.PARTIAL_UPLOAD, body));
         }
         AbortableRequest abortable = new AbortableRequest(request);
         abortable.send(result -> onComplete(url, uploadRequest, result, text, outcome));

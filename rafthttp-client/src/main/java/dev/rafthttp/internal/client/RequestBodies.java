@@ -1,0 +1,25 @@
+package dev.rafthttp.internal.client;
+
+import dev.rafthttp.internal.util.Buffers;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import org.eclipse.jetty.client.ByteBufferRequestContent;
+import org.eclipse.jetty.client.Request;
+import org.eclipse.jetty.util.BufferUtil;
+
+/** Creates request bodies from buffers that are already in memory. */
+final class RequestBodies {
+    private RequestBodies() {}
+
+    /** Returns a body that is written in {@linkplain Buffers#split small pieces} and is not retained once it is sent. */
+    static Request.Content of(String contentType, List<ByteBuffer> buffers) {
+        List<ByteBuffer> pieces = new ArrayList<>();
+        buffers.forEach(buffer -> Collections.addAll(pieces, Buffers.split(buffer)));
+        // An idle Jetty connection keeps a reference to the last buffer that it wrote. End with an empty buffer, or each
+        // pooled connection would retain a whole body that is no longer charged to the memory budget.
+        pieces.add(BufferUtil.EMPTY_BUFFER);
+        return new ByteBufferRequestContent(contentType, pieces);
+    }
+}
