@@ -455,7 +455,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         /**
          * Gives this transport a memory budget of its own. The budget covers all queued messages, messages being written
          * or decoded, and buffers. By default, all transports in the JVM share one budget: half the maximum heap size,
-         * or less for heaps below 96 MiB.
+         * or less for heaps below 128 MiB.
          *
          * @param bytes from 1 MiB to the size of the default budget
          */

@@ -47,6 +47,12 @@ public final class MemoryBudget {
     private static final long BASE_HEAP_BYTES = 24 << 20;
 
     /**
+     * Heap that is never part of the budget. It covers the fixed costs, the buffer pools and the connections of a few
+     * dozen peers, and leaves the garbage collector room to allocate a message of the maximum size.
+     */
+    private static final long RESERVED_HEAP_BYTES = 32 << 20;
+
+    /**
      * A healthy receiver may stop reading while it allocates and parses a large message. A write is therefore aborted
      * only after a stall that is long enough to process the message at this rate, about 16 MiB per second.
      */
@@ -111,11 +117,11 @@ public final class MemoryBudget {
 
     /**
      * Returns the budget for a heap size. This is normally half of the heap, which leaves the rest for connections,
-     * transient copies and the garbage collector. Heaps below 96 MiB get a smaller share, because the fixed costs do
+     * transient copies and the garbage collector. Heaps below 128 MiB get a smaller share, because the fixed costs do
      * not shrink with the heap.
      */
     private static long bytesFor(long heapBytes) {
-        return Math.max(heapBytes / 8, Math.min(heapBytes / 2, (heapBytes - BASE_HEAP_BYTES) / 3 * 2));
+        return Math.max(heapBytes / 8, Math.min(heapBytes / 2, (heapBytes - RESERVED_HEAP_BYTES) / 3 * 2));
     }
 
     /** Returns the budget that all transports in this JVM share by default. */
