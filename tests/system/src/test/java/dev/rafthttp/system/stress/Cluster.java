@@ -195,6 +195,10 @@ final class Cluster implements AutoCloseable {
         return members.stream().allMatch(member -> !(member instanceof LibraryMember library) || library.isConnected());
     }
 
+    void clearClosedStreams() {
+        members.stream().skip(1).forEach(peer -> ((LibraryMember) peer).clearClosedStreams());
+    }
+
     void beginStalls() {
         hasStalled = true;
         members.forEach(Member::beginStall);

@@ -96,7 +96,12 @@ final class LibraryMember extends Member {
         return peers.values().stream().allMatch(streams -> streams.open.get() == STREAMS_PER_PEER);
     }
 
-    /** Returns the peer's streams that have closed since the peer first became fully connected. */
+    /** Discards the streams that have closed so far. A slow startup can make a dial time out and be repeated. */
+    void clearClosedStreams() {
+        peers.values().forEach(streams -> streams.closed.clear());
+    }
+
+    /** Returns the peer's streams that have closed since {@link #clearClosedStreams} was called. */
     List<ClosedStream> closedStreams(MemberId peer) {
         return List.copyOf(streams(peer).closed);
     }
@@ -114,7 +119,6 @@ final class LibraryMember extends Member {
     private final class Streams implements PeerListener {
         private final AtomicInteger open = new AtomicInteger();
         private final Queue<ClosedStream> closed = new ConcurrentLinkedQueue<>();
-        private volatile boolean wasConnected;
         private volatile Supplier<PeerStatus> status = () -> {
             throw new IllegalStateException("peer not started");
         };
@@ -126,17 +130,13 @@ final class LibraryMember extends Member {
 
         @Override
         public void streamOpened(StreamType type, Direction direction) {
-            if (open.incrementAndGet() == STREAMS_PER_PEER) {
-                wasConnected = true;
-            }
+            open.incrementAndGet();
         }
 
         @Override
         public void streamClosed(StreamType type, Direction direction, Throwable cause) {
             open.decrementAndGet();
-            if (wasConnected) {
-                closed.add(new ClosedStream(id, type, direction, cause));
-            }
+            closed.add(new ClosedStream(id, type, direction, cause));
         }
 
         @Override

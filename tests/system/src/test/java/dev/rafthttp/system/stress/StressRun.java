@@ -82,6 +82,7 @@ final class StressRun {
         cluster.startMembers(limit);
         await("all streams").until(cluster::isConnected);
         LiveHeap baseline = subject.liveHeap();
+        cluster.clearClosedStreams();
         step("connected with " + baseline.bytes() / MIB + " MiB of live heap");
 
         List<Link> links =
