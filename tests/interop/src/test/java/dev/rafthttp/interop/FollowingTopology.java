@@ -1,7 +1,10 @@
 package dev.rafthttp.interop;
 
+import static org.awaitility.Awaitility.await;
+
 import java.net.URI;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -79,10 +82,19 @@ final class FollowingTopology implements Topology {
         if (isRelayPerMember) {
             relays.values().stream()
                     .filter(relay -> relay.process().isAlive())
-                    .forEach(relay -> relay.putMember(id, member.name(), member.frontend(), "uplink", uplink(member)));
+                    .forEach(relay -> put(relay, member, id));
             current.put(member.name(), member);
             startRelayFor(member, List.of()).awaitReady();
         }
+    }
+
+    /** Retries the request, because a relay rejects a removed member's URL until it has confirmed the removal. */
+    private void put(Relay relay, MemberUrls member, String id) {
+        await("relay to accept member " + member.name())
+                .atMost(ClusterScenarios.TIMEOUT)
+                .pollDelay(Duration.ZERO)
+                .ignoreExceptionsMatching(e -> String.valueOf(e.getMessage()).contains("is already used by member"))
+                .untilAsserted(() -> relay.putMember(id, member.name(), member.frontend(), "uplink", uplink(member)));
     }
 
     private Relay startRelayFor(MemberUrls member, List<String> extraOptions) {
