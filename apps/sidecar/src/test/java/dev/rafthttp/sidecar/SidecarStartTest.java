@@ -103,7 +103,7 @@ class SidecarStartTest extends SidecarFixture {
                 .isThrownBy(() -> new Sidecar(
                         second(peerA, peerB, nodeA, file.getFileName().toString())))
                 .withMessageStartingWith(
-                        "--snapshot-dir \"" + file + "/snapshots-a\": cannot create or write the directory")
+                        "--snapshot-dir \"" + file + "/snapshots-a\": cannot create or write to the directory")
                 .withMessageContaining(file.toString());
     }
 

@@ -19,7 +19,7 @@ public interface Poster {
 
     /** Receives the outcome of a post. */
     interface Outcome {
-        /** Called once connected. From now on, the message may have been partly written. */
+        /** Called when the connection is established. From then on, the peer may receive part of the message. */
         void begun();
 
         /** Provides a way to abort the post. Called before the post begins. */

@@ -62,7 +62,7 @@ final class TapQueue implements PagedResponse.Pages, MemoryBudget.Reclaimable {
         budget.register(this);
     }
 
-    /** Sets the response to signal when messages are added. */
+    /** Sets the response that is notified when messages are added. */
     void reader(PagedResponse response) {
         reader = response;
     }

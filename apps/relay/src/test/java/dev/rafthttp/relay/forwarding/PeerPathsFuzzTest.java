@@ -46,7 +46,7 @@ public class PeerPathsFuzzTest {
 
     @ParameterizedTest
     @ArgumentsSource(FuzzCorpus.class)
-    void shouldRouteLikeEtcdOrRejectAnyRequestLine(byte[] line) {
+    void shouldEitherRejectRequestLineOrRouteItLikeEtcd(byte[] line) {
         fuzzerTestOneInput(line);
     }
 

@@ -143,7 +143,7 @@ class AnyHostClientTest {
     }
 
     @Test
-    void shouldFailHandshakeWhenUnderscoreHostDoesNotMatch() throws Exception {
+    void shouldFailHandshakeWhenHostWithUnderscoreDoesNotMatchCertificate() throws Exception {
         startTls("other");
         try (ServerSocket impostor =
                 serverTls.getServerSocketFactory().createServerSocket(0, 1, InetAddress.getByAddress(LOOPBACK))) {

@@ -19,9 +19,9 @@ public enum Metric {
     P99("p99 µs", "p99=([\\d.]+)us"),
     MAX("max µs", "max=([\\d.]+)us"),
     SWITCHES("context switches per message", "us/msg  ([\\d.]+) switches/msg"),
-    SIDECARS_CPU("CPU µs per message of the sidecars alone", "sidecars cpu ([\\d.]+) us/msg"),
+    SIDECARS_CPU("CPU µs per message (sidecars only)", "sidecars cpu ([\\d.]+) us/msg"),
     SIDECARS_SWITCHES(
-            "context switches per message of the sidecars alone",
+            "context switches per message (sidecars only)",
             "sidecars cpu [\\d.]+ us/msg  ([\\d.]+) switches/msg"),
     PEERS_MESSAGES("messages/s", "(\\d+) messages per second in total"),
     PEERS_CPU("CPU µs per message", "at ([\\d.]+) us of CPU each"),

@@ -126,7 +126,7 @@ class ComparisonTest {
                         title
                                 + " through two sidecars: CPU µs per message | 250 | 80.00 | 3.13 × | 50.00 | 5.00 × |  |",
                         title
-                                + " through two sidecars: CPU µs per message of the sidecars alone | 200 |  |  |  |  |  |");
+                                + " through two sidecars: CPU µs per message (sidecars only) | 200 |  |  |  |  |  |");
     }
 
     @Test
@@ -135,6 +135,6 @@ class ComparisonTest {
 
         assertThatThrownBy(() -> comparison.add("rafthttp", Carrier.SIDECAR, paced(110, 250, 0)))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("of the sidecars alone");
+                .hasMessageContaining("(sidecars only)");
     }
 }
