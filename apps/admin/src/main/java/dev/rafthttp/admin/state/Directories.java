@@ -66,7 +66,8 @@ public final class Directories implements AutoCloseable {
                     option + " \"" + directory + "\": cannot lock the directory: " + e.getMessage(), e);
         } catch (IOException e) {
             throw new CannotRunException(
-                    option + " \"" + directory + "\": cannot create or write to the directory: " + Failures.brief(e), e);
+                    option + " \"" + directory + "\": cannot create or write to the directory: " + Failures.brief(e),
+                    e);
         }
     }
 

@@ -21,8 +21,7 @@ public enum Metric {
     SWITCHES("context switches per message", "us/msg  ([\\d.]+) switches/msg"),
     SIDECARS_CPU("CPU µs per message (sidecars only)", "sidecars cpu ([\\d.]+) us/msg"),
     SIDECARS_SWITCHES(
-            "context switches per message (sidecars only)",
-            "sidecars cpu [\\d.]+ us/msg  ([\\d.]+) switches/msg"),
+            "context switches per message (sidecars only)", "sidecars cpu [\\d.]+ us/msg  ([\\d.]+) switches/msg"),
     PEERS_MESSAGES("messages/s", "(\\d+) messages per second in total"),
     PEERS_CPU("CPU µs per message", "at ([\\d.]+) us of CPU each"),
     CPU_GROWTH("CPU per message ÷ one peer's", "([\\d.]+) x the CPU"),

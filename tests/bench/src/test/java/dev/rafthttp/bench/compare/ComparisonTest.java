@@ -125,8 +125,7 @@ class ComparisonTest {
                         title + ": p50 µs | 22.00 | 40.00 | 0.55 × | 20.00 | 1.10 × |  |",
                         title
                                 + " through two sidecars: CPU µs per message | 250 | 80.00 | 3.13 × | 50.00 | 5.00 × |  |",
-                        title
-                                + " through two sidecars: CPU µs per message (sidecars only) | 200 |  |  |  |  |  |");
+                        title + " through two sidecars: CPU µs per message (sidecars only) | 200 |  |  |  |  |  |");
     }
 
     @Test
