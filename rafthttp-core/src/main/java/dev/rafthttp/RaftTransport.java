@@ -129,6 +129,10 @@ public interface RaftTransport extends AutoCloseable {
      * snapshot. New members are added, changed URLs are updated, and unlisted peers are removed. Unchanged peers keep
      * their connections, and unlisted remotes are not affected.
      *
+     * <p>Unlike {@link #removePeer}, this method does not prevent a former peer from reconnecting as a remote, because
+     * a member that is catching up may apply a membership that predates the current leader. Use {@link
+     * RaftCallback#isIdRemoved} to reject removed members.
+     *
      * <p>Known members keep their dialect, and new ones use the builder's. Must not be called concurrently with other
      * methods that add or remove peers.
      *

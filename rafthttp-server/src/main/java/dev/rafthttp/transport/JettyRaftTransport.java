@@ -223,8 +223,8 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Sets the policy for accepting unknown senders as remotes. By default, all senders except removed peers are
-         * accepted. The transport accepts at most 16 such remotes, and removes a remote within a minute after it
+         * Sets the policy for accepting unknown senders as remotes. By default, every sender is accepted unless it was
+         * passed to {@code removePeer}. The transport accepts at most 16 such remotes, and removes a remote within a minute after it
          * becomes idle.
          */
         public Builder remotePolicy(RemotePolicy policy) {

@@ -63,7 +63,7 @@ public final class PeerTable implements PeerRegistry {
      */
     private final Set<MemberId> introduced = new HashSet<>();
 
-    /** Removed members, which the default remote policy rejects. */
+    /** Explicitly removed members, which the default remote policy rejects. */
     private final Set<MemberId> removed = ConcurrentHashMap.newKeySet();
 
     private final AtomicInteger receiveEpoch = new AtomicInteger();
@@ -123,7 +123,10 @@ public final class PeerTable implements PeerRegistry {
         }
     }
 
-    /** Adds, updates and removes peers to match {@code members}. Remotes are kept even if they are not listed. */
+    /**
+     * Adds, updates and removes peers to match {@code members}. Remotes are kept even if they are not listed. An
+     * unlisted peer may return as a remote, because the membership may predate the addition of the current leader.
+     */
     void set(Map<MemberId, List<URI>> members, Function<MemberId, Dialect> dialects) {
         Map<MemberId, List<URI>> wanted = new TreeMap<>(members);
         wanted.remove(config.memberId());
@@ -137,7 +140,7 @@ public final class PeerTable implements PeerRegistry {
             List<URI> urls = wanted.get(peer.id());
             // The dialect of an existing peer cannot be changed, so remove the peer here and add it again below.
             if (urls == null || peer.dialect() != dialects.apply(peer.id())) {
-                remove(peer.id());
+                disconnect(peer.id());
             } else if (!peer.urls().urls().equals(urls)) {
                 update(peer.id(), urls);
             }
@@ -246,9 +249,13 @@ public final class PeerTable implements PeerRegistry {
     }
 
     void remove(MemberId id) {
+        removed.add(id);
+        disconnect(id);
+    }
+
+    private void disconnect(MemberId id) {
         PeerConnections existing;
         synchronized (this) {
-            removed.add(id);
             introduced.remove(id);
             existing = peers.remove(id);
             if (existing != null && state != State.CLOSED) {

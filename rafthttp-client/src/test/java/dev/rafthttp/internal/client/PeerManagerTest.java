@@ -360,6 +360,18 @@ class PeerManagerTest {
     }
 
     @Test
+    void shouldAcceptLeaderAsRemoteAfterApplyingOlderMembership() {
+        manager.setPeers(Map.of(REMOTE, List.of(NOWHERE), OTHER, List.of(NOWHERE)));
+        manager.setPeers(Map.of(REMOTE, List.of(NOWHERE)));
+
+        manager.peers().introduced(OTHER, List.of(NOWHERE), Dialect.PUSH);
+
+        assertThat(manager.status().peers())
+                .extracting(PeerStatus::id, PeerStatus::remote)
+                .containsExactly(tuple(REMOTE, false), tuple(OTHER, true));
+    }
+
+    @Test
     void shouldAddRemoteWhenPolicyAllows() {
         List<Object> policyCalls = new ArrayList<>();
         configure(config().remotes((id, urls) -> policyCalls.add(List.of(id, urls)) && id.equals(REMOTE), 16));
