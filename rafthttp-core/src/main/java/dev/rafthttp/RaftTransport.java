@@ -134,7 +134,7 @@ public interface RaftTransport extends AutoCloseable {
      * RaftCallback#isIdRemoved} to reject removed members.
      *
      * <p>Known members keep their dialect, and new ones use the builder's. Must not be called concurrently with other
-     * methods that add or remove peers.
+     * methods that add or remove peers. Has no effect after {@link #close}.
      *
      * @param members the peer URLs of each member. An entry for the local member is ignored
      * @throws IllegalArgumentException if {@link #addPeer} would reject an entry. The peers are then unchanged

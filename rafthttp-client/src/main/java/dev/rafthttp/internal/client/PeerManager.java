@@ -188,7 +188,7 @@ public class PeerManager implements RaftTransport, StreamControl {
         if (type == MessageType.MsgSnap) {
             environment.reports().snapshot(envelope, SnapshotStatus.FAILURE);
         }
-        if (envelope.group() != Envelope.NO_GROUP) {
+        if (envelope.group() != Envelope.NO_GROUP && !closing.get()) {
             environment.reports().dropped(to, envelope.group(), DropReason.UNKNOWN_PEER);
         }
         environment.listeners().droppedForUnknown(to, envelope.group(), type);

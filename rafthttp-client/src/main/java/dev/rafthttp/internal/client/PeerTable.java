@@ -20,6 +20,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -128,6 +129,9 @@ public final class PeerTable implements PeerRegistry {
      * unlisted peer may return as a remote, because the membership may predate the addition of the current leader.
      */
     void set(Map<MemberId, List<URI>> members, Function<MemberId, Dialect> dialects) {
+        if (state == State.CLOSED) {
+            return;
+        }
         Map<MemberId, List<URI>> wanted = new TreeMap<>(members);
         wanted.remove(config.memberId());
         wanted.forEach((id, urls) -> validate(id, urls, dialects.apply(id)));
@@ -159,6 +163,7 @@ public final class PeerTable implements PeerRegistry {
     }
 
     private void validate(MemberId id, List<URI> urls, Dialect dialect) {
+        Objects.requireNonNull(dialect, "dialect");
         if (id.equals(config.memberId())) {
             throw new IllegalArgumentException("cannot add peer " + id + ": it is the local member");
         }

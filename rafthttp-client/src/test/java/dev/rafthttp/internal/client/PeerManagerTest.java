@@ -12,6 +12,7 @@ import static dev.rafthttp.internal.client.Transports.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.assertThatNullPointerException;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
@@ -251,6 +252,27 @@ class PeerManagerTest {
 
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> manager.setPeers(Map.of(OTHER, List.of(URI.create("ftp://d3:21")))));
+
+        assertThat(manager.status().peers()).extracting(PeerStatus::id).containsExactly(REMOTE);
+    }
+
+    @Test
+    void shouldChangeNothingWhenDialectIsNull() {
+        manager.addPeer(REMOTE, List.of(peer.url()));
+        Map<MemberId, Dialect> dialects = Map.of();
+
+        assertThatNullPointerException()
+                .isThrownBy(() -> manager.setPeers(Map.of(REMOTE, List.of(NOWHERE)), dialects::get));
+
+        assertThat(peer(manager).urls()).containsExactly(peer.url());
+    }
+
+    @Test
+    void shouldIgnorePeerSetAfterClose() {
+        manager.addPeer(REMOTE, List.of(NOWHERE));
+        manager.close();
+
+        manager.setPeers(Map.of(OTHER, List.of(NOWHERE)));
 
         assertThat(manager.status().peers()).extracting(PeerStatus::id).containsExactly(REMOTE);
     }
