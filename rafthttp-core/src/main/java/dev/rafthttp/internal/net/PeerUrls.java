@@ -8,9 +8,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Validates peer URLs with the same rules as the transport. As in etcd, a URL must have the form {@code
- * http://host:port} or {@code https://host:port}. Validate a URL before adding it to the Raft log, because an invalid
- * URL in the log causes an error on every member. Thread-safe.
+ * Validates peer URLs. As in etcd, a URL must have the form {@code
+ * http://host:port} or {@code https://host:port}. Thread-safe.
  */
 public final class PeerUrls {
     /** Matches a colon and the rest of the word. Skips Unix socket paths, which may also contain an @. */

@@ -324,7 +324,7 @@ final class StreamDialer {
         if (current != null
                 && !(isConfigured(current.url) && expectedNames(current.url).equals(current.peerNames))) {
             current.abort(
-                    new PeerUnreachableException("the server at " + current.url + " is no longer peer " + peer.id()));
+                    new PeerUnreachableException("the peer's URL or name has changed (was " + current.url + ")"));
         }
     }
 
