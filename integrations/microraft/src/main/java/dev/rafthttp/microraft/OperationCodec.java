@@ -30,7 +30,7 @@ public interface OperationCodec {
 
     /**
      * Serializes a chunk as snapshot data. The chunk is sent in one message, so it must be smaller than the transport's
-     * message size limit, {@link dev.rafthttp.HeapLimits#messageBytes}.
+     * message size limit.
      *
      * @throws IllegalArgumentException if the chunk is unsupported
      */
