@@ -40,6 +40,7 @@ public final class Inbox {
     private final MessageRules rules;
     private final GroupDispatcher dispatcher;
     private final Consumer<Envelope> backlogFull;
+    private final PendingPosts pendingPosts;
     private final AtomicInteger epoch = new AtomicInteger();
     private volatile boolean paused;
     private volatile boolean closed;
@@ -53,12 +54,17 @@ public final class Inbox {
         this.stats = stats;
         this.rules = new MessageRules(config.memberId(), new RemovalCheck(callback), config.unknownTypes());
         this.backlogFull = backlogFull;
+        this.pendingPosts = new PendingPosts(environment.memory());
         this.dispatcher = new GroupDispatcher(
                 environment.memory(),
                 config.capacities().queueMessages(),
                 environment.scheduler()::nanoTime,
                 environment.executor(),
                 new BacklogHandler());
+    }
+
+    public PendingPosts pendingPosts() {
+        return pendingPosts;
     }
 
     MemberId peer() {

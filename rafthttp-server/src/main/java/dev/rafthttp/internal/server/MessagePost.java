@@ -195,11 +195,29 @@ final class MessagePost implements ContentReader.Sink {
 
     private CompletionStage<Void> deliver(Message message) throws RejectedException {
         Peer peer = guard.checkMessage(message, sender, (HttpServletRequest) exchange.getRequest());
+        Envelope envelope = new Envelope(peer.id(), Envelope.NO_GROUP, message);
+        Runnable finished;
+        try {
+            finished = peer.inbox().pendingPosts().add(envelope);
+        } catch (MemoryLimitException e) {
+            penalize();
+            throw outOfMemory(e);
+        }
+        try {
+            return deliver(peer, envelope).whenComplete((done, failure) -> finished.run());
+        } catch (RejectedException | RuntimeException | Error e) {
+            finished.run();
+            throw e;
+        }
+    }
+
+    private CompletionStage<Void> deliver(Peer peer, Envelope envelope) throws RejectedException {
+        Message message = envelope.message();
         Optional<PostForwarder> forwarder = environment.coupler().forwarder();
         if (forwarder.isPresent()) {
             peer.inbox().acceptPost(message);
             try {
-                return forwarder.get().forward(new Envelope(peer.id(), Envelope.NO_GROUP, message));
+                return forwarder.get().forward(envelope);
             } catch (IllegalArgumentException e) {
                 penalize();
                 throw new RejectedException(RejectionReason.POST_NO_MESSAGE, String.valueOf(e.getMessage()), e);

@@ -335,6 +335,28 @@ class PipelineServletTest {
     }
 
     @Test
+    void shouldLimitAbandonedPostsButAcceptVotes() throws Exception {
+        byte[] append = Frames.message(MessageType.MsgApp, 7).toByteArray();
+        Request post = Request.post(append.length).without(Protocol.SERVER_FROM);
+        member.backpressure.holdWhen(message -> message.getType() == MessageType.MsgApp);
+        for (int i = 1; i <= 16; i++) {
+            try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+                peer.send(post.bytes());
+                peer.send(append);
+                int sent = i;
+                await().until(() -> member.backpressure.held() == sent);
+            }
+        }
+
+        assertThat(ScriptedPeer.exchange(member, post, append).status()).isEqualTo(503);
+        assertThat(ScriptedPeer.exchange(member, post(), BODY).status()).isEqualTo(204);
+
+        member.backpressure.holdWhen(message -> false);
+        member.backpressure.release();
+        assertThat(ScriptedPeer.exchange(member, post, append).status()).isEqualTo(204);
+    }
+
+    @Test
     void shouldRespondOnlyAfterRaftAccepts() throws Exception {
         member.backpressure.holdWhen(message -> true);
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
