@@ -85,6 +85,18 @@ class PostedMessagesIT extends SidecarFixture {
     }
 
     @Test
+    void shouldRejectJsonWhenUnknownFieldsWouldExceedMemoryLimit() throws Exception {
+        a();
+        // Each repetition decodes to one three-byte varint in field 20.
+        String fields = "oAEB".repeat(200_000);
+
+        HttpResponse<String> response = postJson(heartbeat(1).replace("}", ",\"unknownFields\":\"" + fields + "\"}"));
+
+        assertThat(response.statusCode()).isEqualTo(413);
+        assertThat(response.body()).contains("has too many values");
+    }
+
+    @Test
     void shouldReportOffsetAndMessageCountsWhenJsonIsInvalid() throws Exception {
         a();
 

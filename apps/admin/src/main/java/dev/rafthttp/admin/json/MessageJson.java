@@ -11,6 +11,7 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecarclient.internal.NodeFrames;
 import java.nio.ByteBuffer;
 import java.util.Optional;
+import java.util.function.LongConsumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -67,13 +68,15 @@ public final class MessageJson {
      * Parses an outgoing message, which may contain {@code group} and {@code member} fields.
      *
      * @param sender the local member
+     * @param reserve receives the additional heap bytes needed for unknown fields, which can far exceed the length of
+     *     their text. It may throw to abort parsing
      * @throws IllegalArgumentException see {@link #parse(ByteBuffer)}
      */
-    public static RoutedMessage parseSent(ByteBuffer utf8, MemberId sender) {
+    public static RoutedMessage parseSent(ByteBuffer utf8, MemberId sender, LongConsumer reserve) {
         JsonObject json = object(utf8);
         long group = removeNumber(json, "group");
         long member = removeNumber(json, "member");
-        Message message = parse(json);
+        Message message = parse(json, reserve);
         return group == Envelope.NO_GROUP
                 ? RoutedMessage.of(message)
                 : new RoutedMessage(group, sender.value(), NodeFrames.addressee(group, member, message), message);
@@ -103,7 +106,7 @@ public final class MessageJson {
      * @throws IllegalArgumentException if the input is not valid JSON or contains an unknown or invalid field
      */
     public static Message parse(ByteBuffer utf8) {
-        return parse(object(utf8));
+        return parse(object(utf8), bytes -> {});
     }
 
     private static JsonObject object(ByteBuffer utf8) {
@@ -114,8 +117,8 @@ public final class MessageJson {
         return element.getAsJsonObject();
     }
 
-    private static Message parse(JsonObject json) {
-        UnnamedFields unnamed = UnnamedFields.extract(json, Message.getDescriptor());
+    private static Message parse(JsonObject json, LongConsumer reserve) {
+        UnnamedFields unnamed = UnnamedFields.extract(json, Message.getDescriptor(), reserve);
         Message.Builder message = Message.newBuilder();
         try {
             PARSER.merge(json.toString(), message);

@@ -3,16 +3,19 @@ package dev.rafthttp.admin.json;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
+import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor.JavaType;
-import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageOrBuilder;
 import com.google.protobuf.UnknownFieldSet;
+import com.google.protobuf.WireFormat;
+import java.io.IOException;
 import java.util.Base64;
 import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,9 +27,15 @@ final class UnnamedFields {
     /** The JSON key for unknown fields. No field in raft.proto has this name. */
     static final String NAME = "unknownFields";
 
+    /** An upper bound on the heap used by one unknown field and the copies that are made while building a message. */
+    private static final int FIELD_BYTES = 1 << 10;
+
+    private final LongConsumer reserve;
     private final IdentityHashMap<JsonObject, UnknownFieldSet> byObject = new IdentityHashMap<>();
 
-    private UnnamedFields() {}
+    private UnnamedFields(LongConsumer reserve) {
+        this.reserve = reserve;
+    }
 
     /**
      * Returns the numeric value of an enum field that is set to a single unknown constant, or null otherwise. Proto2
@@ -48,10 +57,11 @@ final class UnnamedFields {
     /**
      * Removes the unknown fields from a JSON message, leaving standard protobuf JSON.
      *
+     * @param reserve receives the heap bytes that each set of fields needs, before the set is parsed
      * @throws IllegalArgumentException if {@code "unknownFields"} is not base64-encoded protobuf data
      */
-    static UnnamedFields extract(JsonObject json, Descriptor type) {
-        UnnamedFields extracted = new UnnamedFields();
+    static UnnamedFields extract(JsonObject json, Descriptor type, LongConsumer reserve) {
+        UnnamedFields extracted = new UnnamedFields(reserve);
         extracted.extractFrom(json, type);
         return extracted;
     }
@@ -101,13 +111,29 @@ final class UnnamedFields {
         }
     }
 
-    private static UnknownFieldSet parse(JsonElement value) {
+    private UnknownFieldSet parse(JsonElement value) {
         try {
-            return UnknownFieldSet.parseFrom(Base64.getDecoder().decode(value.getAsString()));
-        } catch (InvalidProtocolBufferException | RuntimeException e) {
+            byte[] encoded = Base64.getDecoder().decode(value.getAsString());
+            reserve.accept(FIELD_BYTES * countFields(encoded));
+            return UnknownFieldSet.parseFrom(encoded);
+        } catch (IOException | IllegalArgumentException | IllegalStateException | UnsupportedOperationException e) {
             throw new IllegalArgumentException(
                     "invalid " + NAME + " " + value + ": expected base64-encoded protobuf fields", e);
         }
+    }
+
+    /** Counts the encoded fields, including those inside groups. */
+    private static long countFields(byte[] encoded) throws IOException {
+        CodedInputStream in = CodedInputStream.newInstance(encoded);
+        long count = 0;
+        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+            int wireType = WireFormat.getTagWireType(tag);
+            if (wireType != WireFormat.WIRETYPE_START_GROUP && wireType != WireFormat.WIRETYPE_END_GROUP) {
+                in.skipField(tag);
+            }
+            count++;
+        }
+        return count;
     }
 
     boolean isEmpty() {

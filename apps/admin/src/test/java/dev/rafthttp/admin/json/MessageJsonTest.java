@@ -71,7 +71,7 @@ class MessageJsonTest {
     void shouldSuggestDecimalFormWhenMemberIdIsHexadecimal() {
         ByteBuffer json = StandardCharsets.UTF_8.encode("{\"group\":\"7\",\"member\":\"b\"}");
 
-        assertThatThrownBy(() -> MessageJson.parseSent(json, new MemberId(1)))
+        assertThatThrownBy(() -> MessageJson.parseSent(json, new MemberId(1), bytes -> {}))
                 .hasMessageContaining("invalid member \"b\": expected a decimal number")
                 .hasMessageEndingWith("for member b, write 11");
     }

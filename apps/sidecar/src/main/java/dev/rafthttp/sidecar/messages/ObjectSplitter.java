@@ -38,6 +38,7 @@ final class ObjectSplitter {
     private @Nullable RaftTransportException rejection;
 
     private long values;
+    private long chargedBytes;
     private long offset;
     private long objectStart;
     private int depth;
@@ -173,13 +174,27 @@ final class ObjectSplitter {
         if (bytes > maxBytes) {
             throw tooLarge("exceeds the limit of " + maxBytes + " bytes");
         }
-        long heapBytes = TEXT_COPIES * bytes + VALUE_BYTES * values;
+        chargeHeap(TEXT_COPIES * bytes + VALUE_BYTES * values);
+    }
+
+    /**
+     * Reserves more memory for the object that the handler is parsing.
+     *
+     * @throws FrameTooLargeException if the object needs more memory than any object may use
+     * @throws MemoryLimitException if the memory is not available
+     */
+    void reserve(long additionalBytes) {
+        chargeHeap(chargedBytes + additionalBytes);
+    }
+
+    private void chargeHeap(long heapBytes) {
         long maxHeapBytes = (TEXT_COPIES + 1L) * maxBytes + Quota.FREE_BYTES;
         if (heapBytes > maxHeapBytes) {
-            throw tooLarge("has at least " + values + " values; parsing them would exceed the memory limit of "
-                    + maxHeapBytes + " bytes");
+            throw tooLarge("has too many values: parsing them needs at least " + heapBytes
+                    + " bytes, which exceeds the memory limit of " + maxHeapBytes + " bytes");
         }
         charge.use(heapBytes);
+        chargedBytes = heapBytes;
     }
 
     private FrameTooLargeException tooLarge(String problem) {

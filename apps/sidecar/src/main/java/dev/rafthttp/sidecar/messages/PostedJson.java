@@ -6,6 +6,7 @@ import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.RequestBody;
 import dev.rafthttp.admin.json.MessageJson;
 import dev.rafthttp.admin.json.RoutedMessage;
+import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.raftpb.Message;
@@ -61,8 +62,11 @@ final class PostedJson implements RequestBody.Sink, ObjectSplitter.Handler {
         hasObjects = true;
         RoutedMessage routed;
         try {
-            routed = MessageJson.parseSent(utf8, posted.member());
+            routed = MessageJson.parseSent(utf8, posted.member(), objects::reserve);
             checkType(routed.message());
+        } catch (FrameTooLargeException | MemoryLimitException e) {
+            rejected(outline, e);
+            return;
         } catch (IllegalArgumentException e) {
             posted.unreadable(
                     DropReason.MALFORMED,
@@ -97,7 +101,7 @@ final class PostedJson implements RequestBody.Sink, ObjectSplitter.Handler {
                 .map(field -> "\"" + field.group(1) + "\":\"" + field.group(2) + "\"")
                 .collect(Collectors.joining(",", "{", "}"));
         try {
-            return MessageJson.parseSent(StandardCharsets.UTF_8.encode(fields), posted.member());
+            return MessageJson.parseSent(StandardCharsets.UTF_8.encode(fields), posted.member(), bytes -> {});
         } catch (IllegalArgumentException invalid) {
             return RoutedMessage.of(Message.getDefaultInstance());
         }

@@ -96,7 +96,7 @@ class ObjectSplitterTest implements ObjectSplitter.Handler {
 
         large().split(entries);
 
-        assertThat(rejections).singleElement().asString().contains("20002 values", "7405568 bytes");
+        assertThat(rejections).singleElement().asString().contains("too many values", "7405568 bytes");
     }
 
     @Test
