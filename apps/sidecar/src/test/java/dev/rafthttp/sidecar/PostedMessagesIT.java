@@ -97,6 +97,16 @@ class PostedMessagesIT extends SidecarFixture {
     }
 
     @Test
+    void shouldTruncateErrorThatQuotesInput() throws Exception {
+        a();
+
+        HttpResponse<String> response = postJson("{\"" + "x".repeat(100_000) + "\":1}");
+
+        assertThat(response.statusCode()).isEqualTo(400);
+        assertThat(json(response).get("error").getAsString()).hasSizeLessThan(1_000);
+    }
+
+    @Test
     void shouldReportOffsetAndMessageCountsWhenJsonIsInvalid() throws Exception {
         a();
 

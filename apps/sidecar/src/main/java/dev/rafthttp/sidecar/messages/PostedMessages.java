@@ -12,6 +12,7 @@ import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecarclient.internal.NodeFrameDecoder;
@@ -35,6 +36,9 @@ import org.jspecify.annotations.Nullable;
  * next message is then unknown.
  */
 final class PostedMessages {
+    /** Parser errors can quote the whole input, and are retained in events and in the status. */
+    private static final int MAX_ERROR_CHARACTERS = 400;
+
     private final Outgoing outgoing;
     private final LargeSnapshot.Factory largeSnapshots;
     private final Request request;
@@ -145,7 +149,8 @@ final class PostedMessages {
      *
      * @param outline the fields that could be read
      */
-    void unreadable(DropReason reason, RoutedMessage outline, String error) {
+    void unreadable(DropReason reason, RoutedMessage outline, String cause) {
+        String error = LogText.shortened(cause, MAX_ERROR_CHARACTERS);
         if (firstUnreadable == null) {
             int status = switch (reason) {
                 case TOO_LARGE -> HttpStatus.PAYLOAD_TOO_LARGE_413;

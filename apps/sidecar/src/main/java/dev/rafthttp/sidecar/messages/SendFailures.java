@@ -6,6 +6,7 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.admin.diagnosis.Diagnosis;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
@@ -30,6 +31,9 @@ public final class SendFailures implements TransportListener {
 
     private static final int MIN_OVERFLOWS = 3;
     private static final int MIN_SNAPSHOT_FAILURES = 2;
+
+    /** The limit for the snapshot failures of all peers together: one for each 16 KiB of heap. */
+    static final int MAX_SNAPSHOT_FAILURES = (int) Math.min(1 << 16, MemoryBudget.HEAP_BYTES >> 14);
 
     private final LongSupplier clock;
 
@@ -105,7 +109,7 @@ public final class SendFailures implements TransportListener {
         public synchronized void snapshotReported(long group, Optional<String> failure) {
             Streak before = snapshots.remove(group);
             failure.ifPresent(cause -> snapshots.put(group, extend(before, cause)));
-            removeExpired();
+            prune();
         }
 
         private Streak extend(@Nullable Streak before, String cause) {
@@ -116,9 +120,11 @@ public final class SendFailures implements TransportListener {
             return clock.getAsLong() - streak.lastNanos > EXPIRY_NANOS;
         }
 
-        private void removeExpired() {
+        /** Removes the expired failures, and the oldest ones beyond this peer's share of the limit. */
+        private void prune() {
+            int limit = MAX_SNAPSHOT_FAILURES / Math.max(1, peers.size());
             for (Iterator<Streak> oldest = snapshots.values().iterator();
-                    oldest.hasNext() && isExpired(oldest.next()); ) {
+                    oldest.hasNext() && (isExpired(oldest.next()) || snapshots.size() > limit); ) {
                 oldest.remove();
             }
         }
@@ -128,7 +134,7 @@ public final class SendFailures implements TransportListener {
         }
 
         synchronized void addTo(Diagnosis diagnosis) {
-            removeExpired();
+            prune();
             snapshots.entrySet().stream()
                     .filter(each -> each.getValue().count >= MIN_SNAPSHOT_FAILURES)
                     .max(Comparator.comparingInt(each -> each.getValue().count))

@@ -57,6 +57,16 @@ class SendFailuresTest {
     }
 
     @Test
+    void shouldEvictOldestSnapshotFailureWhenLimitIsReached() {
+        for (long group = 1; group <= SendFailures.MAX_SNAPSHOT_FAILURES + 1; group++) {
+            peer.snapshotReported(group, Optional.of("disk full"));
+        }
+
+        assertThat(failures.snapshotFailure(new MemberId(2), 1)).isEmpty();
+        assertThat(failures.snapshotFailure(new MemberId(2), 2)).contains("disk full");
+    }
+
+    @Test
     void shouldReportFailingSnapshotEvenIfOtherGroupsSucceed() {
         peer.snapshotReported(7, Optional.of("disk full"));
         peer.snapshotReported(8, Optional.empty());
