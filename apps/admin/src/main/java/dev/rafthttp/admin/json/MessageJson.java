@@ -118,6 +118,7 @@ public final class MessageJson {
     }
 
     private static Message parse(JsonObject json, LongConsumer reserve) {
+        NumberLimits.check(json, Message.getDescriptor());
         UnnamedFields unnamed = UnnamedFields.extract(json, Message.getDescriptor(), reserve);
         Message.Builder message = Message.newBuilder();
         try {

@@ -18,6 +18,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Base64;
 import org.junit.jupiter.api.Test;
 
@@ -65,6 +66,17 @@ class MessageJsonTest {
             out.writeUInt64(15, 7);
             out.writeInt64(16, -1);
         }));
+    }
+
+    @Test
+    void shouldRejectHugeNumbersWithoutExpandingThem() {
+        for (String json : List.of(
+                "{\"term\":\"1e500000000\"}",
+                "{\"term\":[[1e-500000000]]}",
+                "{\"entries\":[{\"Index\":\"" + "9".repeat(1_000_000) + "\"}]}")) {
+            assertThatThrownBy(() -> MessageJson.parse(StandardCharsets.UTF_8.encode(json)))
+                    .hasMessageEndingWith("the value is out of range");
+        }
     }
 
     @Test
