@@ -27,6 +27,9 @@ public final class EventLog {
     /** Default buffer capacity, which is enough to hold several hours of peer connection events. */
     public static final int CAPACITY = 1024;
 
+    /** A page ends once its payloads reach this length, so that a slow reader holds little memory. */
+    private static final int PAGE_CHARACTERS = 64 << 10;
+
     /** Matches the output of {@link #id}: a run ID followed by a position. */
     private static final Pattern ID = Pattern.compile("([0-9a-f]{16})-([0-9]{1,18})-([0-9]{1,18})");
 
@@ -153,7 +156,12 @@ public final class EventLog {
 
     /** Creates a buffer that retains the latest event per subject, for up to {@value #CAPACITY} subjects. */
     public Buffer newLatestOnlyBuffer() {
-        return buffer(true, CAPACITY);
+        return newLatestOnlyBuffer(CAPACITY);
+    }
+
+    /** Creates a buffer that retains the latest event per subject, for up to {@code capacity} subjects. */
+    public Buffer newLatestOnlyBuffer(int capacity) {
+        return buffer(true, capacity);
     }
 
     private synchronized Buffer buffer(boolean newestOnly, int capacity) {
@@ -175,6 +183,10 @@ public final class EventLog {
                 announced.put(kind, event);
             }
         }
+        signalReaders();
+    }
+
+    void signalReaders() {
         listener.run();
     }
 
@@ -193,7 +205,10 @@ public final class EventLog {
         return end;
     }
 
-    /** Returns the retained events after a position, along with the number of events that the reader missed. */
+    /**
+     * Returns the next page of retained events after a position, along with the number of events that the reader missed
+     * up to the end of that page.
+     */
     public synchronized Page after(Position seen) {
         List<Event> unread = new ArrayList<>();
         if (end.isAfter(seen)) {
@@ -204,8 +219,14 @@ public final class EventLog {
             }
             unread.sort(Comparator.comparingLong(event -> event.at().number()));
         }
-        long retained = unread.stream().filter(Event::isCounted).count();
-        return new Page(end.counted() - seen.counted() - retained, unread, end);
+        int count = 0;
+        for (long characters = 0; count < unread.size() && characters < PAGE_CHARACTERS; count++) {
+            characters += unread.get(count).data().length();
+        }
+        List<Event> events = List.copyOf(unread.subList(0, count));
+        Position pageEnd = count < unread.size() ? events.get(count - 1).at() : end;
+        long retained = events.stream().filter(Event::isCounted).count();
+        return new Page(pageEnd.counted() - seen.counted() - retained, events, pageEnd);
     }
 
     /** Returns the events to replay to each new reader. */

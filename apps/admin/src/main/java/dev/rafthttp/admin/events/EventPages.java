@@ -38,6 +38,9 @@ public final class EventPages implements PagedResponse.Pages {
             append(page, event.at(), event.kind(), event.data());
         }
         seen = unread.end();
+        if (log.end().isAfter(seen)) {
+            log.signalReaders();
+        }
         return page.toString().getBytes(StandardCharsets.UTF_8);
     }
 

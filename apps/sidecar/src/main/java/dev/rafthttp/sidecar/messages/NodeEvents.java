@@ -10,6 +10,7 @@ import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.json.Documents;
 import dev.rafthttp.admin.json.MessageText;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -35,6 +36,9 @@ public final class NodeEvents {
      * default) may fail at once.
      */
     private static final int SNAPSHOT_END_EVENTS = 4096;
+
+    /** Buffer capacity for dropped groups. At up to 6 KB per event, the buffer uses less than 3% of the heap. */
+    private static final int DROP_EVENTS = (int) Math.min(EventLog.CAPACITY, MemoryBudget.HEAP_BYTES >> 18);
 
     private final MemberId member;
     private final MemberNames names;
@@ -71,7 +75,7 @@ public final class NodeEvents {
         others = log.newBuffer();
         outages = log.newLatestOnlyBuffer();
         progress = log.newLatestOnlyBuffer();
-        drops = log.newLatestOnlyBuffer();
+        drops = log.newLatestOnlyBuffer(DROP_EVENTS);
     }
 
     /** Reports an unreachable peer. Called once per outage, and at most once per second while messages are dropped. */

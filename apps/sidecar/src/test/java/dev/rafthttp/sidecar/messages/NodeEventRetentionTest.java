@@ -144,7 +144,11 @@ class NodeEventRetentionTest {
     }
 
     private static String text(EventPages pages) {
-        return new String(pages.next(), StandardCharsets.UTF_8);
+        StringBuilder text = new StringBuilder();
+        for (byte[] page = pages.next(); page.length > 0; page = pages.next()) {
+            text.append(new String(page, StandardCharsets.UTF_8));
+        }
+        return text.toString();
     }
 
     private static List<String> names(String page) {
