@@ -4,6 +4,7 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.events.Coalescer;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -21,24 +22,37 @@ public final class DropReports {
      */
     private static final long INTERVAL_MILLIS = 100;
 
-    /** Maximum number of groups per event. This keeps each event below 6 KB, and all retained events below 6 MB. */
+    /** Maximum number of groups per event. This keeps each event below 6 KB. */
     static final int MAX_GROUPS = 256;
 
-    private final Coalescer<DropReason, Map<MemberId, Set<Long>>> drops;
+    /**
+     * Maximum number of pending drops per reason: one for each 8 KiB of heap. Further drops in the same interval are not
+     * reported, which is safe because Raft detects lost messages on its own.
+     */
+    static final int MAX_PENDING = (int) Math.min(1 << 16, MemoryBudget.HEAP_BYTES >> 13);
+
+    private final Coalescer<DropReason, Set<Drop>> drops;
     private final Coalescer.Later later;
+
+    private record Drop(MemberId peer, long group) {}
 
     public DropReports(NodeEvents events, Coalescer.Later later) {
         this.later = later;
-        drops = new Coalescer<>(
-                INTERVAL_MILLIS,
-                DropReports::merge,
-                (reason, count, total, byPeer) -> byPeer.forEach((peer, groups) -> emit(events, peer, reason, groups)));
+        drops = new Coalescer<>(INTERVAL_MILLIS, DropReports::merge, (reason, count, total, pending) -> groupsByPeer(pending)
+                .forEach((peer, groups) -> emit(events, peer, reason, groups)));
     }
 
-    private static Map<MemberId, Set<Long>> merge(Map<MemberId, Set<Long>> all, Map<MemberId, Set<Long>> more) {
-        more.forEach((peer, groups) ->
-                all.computeIfAbsent(peer, any -> new LinkedHashSet<>()).addAll(groups));
-        return all;
+    private static Set<Drop> merge(Set<Drop> pending, Set<Drop> added) {
+        if (pending.size() < MAX_PENDING) {
+            pending.addAll(added);
+        }
+        return pending;
+    }
+
+    private static Map<MemberId, Set<Long>> groupsByPeer(Set<Drop> pending) {
+        Map<MemberId, Set<Long>> groups = new HashMap<>();
+        pending.forEach(drop -> groups.computeIfAbsent(drop.peer, any -> new LinkedHashSet<>()).add(drop.group));
+        return groups;
     }
 
     private static void emit(NodeEvents events, MemberId peer, DropReason reason, Set<Long> groups) {
@@ -56,8 +70,6 @@ public final class DropReports {
      * unreachable instead.
      */
     public void add(MemberId peer, long group, DropReason reason) {
-        Map<MemberId, Set<Long>> drop = new HashMap<>();
-        drop.put(peer, new LinkedHashSet<>(List.of(group)));
-        drops.add(reason, drop, later);
+        drops.add(reason, new LinkedHashSet<>(List.of(new Drop(peer, group))), later);
     }
 }

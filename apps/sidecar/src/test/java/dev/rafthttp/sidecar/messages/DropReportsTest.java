@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonParser;
 import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.events.EventLog;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
@@ -44,6 +46,22 @@ class DropReportsTest {
         drop(7);
 
         assertThat(groupsPerEvent()).containsExactly(1, 3, 1);
+    }
+
+    @Test
+    void shouldIgnoreDropsBeyondPendingLimit() {
+        drop(1);
+        for (int group = 1; group <= DropReports.MAX_PENDING; group++) {
+            drop(group);
+        }
+        drops.add(new MemberId(3), Envelope.NO_GROUP, DropReason.QUEUE_FULL);
+        scheduled.remove().run();
+
+        List<String> kinds = new ArrayList<>();
+        for (var page = log.after(EventLog.Position.START); !page.events().isEmpty(); page = log.after(page.end())) {
+            page.events().forEach(event -> kinds.add(event.kind()));
+        }
+        assertThat(kinds).containsOnly("groups-dropped");
     }
 
     @Test
