@@ -21,8 +21,11 @@ public final class SafetyChecker {
     /** The default number of recent log entries to retain for comparison. This many entries use about 16 MB. */
     public static final int DEFAULT_ENTRIES = 1_000_000;
 
-    /** The maximum number of tracked groups. Beyond this limit, the least recently active group is evicted. */
-    static final int MAX_GROUPS = 16_384;
+    /**
+     * The maximum number of tracked groups. At up to 6 KB per group, they use at most a tenth of the heap. Beyond this
+     * limit, the least recently active group is evicted.
+     */
+    static final int MAX_GROUPS = (int) Math.min(16_384, Runtime.getRuntime().maxMemory() >> 16);
 
     private final int entries;
     private final Consumer<SafetyViolation> listener;
@@ -64,7 +67,7 @@ public final class SafetyChecker {
     /**
      * Checks a message that belongs to a Raft group. Each group is checked independently, and the {@code from} and
      * {@code to} fields are treated as replica IDs. The checker retains the last 256 entries and 8 terms per group, for
-     * up to 16,384 groups.
+     * one group per 64 KiB of heap, up to 16,384 groups.
      *
      * @param group the unsigned group ID, or {@link Envelope#NO_GROUP}
      * @param timeMillis the observation time in epoch milliseconds, used only in reports

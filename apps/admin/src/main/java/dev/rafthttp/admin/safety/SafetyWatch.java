@@ -6,6 +6,7 @@ import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.Rejections;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.admin.metrics.Collectors;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.safety.SafetyChecker;
 import dev.rafthttp.safety.SafetyProperty;
 import dev.rafthttp.safety.SafetyReport;
@@ -34,6 +35,9 @@ public final class SafetyWatch {
 
     private static final Logger LOG = LoggerFactory.getLogger(SafetyWatch.class);
 
+    /** The number of retained entries. At 16 bytes each, they use at most a sixteenth of the heap. */
+    private static final int ENTRIES = (int) Math.min(SafetyChecker.DEFAULT_ENTRIES, MemoryBudget.HEAP_BYTES >> 8);
+
     /** Empty if safety checking is disabled. */
     private final Optional<SafetyChecker> checker;
 
@@ -50,7 +54,7 @@ public final class SafetyWatch {
             counts.put(property, new LongAdder());
         }
         checker = experiment.checksSafety()
-                ? Optional.of(new SafetyChecker(SafetyChecker.DEFAULT_ENTRIES, this::violated))
+                ? Optional.of(new SafetyChecker(ENTRIES, this::violated))
                 : Optional.empty();
         if (checker.isPresent()) {
             LOG.info("Raft safety checking is enabled");
