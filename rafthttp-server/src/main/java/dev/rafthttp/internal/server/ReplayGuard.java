@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
@@ -23,6 +24,14 @@ import java.util.regex.Pattern;
 final class ReplayGuard extends HttpServlet {
     private static final Pattern SEQUENCE = Pattern.compile("\\d{1,18}");
     private static final Pattern INSTANCE = Pattern.compile("[A-Za-z0-9-]{1,64}");
+
+    /**
+     * The maximum number of duplicates in this process that wait for the original response. Each one holds a 64 KiB
+     * input buffer, even after its client has disconnected.
+     */
+    static final int MAX_WAITING = 32;
+
+    private static final Semaphore WAITING = new Semaphore(MAX_WAITING);
 
     private final transient HttpServlet servlet;
     private final transient ClusterGuard guard;
@@ -66,11 +75,7 @@ final class ReplayGuard extends HttpServlet {
         CompletableFuture<Optional<RecordedResponse>> recorded = new CompletableFuture<>();
         Optional<CompletionStage<Optional<RecordedResponse>>> original = history.putIfAbsent(id.get(), recorded);
         if (original.isPresent()) {
-            Exchanges.open(request);
-            original.get()
-                    .thenAccept(result -> result.ifPresentOrElse(
-                            originalResponse -> bodies.discard(request, originalResponse::replay),
-                            () -> reject(request, response, "duplicate request")));
+            replay(original.get(), request, response);
             return;
         }
         if (isLongLived(request)) {
@@ -79,6 +84,21 @@ final class ReplayGuard extends HttpServlet {
             RecordedResponse.startRecording(request, recorded);
         }
         servlet.service(request, response);
+    }
+
+    private void replay(
+            CompletionStage<Optional<RecordedResponse>> original,
+            HttpServletRequest request,
+            HttpServletResponse response) {
+        Exchanges.open(request);
+        if (!WAITING.tryAcquire()) {
+            reject(request, response, "too many duplicate requests are waiting");
+            return;
+        }
+        original.whenComplete((result, failure) -> WAITING.release())
+                .thenAccept(result -> result.ifPresentOrElse(
+                        originalResponse -> bodies.discard(request, originalResponse::replay),
+                        () -> reject(request, response, "duplicate request")));
     }
 
     /** Returns the request's ID, or empty if the request has no sequence number or fails authentication. */

@@ -91,14 +91,16 @@ final class SnapshotServlet extends HttpServlet {
             throw new RejectedException(RejectionReason.SNAPSHOTS_TOO_MANY, noSlot.get());
         }
         Quota.Charge charge = guard.charge(sender);
-        try {
-            CompletionStage<Void> delivery = receive(newBody(request), charge, sender, request);
-            return delivery.whenComplete((done, failure) -> charge.close());
-        } catch (Throwable e) {
+        // Hold the slot until delivery, because a request that waits for Raft still holds its input buffer.
+        Runnable release = () -> {
             charge.close();
-            throw e;
-        } finally {
             slots.release(peer);
+        };
+        try {
+            return receive(newBody(request), charge, sender, request).whenComplete((done, failure) -> release.run());
+        } catch (Throwable e) {
+            release.run();
+            throw e;
         }
     }
 

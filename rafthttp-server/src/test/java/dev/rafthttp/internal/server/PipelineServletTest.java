@@ -335,6 +335,44 @@ class PipelineServletTest {
     }
 
     @Test
+    void shouldRejectDuplicatesBeyondWaitingLimit() throws Exception {
+        Request post = post().with(Protocol.INSTANCE, "a").with(Protocol.SEQUENCE, "1");
+        member.backpressure.holdWhen(message -> true);
+        List<ScriptedPeer> clients = new ArrayList<>();
+        try {
+            // Send the original, the duplicates that may wait, and one more.
+            for (int i = 0; i < ReplayGuard.MAX_WAITING + 2; i++) {
+                ScriptedPeer client = new ScriptedPeer(member.url());
+                clients.add(client);
+                client.send(post.bytes());
+                client.send(BODY);
+            }
+            await().until(() -> hasAnyResponse(clients) && member.backpressure.held() == 1);
+            member.backpressure.release();
+
+            List<Integer> statuses = new ArrayList<>();
+            for (ScriptedPeer client : clients) {
+                statuses.add(client.readResponse().status());
+            }
+            assertThat(statuses).filteredOn(status -> status != 204).hasSize(1);
+        } finally {
+            member.backpressure.release();
+            for (ScriptedPeer client : clients) {
+                client.close();
+            }
+        }
+    }
+
+    private static boolean hasAnyResponse(List<ScriptedPeer> clients) throws IOException {
+        for (ScriptedPeer client : clients) {
+            if (client.hasResponse()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    @Test
     void shouldLimitAbandonedPostsButAcceptVotes() throws Exception {
         byte[] append = Frames.message(MessageType.MsgApp, 7).toByteArray();
         Request post = Request.post(append.length).without(Protocol.SERVER_FROM);

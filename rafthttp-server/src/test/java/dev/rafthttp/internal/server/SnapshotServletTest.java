@@ -176,6 +176,22 @@ class SnapshotServletTest {
     }
 
     @Test
+    void shouldCountAbandonedSnapshotsUntilRaftAcceptsThem() throws Exception {
+        member.backpressure.holdWhen(message -> true);
+        for (int i = 1; i <= SnapshotSlots.PER_SENDER; i++) {
+            try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+                peer.send(post().bytes());
+                peer.send(BODY);
+                int sent = i;
+                await().until(() -> member.backpressure.held() == sent);
+            }
+        }
+
+        assertThat(ScriptedPeer.exchange(member, post(), BODY).status()).isEqualTo(503);
+        member.backpressure.release();
+    }
+
+    @Test
     void shouldRespondOnlyAfterRaftAccepts() throws Exception {
         member.backpressure.holdWhen(message -> true);
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {

@@ -4,6 +4,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.http.Rejections;
 import dev.rafthttp.internal.client.connector.ClientTls;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.internal.util.Failures;
@@ -15,11 +16,7 @@ import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
@@ -78,21 +75,21 @@ public final class Forwarder extends ProxyHandler.Reverse {
      */
     private static final int MAX_BODY_BYTES = 4 << 10;
 
+    /**
+     * The requests to all members. Each one holds a 64 KiB direct buffer, so this limit keeps them within a quarter of
+     * the heap size.
+     */
+    private static final InFlightRequests ALL_IN_FLIGHT = new InFlightRequests(MemoryBudget.HEAP_BYTES / (256 << 10));
+
     private static final Logger LOG = LoggerFactory.getLogger(Forwarder.class);
 
     private final RateLimitedLogger rejections = new RateLimitedLogger(Forwarder.class);
     private final LogLimiter timeouts = new LogLimiter(System::nanoTime);
     private final MemberId member;
     private final PeerPaths paths;
-    private final int maxAnonymous;
     private final String relay;
     private final HttpClient http;
-
-    /**
-     * The in-flight requests, oldest first. They are anonymous because forwarded requests do not identify their sender.
-     * Guarded by the set's own lock.
-     */
-    private final Set<org.eclipse.jetty.client.Request> anonymous = new LinkedHashSet<>();
+    private final InFlightRequests inFlight;
 
     /**
      * @param member the destination member
@@ -118,7 +115,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
                 .pathQuery(paths.routeOf(request).target()));
         this.member = member;
         this.paths = paths;
-        this.maxAnonymous = maxAnonymous;
+        this.inFlight = new InFlightRequests(maxAnonymous);
         this.relay = relay;
         HttpClientTransportOverHTTP connections = ClientTls.transport(tls);
         Duration maxAge = isUplink ? MAX_UPLINK_CONNECTION_AGE : MAX_CONNECTION_AGE;
@@ -227,26 +224,13 @@ public final class Forwarder extends ProxyHandler.Reverse {
                 .idleTimeout(IDLE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         // The connection is deliberately kept open after an error response. If it were closed, any client could exhaust
         // the ephemeral ports by provoking errors.
-        return proxyRequest.onRequestQueued(this::limitAnonymous).onComplete(result -> forget(proxyRequest));
-    }
-
-    /**
-     * Aborts the oldest in-flight request when the limit is exceeded. Forwarded requests are not rate-limited and
-     * continue after their client disconnects. Rejecting the newest request instead would let any client block lease
-     * renewals.
-     */
-    private void limitAnonymous(org.eclipse.jetty.client.Request proxyRequest) {
-        org.eclipse.jetty.client.Request oldest;
-        synchronized (anonymous) {
-            anonymous.add(proxyRequest);
-            if (anonymous.size() <= maxAnonymous) {
-                return;
-            }
-            oldest = anonymous.iterator().next();
-            anonymous.remove(oldest);
-        }
-        var ignored = oldest.abort(
-                new RejectedExecutionException("too many anonymous requests in flight (limit " + maxAnonymous + ")"));
+        return proxyRequest
+                .onRequestQueued(inFlight::add)
+                .onRequestQueued(ALL_IN_FLIGHT::add)
+                .onComplete(result -> {
+                    inFlight.remove(proxyRequest);
+                    ALL_IN_FLIGHT.remove(proxyRequest);
+                });
     }
 
     /**
@@ -255,18 +239,8 @@ public final class Forwarder extends ProxyHandler.Reverse {
      * own address.
      */
     public void abortAll() {
-        List<org.eclipse.jetty.client.Request> inFlight;
-        synchronized (anonymous) {
-            inFlight = List.copyOf(anonymous);
-        }
-        for (org.eclipse.jetty.client.Request proxyRequest : inFlight) {
+        for (org.eclipse.jetty.client.Request proxyRequest : inFlight.all()) {
             var ignored = proxyRequest.abort(new PeerUnreachableException("member " + member + " has moved"));
-        }
-    }
-
-    private void forget(org.eclipse.jetty.client.Request proxyRequest) {
-        synchronized (anonymous) {
-            anonymous.remove(proxyRequest);
         }
     }
 
