@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.IntSupplier;
 
 /**
  * Detects requests that a proxy has retried or replayed, and caches the responses to recent requests. The history is
@@ -44,12 +45,29 @@ public final class RequestHistory<R> {
     private record Sender(MemberId member, String instance) {}
 
     private final CompletionStage<R> unknown;
+    private final IntSupplier maxSenders;
+    private final int maxResponses;
     private final Map<Sender, Window> windows = new LinkedHashMap<>(16, 0.75f, true);
     private final Map<RequestId, CompletionStage<R>> responses = new LinkedHashMap<>();
 
     /** @param unknown the response to return for a duplicate request whose original response has been evicted */
     public RequestHistory(R unknown) {
+        this(unknown, () -> MAX_SENDERS, MAX_RESPONSES);
+    }
+
+    private RequestHistory(R unknown, IntSupplier maxSenders, int maxResponses) {
         this.unknown = CompletableFuture.completedStage(unknown);
+        this.maxSenders = maxSenders;
+        this.maxResponses = maxResponses;
+    }
+
+    /**
+     * Creates a small history for a relay, which has a separate history for each member.
+     *
+     * @param peers returns the member's current number of peers. Called with the lock held
+     */
+    public static <R> RequestHistory<R> forRelay(R unknown, IntSupplier peers) {
+        return new RequestHistory<>(unknown, () -> 16 + 2 * peers.getAsInt(), MAX_RESPONSES / 16);
     }
 
     /**
@@ -58,13 +76,18 @@ public final class RequestHistory<R> {
      * @return the response to the original request; empty if this is the original
      */
     public synchronized Optional<CompletionStage<R>> putIfAbsent(RequestId id, CompletionStage<R> response) {
-        Window window = windows.computeIfAbsent(new Sender(id.member(), id.instance()), any -> new Window());
-        evictEldest(windows, MAX_SENDERS);
+        Sender sender = new Sender(id.member(), id.instance());
+        Window window = windows.get(sender);
+        if (window == null) {
+            window = new Window();
+            windows.put(sender, window);
+            evictEldest(windows, maxSenders.getAsInt());
+        }
         if (!window.add(id.sequence())) {
             return Optional.of(responses.getOrDefault(id, unknown));
         }
         responses.put(id, response);
-        evictEldest(responses, MAX_RESPONSES);
+        evictEldest(responses, maxResponses);
         return Optional.empty();
     }
 
@@ -76,7 +99,7 @@ public final class RequestHistory<R> {
 
     /** A sliding bitmap of sequence numbers, like the anti-replay window of RFC 6479. */
     private static final class Window {
-        private final BitSet seen = new BitSet();
+        private final BitSet seen = new BitSet(WINDOW);
         private long highest = -1;
 
         /** Returns false if the number has been seen, or is below the window. */

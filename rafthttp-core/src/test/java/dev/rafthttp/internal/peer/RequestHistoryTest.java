@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
@@ -30,6 +31,18 @@ class RequestHistoryTest {
     void shouldReturnOriginalResponseWhenRequestIsRepeated() {
         assertThat(List.of(receive("a", 7), receive("a", 3), receive("a", 7), receive("a", 3), receive("b", 7)))
                 .containsExactly("new", "new", "response 7", "response 3", "new");
+    }
+
+    @Test
+    void shouldTrackFewSendersInRelay() {
+        RequestHistory<String> small = RequestHistory.forRelay("unknown", () -> 2);
+        CompletionStage<String> response = CompletableFuture.completedStage("response");
+        for (int instance = 0; instance <= 20; instance++) {
+            small.putIfAbsent(new RequestHistory.RequestId(SENDER, "i" + instance, 1), response);
+        }
+
+        assertThat(small.putIfAbsent(new RequestHistory.RequestId(SENDER, "i1", 1), response)).isPresent();
+        assertThat(small.putIfAbsent(new RequestHistory.RequestId(SENDER, "i0", 1), response)).isEmpty();
     }
 
     @Test
