@@ -41,8 +41,10 @@ class RequestHistoryTest {
             small.putIfAbsent(new RequestHistory.RequestId(SENDER, "i" + instance, 1), response);
         }
 
-        assertThat(small.putIfAbsent(new RequestHistory.RequestId(SENDER, "i1", 1), response)).isPresent();
-        assertThat(small.putIfAbsent(new RequestHistory.RequestId(SENDER, "i0", 1), response)).isEmpty();
+        assertThat(small.putIfAbsent(new RequestHistory.RequestId(SENDER, "i1", 1), response))
+                .isPresent();
+        assertThat(small.putIfAbsent(new RequestHistory.RequestId(SENDER, "i0", 1), response))
+                .isEmpty();
     }
 
     @Test

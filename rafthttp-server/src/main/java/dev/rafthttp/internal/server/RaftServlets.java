@@ -40,9 +40,11 @@ public final class RaftServlets {
     public RaftServlets(
             PeerEnvironment environment, PeerRegistry registry, Optional<Uploads> uploads, Optional<TlsReloader> tls) {
         this.guard = new ClusterGuard(environment, registry, ClientTrust.of(environment.config(), tls));
-        RequestHistory<Optional<RecordedResponse>> history = environment.coupler().forwarder().isPresent()
-                ? RequestHistory.forRelay(Optional.empty(), () -> registry.all().size())
-                : new RequestHistory<>(Optional.empty());
+        RequestHistory<Optional<RecordedResponse>> history =
+                environment.coupler().forwarder().isPresent()
+                        ? RequestHistory.forRelay(
+                                Optional.empty(), () -> registry.all().size())
+                        : new RequestHistory<>(Optional.empty());
         String digest = StreamOrigin.digestOf(registry.instance().toString());
         UnaryOperator<HttpServlet> atMostOnce = servlet ->
                 new ReplayGuard(servlet, environment, guard, history, () -> digest + "-" + registry.receiveEpoch());

@@ -24,7 +24,8 @@ final class NumberLimits {
         }
         for (Map.Entry<String, JsonElement> property : message.getAsJsonObject().entrySet()) {
             for (FieldDescriptor field : type.getFields()) {
-                if (field.getName().equals(property.getKey()) || field.getJsonName().equals(property.getKey())) {
+                if (field.getName().equals(property.getKey())
+                        || field.getJsonName().equals(property.getKey())) {
                     check(property.getValue(), field);
                 }
             }

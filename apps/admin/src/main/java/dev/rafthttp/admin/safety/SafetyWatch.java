@@ -53,9 +53,8 @@ public final class SafetyWatch {
         for (SafetyProperty property : SafetyProperty.values()) {
             counts.put(property, new LongAdder());
         }
-        checker = experiment.checksSafety()
-                ? Optional.of(new SafetyChecker(ENTRIES, this::violated))
-                : Optional.empty();
+        checker =
+                experiment.checksSafety() ? Optional.of(new SafetyChecker(ENTRIES, this::violated)) : Optional.empty();
         if (checker.isPresent()) {
             LOG.info("Raft safety checking is enabled");
         }

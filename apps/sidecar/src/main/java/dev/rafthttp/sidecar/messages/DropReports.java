@@ -38,8 +38,11 @@ public final class DropReports {
 
     public DropReports(NodeEvents events, Coalescer.Later later) {
         this.later = later;
-        drops = new Coalescer<>(INTERVAL_MILLIS, DropReports::merge, (reason, count, total, pending) -> groupsByPeer(pending)
-                .forEach((peer, groups) -> emit(events, peer, reason, groups)));
+        drops = new Coalescer<>(
+                INTERVAL_MILLIS,
+                DropReports::merge,
+                (reason, count, total, pending) ->
+                        groupsByPeer(pending).forEach((peer, groups) -> emit(events, peer, reason, groups)));
     }
 
     private static Set<Drop> merge(Set<Drop> pending, Set<Drop> added) {
@@ -51,7 +54,8 @@ public final class DropReports {
 
     private static Map<MemberId, Set<Long>> groupsByPeer(Set<Drop> pending) {
         Map<MemberId, Set<Long>> groups = new HashMap<>();
-        pending.forEach(drop -> groups.computeIfAbsent(drop.peer, any -> new LinkedHashSet<>()).add(drop.group));
+        pending.forEach(drop ->
+                groups.computeIfAbsent(drop.peer, any -> new LinkedHashSet<>()).add(drop.group));
         return groups;
     }
 
