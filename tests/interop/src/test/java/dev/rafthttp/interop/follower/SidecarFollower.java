@@ -50,7 +50,10 @@ public final class SidecarFollower extends FollowerMember {
     void consumeSnapshotData(Message snapshot) {
         SnapshotMetadata metadata = snapshot.getSnapshot().getMetadata();
         try (InputStream data = client.readSnapshot(0, metadata.getTerm(), metadata.getIndex())) {
-            Files.copy(data, snapshotData, StandardCopyOption.REPLACE_EXISTING);
+            // Replace the file atomically, because etcd may resend the snapshot while a test reads the first copy.
+            Path partial = snapshotData.resolveSibling(snapshotData.getFileName() + ".tmp");
+            Files.copy(data, partial, StandardCopyOption.REPLACE_EXISTING);
+            Files.move(partial, snapshotData, StandardCopyOption.ATOMIC_MOVE);
             client.deleteSnapshot(0, metadata.getTerm(), metadata.getIndex());
         } catch (IOException e) {
             throw new UncheckedIOException("cannot save snapshot data to " + snapshotData, e);
