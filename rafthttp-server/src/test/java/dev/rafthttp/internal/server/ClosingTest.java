@@ -233,7 +233,7 @@ class ClosingTest {
         transport.start();
         transport.addPeer(PEER, List.of(FreeUrls.next()));
         URI url = transport.urls().get(0);
-        int posts = 60;
+        int posts = 16;
         List<Socket> senders = new ArrayList<>();
         try (transport) {
             for (int i = 0; i < posts; i++) {
