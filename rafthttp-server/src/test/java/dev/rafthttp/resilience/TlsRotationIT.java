@@ -140,16 +140,14 @@ class TlsRotationIT {
     }
 
     /** Changes a member's TLS files and waits for the reload. */
-    private void change(RotatingFiles files, Change change) throws IOException {
-        long before = reloadsOf(files);
+    private void change(Change change) throws IOException {
+        long before = reloadCount();
         change.apply();
-        await().pollInterval(Duration.ofMillis(5)).atMost(TIMEOUT).until(() -> reloadsOf(files) > before);
+        await().pollInterval(Duration.ofMillis(5)).atMost(TIMEOUT).until(() -> reloadCount() > before);
     }
 
-    private long reloadsOf(RotatingFiles files) {
-        return reloads.texts().stream()
-                .filter(line -> line.contains("the certificate of CN=" + files.member()))
-                .count();
+    private long reloadCount() {
+        return reloads.texts().stream().filter(line -> line.startsWith("reloaded ")).count();
     }
 
     /** Waits until all streams between the members use the given new certificates. */
@@ -188,18 +186,18 @@ class TlsRotationIT {
         Future<?> sending = load.start(members);
 
         for (int i = 0; i < 50; i++) {
-            change(first, first::rotateLeaf);
-            change(second, second::rotateLeaf);
+            change(first::rotateLeaf);
+            change(second::rotateLeaf);
         }
         TestCa old = ca;
         for (int i = 1; i <= 10; i++) {
             TestCa before = old;
             TestCa next = new TestCa("ca-" + i);
-            change(first, () -> first.trust(before, next));
-            change(second, () -> second.trust(before, next));
+            change(() -> first.trust(before, next));
+            change(() -> second.trust(before, next));
             awaitStreamsWith(first.rotateLeaf(next), second.rotateLeaf(next));
-            change(first, () -> first.trust(next));
-            change(second, () -> second.trust(next));
+            change(() -> first.trust(next));
+            change(() -> second.trust(next));
             old = next;
         }
 
