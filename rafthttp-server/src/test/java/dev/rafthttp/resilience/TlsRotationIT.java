@@ -147,7 +147,9 @@ class TlsRotationIT {
     }
 
     private long reloadCount() {
-        return reloads.texts().stream().filter(line -> line.startsWith("reloaded ")).count();
+        return reloads.texts().stream()
+                .filter(line -> line.startsWith("reloaded "))
+                .count();
     }
 
     /** Waits until all streams between the members use the given new certificates. */
