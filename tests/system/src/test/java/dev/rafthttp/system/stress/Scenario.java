@@ -75,9 +75,12 @@ record Scenario(
         List<Stall> stalls = stalls(random);
         // Favor small heaps, which fill faster and are more likely to expose a failure.
         int heapMib = pick(random, 64, 64, 64, 64, 96, 128, 128, 192, 256, 512);
-        // A standalone relay creates one peer for each ordered pair of members, and rejects configurations with more
-        // peers than its heap can support.
-        int maxPeers = topology == Topology.RELAY_ALONE ? (int) Math.sqrt(heapMib - 24) : stalls.size();
+        // A relay has one peer for each ordered pair of connected members, and rejects more than its heap supports.
+        int maxPeers = switch (topology) {
+            case RELAY_ALONE -> (int) Math.sqrt(heapMib - 24);
+            case RELAY_BESIDE_MEMBER -> (heapMib - 26) * 2 / 3;
+            case SIDECAR -> stalls.size();
+        };
         List<Stall> peers = stalls.stream().limit(maxPeers).toList();
         return new Scenario(
                 seed,
