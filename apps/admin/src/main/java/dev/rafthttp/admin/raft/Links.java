@@ -8,6 +8,7 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.error.Reopening;
 import dev.rafthttp.spi.PeerListener;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -135,8 +136,8 @@ final class Links {
 
         private final MemberId from;
         private final MemberId to;
+        private final Set<StreamType> inbound = EnumSet.noneOf(StreamType.class);
         private boolean isActive;
-        private int inbound;
         private boolean isUp;
         private boolean hasBeenUp;
         private boolean hasFailedDial;
@@ -181,7 +182,7 @@ final class Links {
         public void streamOpened(StreamType type, Direction direction) {
             synchronized (Links.this) {
                 if (direction == Direction.INBOUND) {
-                    inbound++;
+                    inbound.add(type);
                     reached();
                     update();
                 }
@@ -195,7 +196,7 @@ final class Links {
                     failure = cause.getMessage();
                 }
                 if (direction == Direction.INBOUND) {
-                    inbound = Math.max(0, inbound - 1);
+                    inbound.remove(type);
                     update();
                 }
             }
@@ -223,7 +224,7 @@ final class Links {
          */
         private void update() {
             boolean wasUp = isUp;
-            isUp = isActive && (inbound > 0 || !hasFailedDial);
+            isUp = isActive && (!inbound.isEmpty() || !hasFailedDial);
             if (isUp != wasUp) {
                 hasBeenUp = true;
                 lastSeenAt.remove(to);

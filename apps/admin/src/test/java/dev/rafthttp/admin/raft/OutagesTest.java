@@ -53,6 +53,17 @@ class OutagesTest extends ObserverFixture {
     }
 
     @Test
+    void shouldIgnoreCloseOfStreamThatNeverOpened() {
+        links.get(List.of(B, C)).streamOpened(StreamType.MESSAGE, Direction.INBOUND);
+        failDial(A, C);
+        failDial(B, C);
+
+        links.get(List.of(B, C)).streamClosed(StreamType.MSGAPP, Direction.INBOUND, new EOFException());
+
+        assertThat(observer.status().unreachable()).isEmpty();
+    }
+
+    @Test
     void shouldDiscardInitialOutageWhenNewMemberConnects() {
         MemberId added = new MemberId(0xd);
         PeerListener link = observer.linksOf(A).forPeer(added);

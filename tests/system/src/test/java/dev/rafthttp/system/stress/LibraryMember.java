@@ -20,11 +20,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
 /** A member that embeds the library. */
@@ -33,6 +33,8 @@ final class LibraryMember extends Member {
     private static final int STREAMS_PER_PEER = 4;
 
     record ClosedStream(MemberId member, StreamType type, Direction direction, Throwable cause) {}
+
+    private record Slot(StreamType type, Direction direction) {}
 
     private final JettyRaftTransport transport;
     private final Map<MemberId, Streams> peers = new ConcurrentHashMap<>();
@@ -93,7 +95,7 @@ final class LibraryMember extends Member {
     }
 
     boolean isConnected() {
-        return peers.values().stream().allMatch(streams -> streams.open.get() == STREAMS_PER_PEER);
+        return peers.values().stream().allMatch(streams -> streams.open.size() == STREAMS_PER_PEER);
     }
 
     /** Discards the streams that have closed so far. A slow startup can make a dial time out and be repeated. */
@@ -117,7 +119,9 @@ final class LibraryMember extends Member {
     }
 
     private final class Streams implements PeerListener {
-        private final AtomicInteger open = new AtomicInteger();
+        /** A set rather than a count, because an inbound stream may close before it is reported as open. */
+        private final Set<Slot> open = ConcurrentHashMap.newKeySet();
+
         private final Queue<ClosedStream> closed = new ConcurrentLinkedQueue<>();
         private volatile Supplier<PeerStatus> status = () -> {
             throw new IllegalStateException("peer not started");
@@ -130,12 +134,12 @@ final class LibraryMember extends Member {
 
         @Override
         public void streamOpened(StreamType type, Direction direction) {
-            open.incrementAndGet();
+            open.add(new Slot(type, direction));
         }
 
         @Override
         public void streamClosed(StreamType type, Direction direction, Throwable cause) {
-            open.decrementAndGet();
+            open.remove(new Slot(type, direction));
             closed.add(new ClosedStream(id, type, direction, cause));
         }
 
