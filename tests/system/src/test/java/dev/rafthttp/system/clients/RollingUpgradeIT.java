@@ -12,6 +12,7 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.Snapshot;
 import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.testkit.AcknowledgedWrites;
+import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Toolchains;
 import dev.rafthttp.testkit.WriteLoad;
 import java.io.DataOutputStream;
@@ -51,7 +52,7 @@ class RollingUpgradeIT {
     private static final String[] SIDECAR_OPTIONS = {"--peer-compression=zstd", "--peer-snapshot-timeout=5m"};
 
     /**
-     * A group that the store does not use. The store ignores this group's messages, so their snapshot data remains in
+     * A group that the store does not use. The old build of the store ignores this group's messages, so their snapshot data remains in
      * the sidecar.
      */
     private static final long SPARE_GROUP = GROUPS + 1;
@@ -135,17 +136,21 @@ class RollingUpgradeIT {
         // The options list no peers and the node is not running, so the peers must come from the state directory.
         assertThat(member.sidecarJson("/v1/peers")).isEqualTo(peers);
         assertThat(snapshotAt(member, STORED_INDEX)).hasBinaryContent(snapshotData);
+        // Attach curl in place of the node, because the new node would delete snapshot data that it does not expect.
+        ChildProcess reader = member.curl("/v1/messages", "-o", "/dev/null").start(directory.resolve("reader.log"));
+        try (reader) {
+            eventually("the resumed snapshot").until(() -> storedBytes(snapshotSender) > beforeRestart);
+            assertThat(transfers(snapshotSender))
+                    .singleElement()
+                    .satisfies(transfer -> assertThat(
+                                    transfer.getAsJsonObject("retries").keySet())
+                            .isNotEmpty()
+                            .doesNotContain("upload_lost"));
+            limitSnapshots(snapshotSender, 0);
+            awaitSnapshot(member, IN_FLIGHT_INDEX);
+            assertThat(snapshotAt(member, IN_FLIGHT_INDEX)).hasBinaryContent(snapshotData);
+        }
         startNode(member, newNode);
-        eventually("the resumed snapshot").until(() -> storedBytes(snapshotSender) > beforeRestart);
-        assertThat(transfers(snapshotSender))
-                .singleElement()
-                .satisfies(transfer -> assertThat(
-                                transfer.getAsJsonObject("retries").keySet())
-                        .isNotEmpty()
-                        .doesNotContain("upload_lost"));
-        limitSnapshots(snapshotSender, 0);
-        awaitSnapshot(member, IN_FLIGHT_INDEX);
-        assertThat(snapshotAt(member, IN_FLIGHT_INDEX)).hasBinaryContent(snapshotData);
 
         awaitCompressedCluster();
         load.awaitMore(WRITES_PER_PHASE, RaftMember.TIMEOUT);
