@@ -6,9 +6,9 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LinkStatus;
-import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.internal.stats.NonBlockingCallback;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecar.messages.DropReports;
 import dev.rafthttp.sidecar.messages.NodeEvents;
@@ -24,7 +24,7 @@ import java.util.function.Function;
  * The transport's Raft callback. Forwards messages to the attached node, and publishes all other notifications as
  * events. Thread-safe.
  */
-final class NodeCallback implements RaftCallback, TransportListener {
+final class NodeCallback implements NonBlockingCallback, TransportListener {
     private final MemberId member;
     private final Set<MemberId> removed;
     private final NodeEvents events;

@@ -174,7 +174,7 @@ public class PeerStats {
         if (!isInGroup || (isOutage && !isPostOutcome)) {
             outage.lost();
         } else if (lane != Lane.PIPELINE) {
-            reports.dropped(peer, group, reason);
+            reportDropped(group, reason);
         }
         if (isOutage || (outageLog.isOngoing() && reason != DropReason.GROUPS_UNSUPPORTED)) {
             outageLog.messageDropped();
@@ -200,7 +200,13 @@ public class PeerStats {
      * locally.
      */
     public void droppedByPeer(long group) {
-        reports.dropped(peer, group, DropReason.BACKLOG_FULL);
+        reportDropped(group, DropReason.BACKLOG_FULL);
+    }
+
+    private void reportDropped(long group, DropReason reason) {
+        if (!reports.dropped(peer, group, reason)) {
+            outage.lost();
+        }
     }
 
     /**

@@ -8,6 +8,7 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.TransportStatus.Removal;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.FatalErrors;
 import dev.rafthttp.internal.util.LimitedExecutor;
@@ -22,17 +23,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Invokes the Raft node's {@code report} callbacks. They always run on the executor, because the thread that detected
- * the event may be inside {@code send}. Exceptions from Raft are logged, and JVM errors are also passed to the uncaught
- * exception handler ({@link FatalErrors}). Thread-safe.
+ * Invokes the Raft node's {@code report} callbacks. They run on the executor, because the thread that detected the
+ * event may be inside {@code send}; only a {@link NonBlockingCallback} is invoked directly. Exceptions from Raft are
+ * logged, and JVM errors are also passed to the uncaught exception handler ({@link FatalErrors}). Thread-safe.
  *
- * <p>Callbacks about a peer's state run one at a time. This preserves their order, and prevents a fault that affects
- * all peers from occupying one thread per peer.
+ * <p>On the executor, callbacks about a peer's state run one at a time. This preserves their order, and prevents
+ * a fault that affects all peers from occupying one thread per peer.
  *
  * <p>The removal of this member is reported only once, and its details are retained.
  */
 public final class RaftReports {
     private static final Logger LOG = LoggerFactory.getLogger(RaftReports.class);
+
+    /** The limit for pending drop reports: one for each 8 KiB of heap. A peer can claim drops in any number of groups. */
+    static final int MAX_WAITING_DROPS = (int) Math.min(1 << 16, MemoryBudget.HEAP_BYTES >> 13);
 
     private final RaftCallback raft;
     private final Executor executor;
@@ -46,8 +50,9 @@ public final class RaftReports {
     /** @param executor runs the callbacks. Must not reject tasks */
     public RaftReports(RaftCallback raft, Executor executor, Clock clock) {
         this.raft = raft;
-        this.executor = executor;
-        this.serial = new LimitedExecutor(executor, 1);
+        boolean isDirect = raft instanceof NonBlockingCallback;
+        this.executor = isDirect ? Runnable::run : executor;
+        this.serial = isDirect ? Runnable::run : new LimitedExecutor(executor, 1);
         this.clock = clock;
     }
 
@@ -74,15 +79,21 @@ public final class RaftReports {
     /**
      * Reports that a group's message was dropped, unless a callback for the same peer, group and reason is already
      * pending.
+     *
+     * @return false if too many reports are pending, in which case the caller must report the peer as unreachable
      */
-    public void dropped(MemberId peer, long group, DropReason reason) {
+    public boolean dropped(MemberId peer, long group, DropReason reason) {
         Drop drop = new Drop(peer, group, reason);
+        if (waitingDrops.size() >= MAX_WAITING_DROPS) {
+            return waitingDrops.contains(drop);
+        }
         if (waitingDrops.add(drop)) {
             reportSerially("messages" + LogText.ofGroup(group) + " to peer " + peer + " were dropped", () -> {
                 waitingDrops.remove(drop);
                 raft.reportDropped(peer, group, reason);
             });
         }
+        return true;
     }
 
     /** Notifies Raft that a peer has reported the removal of this member. Only the first call has an effect. */

@@ -2,13 +2,16 @@ package dev.rafthttp.internal.stats;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.raftpb.Message;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletionStage;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
@@ -29,6 +32,54 @@ class RaftReportsTest {
         assertThat(tasks).hasSize(1);
         tasks.get(0).run();
         assertThat(fixture.raft.unreachable()).isEqualTo(peers);
+    }
+
+    @Test
+    void shouldInvokeNonBlockingCallbackOnCallingThread() {
+        List<String> calls = new ArrayList<>();
+        RaftReports direct = new RaftReports(
+                new NonBlockingCallback() {
+                    @Override
+                    public CompletionStage<Void> process(Envelope envelope) {
+                        return ACCEPTED;
+                    }
+
+                    @Override
+                    public void reportSnapshot(Envelope snapshot, SnapshotStatus status) {
+                        calls.add("snapshot " + snapshot.group());
+                    }
+
+                    @Override
+                    public void reportDropped(MemberId peer, long group, DropReason reason) {
+                        calls.add("dropped " + group);
+                    }
+
+                    @Override
+                    public void reportRemoved(RemovedMemberException cause) {}
+                },
+                tasks::add,
+                fixture.scheduler);
+
+        direct.snapshot(new Envelope(A, 0, Message.getDefaultInstance()), SnapshotStatus.FAILURE);
+        direct.snapshot(new Envelope(A, 7, Message.getDefaultInstance()), SnapshotStatus.FAILURE);
+        direct.dropped(A, 8, DropReason.QUEUE_FULL);
+
+        assertThat(calls).containsExactly("snapshot 0", "snapshot 7", "dropped 8");
+        assertThat(tasks).isEmpty();
+    }
+
+    @Test
+    void shouldRejectNewDropReportsWhileTooManyArePending() {
+        long limit = RaftReports.MAX_WAITING_DROPS;
+        for (long group = 1; group <= limit; group++) {
+            assertThat(reports.dropped(A, group, DropReason.BACKLOG_FULL)).isTrue();
+        }
+
+        assertThat(reports.dropped(A, limit, DropReason.BACKLOG_FULL)).isTrue();
+        assertThat(reports.dropped(A, limit + 1, DropReason.BACKLOG_FULL)).isFalse();
+
+        tasks.remove(0).run();
+        assertThat(reports.dropped(A, limit + 1, DropReason.BACKLOG_FULL)).isTrue();
     }
 
     @Test

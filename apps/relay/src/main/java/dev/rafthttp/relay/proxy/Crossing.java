@@ -4,7 +4,6 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LinkStatus;
-import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotSource;
@@ -17,6 +16,7 @@ import dev.rafthttp.internal.relay.PostForwarder;
 import dev.rafthttp.internal.relay.RejectionResponse;
 import dev.rafthttp.internal.snapshot.SnapshotRejectedException;
 import dev.rafthttp.internal.snapshot.SnapshotSender;
+import dev.rafthttp.internal.stats.NonBlockingCallback;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.RateLimitedLogger;
@@ -49,7 +49,7 @@ import org.slf4j.event.Level;
  * <p>The inbound transport validates each message, and the outbound transport re-encodes it with new headers, so the
  * member receives exactly what was validated. Thread-safe.
  */
-final class Crossing implements RaftCallback, PostForwarder {
+final class Crossing implements NonBlockingCallback, PostForwarder {
     private static final Logger LOG = LoggerFactory.getLogger(Crossing.class);
 
     private static final String MALFORMED = "a field has the wrong wire type";

@@ -5,9 +5,13 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.raftpb.Snapshot;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import dev.rafthttp.sidecarclient.internal.NodeFrames;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Jvm;
 import java.io.BufferedReader;
@@ -28,9 +32,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Overloads a sidecar with a small heap, and verifies that every request terminates and that the sidecar recovers. */
 class SmallHeapIT extends SidecarFixture {
@@ -167,6 +174,25 @@ class SmallHeapIT extends SidecarFixture {
         assertThat(stream.getInputStream().readAllBytes())
                 .asString(StandardCharsets.US_ASCII)
                 .startsWith("HTTP/1.1 200");
+
+        assertMessagesFlow();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldNotAccumulateReportsWhenSnapshotsFailContinuously(boolean inGroups) throws Exception {
+        Message snapshot = Message.newBuilder()
+                .setType(MessageType.MsgSnap)
+                .setFrom(0xa)
+                .setTo(0xb)
+                .setSnapshot(Snapshot.newBuilder().setData(ByteString.copyFrom(new byte[512])))
+                .build();
+        byte[] body = NodeFrames.toBytes(LongStream.rangeClosed(1, 200_000)
+                .mapToObj(group -> new Envelope(new MemberId(0xb), inGroups ? group : Envelope.NO_GROUP, snapshot))
+                .toList());
+
+        assertThat(outcome(send(nodeA, "/v1/messages", "", body.length, body, body.length)))
+                .isEqualTo("200");
 
         assertMessagesFlow();
     }
