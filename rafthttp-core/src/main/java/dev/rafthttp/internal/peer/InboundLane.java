@@ -1,7 +1,6 @@
 package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.codec.GroupFrames;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.Mailbox;
@@ -148,7 +147,7 @@ public final class InboundLane {
     void groupDropped(long group) {
         synchronized (droppedGroups) {
             // Limit the size of the set, because the peer may never read the acknowledgements that drain it.
-            if (droppedGroups.size() < GroupFrames.MAX_SLOTS) {
+            if (droppedGroups.size() < environment.memory().maxTrackedGroups()) {
                 droppedGroups.add(group);
             }
         }

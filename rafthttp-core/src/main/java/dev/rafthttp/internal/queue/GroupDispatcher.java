@@ -14,7 +14,8 @@ import java.util.function.LongSupplier;
 
 /**
  * Delivers received messages to Raft groups, so that backpressure from one group does not delay the others. While the
- * handler processes a message, later messages of the same flow wait in a bounded backlog.
+ * handler processes a message, later messages of the same flow wait in a bounded backlog. The number of flows that are
+ * being processed is also limited.
  *
  * <p>Thread-safe, but only one thread at a time may dispatch a flow's messages. No lock is held while the handler runs.
  * As long as the handler accepts every message immediately, no lock is acquired at all.
@@ -37,6 +38,7 @@ public final class GroupDispatcher {
         void dropped(Envelope envelope, DropReason reason);
     }
 
+    private final MemoryBudget budget;
     private final MessageQueue backlog;
     private final Handler handler;
     private final Flusher flusher;
@@ -52,6 +54,7 @@ public final class GroupDispatcher {
     /** @param executor drains the backlog, one task at a time */
     public GroupDispatcher(
             MemoryBudget budget, int maxFlowMessages, LongSupplier clock, Executor executor, Handler handler) {
+        this.budget = budget;
         this.handler = handler;
         this.backlog = new MessageQueue(budget, maxFlowMessages, clock, this::dropped);
         this.flusher = new Flusher(new Mailbox(executor), this::drain);
@@ -79,6 +82,10 @@ public final class GroupDispatcher {
                 flusher.signalLater();
             }
             return isQueued;
+        }
+        if (!isIdle && envelope.group() != Envelope.NO_GROUP && inProgress.get() >= budget.maxTrackedGroups()) {
+            handler.dropped(envelope, DropReason.BACKLOG_FULL);
+            return false;
         }
         CompletionStage<Void> processed = handler.process(envelope);
         if (!Stages.isDone(processed)) {

@@ -26,8 +26,7 @@ class GroupDispatcherTest implements GroupDispatcher.Handler {
     private final List<Long> processed = new ArrayList<>();
     private final List<String> dropped = new ArrayList<>();
     private final Queue<Runnable> tasks = new ArrayDeque<>();
-    private final GroupDispatcher dispatcher =
-            new GroupDispatcher(MemoryBudget.unlimited(), 2, () -> 0, tasks::add, this);
+    private GroupDispatcher dispatcher = new GroupDispatcher(MemoryBudget.unlimited(), 2, () -> 0, tasks::add, this);
 
     @Override
     public CompletionStage<Void> process(Envelope envelope) {
@@ -67,6 +66,26 @@ class GroupDispatcherTest implements GroupDispatcher.Handler {
 
         assertThat(processed).containsExactly(1L, 5L, 6L);
         assertThat(dropped).containsExactly("4 backlog_full");
+    }
+
+    @Test
+    void shouldDropMessagesForOtherGroupsWhileTooManyGroupsAreStalled() {
+        MemoryBudget budget = new MemoryBudget(1 << 20);
+        dispatcher = new GroupDispatcher(budget, 2, () -> 0, tasks::add, this);
+        long limit = budget.maxTrackedGroups();
+        for (long group = 1; group <= limit; group++) {
+            assertThat(dispatch(group, MessageType.MsgHeartbeat, 1)).isTrue();
+        }
+
+        assertThat(dispatch(limit + 1, MessageType.MsgHeartbeat, 2)).isFalse();
+        assertThat(dispatch(limit, MessageType.MsgHeartbeat, 3)).isTrue();
+        assertThat(dispatch(Envelope.NO_GROUP, MessageType.MsgProp, 4)).isTrue();
+        held.complete(null);
+        runTasks();
+        assertThat(dispatch(limit + 1, MessageType.MsgHeartbeat, 5)).isTrue();
+
+        assertThat(dropped).containsExactly("2 backlog_full");
+        assertThat(processed).endsWith(4L, 3L, 5L);
     }
 
     @Test
