@@ -6,14 +6,15 @@ import dev.rafthttp.raftpb.SnapshotMetadata;
 
 /** Checks each message of a Raft group against the group's history. Guarded by the {@link SafetyChecker} lock. */
 final class GroupChecker {
-    /** Limits on the history that is retained for a group: the number of entries, entries per segment, and terms. */
-    record Limits(int entries, int segment, int terms) {
+    /** Limits on a group's history: the number of entries, entries per segment, distinct entry origins, and terms. */
+    record Limits(int entries, int segment, int origins, int terms) {
         /** Limits for multi-group clusters: about 10 KB per group when the log is full. */
-        static final Limits SMALL = new Limits(256, 32, 8);
+        static final Limits SMALL = new Limits(256, 32, 128, 8);
 
         /** Returns the limits for a single-group cluster. */
         static Limits large(int entries) {
-            return new Limits(entries, 4096, Terms.MAX);
+            // Origins add about 4 bytes per entry. The minimum of two segments spares the newest one from eviction.
+            return new Limits(entries, 4096, Math.max(2 * 4096, entries / 32), Terms.MAX);
         }
     }
 
@@ -24,7 +25,7 @@ final class GroupChecker {
     GroupChecker(Limits limits, Violations violations) {
         this.violations = violations;
         terms = new Terms(limits.terms);
-        log = new SharedLog(violations, limits.entries, limits.segment);
+        log = new SharedLog(violations, limits.entries, limits.segment, limits.origins);
     }
 
     /**
@@ -35,7 +36,7 @@ final class GroupChecker {
     boolean check(Message message, int[] checksums, Seen seen) {
         switch (message.getType()) {
             case MsgApp, MsgHeartbeat -> {
-                Term term = leader(seen);
+                TermCommit term = leader(seen).commit();
                 term.recordCommit(message.getCommit());
                 checkEntries(message, checksums, seen, term);
             }
@@ -82,7 +83,7 @@ final class GroupChecker {
                 seen.toObservation("current term is " + seen.term()));
     }
 
-    private void checkEntries(Message append, int[] checksums, Seen seen, Term leader) {
+    private void checkEntries(Message append, int[] checksums, Seen seen, TermCommit leader) {
         long previousTerm = checkPreviousEntry(append, seen, leader);
         long index = append.getIndex();
         for (int i = 0; i < checksums.length; i++) {
@@ -104,7 +105,7 @@ final class GroupChecker {
      *
      * @return the term of the preceding entry, or 0 at the start of the log
      */
-    private long checkPreviousEntry(Message message, Seen seen, Term leader) {
+    private long checkPreviousEntry(Message message, Seen seen, TermCommit leader) {
         long index = message.getIndex();
         if (index <= 0) {
             return 0;
@@ -124,7 +125,7 @@ final class GroupChecker {
      */
     private void snapshot(SnapshotMetadata metadata, Seen seen) {
         if (metadata.getIndex() > 0 && metadata.getTerm() > 0) {
-            Term term = terms.of(seen.term());
+            TermCommit term = terms.of(seen.term()).commit();
             term.recordCommit(metadata.getIndex());
             log.record(new SharedLog.ObservedEntry(
                     term, seen, metadata.getIndex(), metadata.getTerm(), EntryChecksum.UNKNOWN, SharedLog.UNKNOWN));

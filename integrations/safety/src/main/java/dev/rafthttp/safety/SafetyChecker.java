@@ -43,7 +43,8 @@ public final class SafetyChecker {
     /**
      * Creates a checker with an empty history.
      *
-     * @param entries the minimum number of recent log entries to compare
+     * @param entries the minimum number of recent log entries to compare. Fewer are retained if the leader or term
+     *     changes every few entries
      * @param listener called for each violation, on the thread that passed the message and without holding the lock
      */
     public SafetyChecker(int entries, Consumer<SafetyViolation> listener) {

@@ -1,7 +1,9 @@
 package dev.rafthttp.safety;
 
-import java.util.Arrays;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -9,7 +11,8 @@ import org.jspecify.annotations.Nullable;
  * The Raft log as reconstructed from the leaders' messages. Each index holds the committed entry if that is known, and
  * otherwise the entry sent by the most recent leader. Guarded by the checker's lock.
  *
- * <p>Entries use 16 bytes each and are stored in a bounded ring of lazily allocated segments.
+ * <p>Entries use 16 bytes each and are stored in a bounded ring of lazily allocated segments. That size
+ * assumes that entries share their {@link Origin}, so the number of distinct origins is limited as well.
  */
 final class SharedLog {
 
@@ -20,17 +23,32 @@ final class SharedLog {
     private static final int MAX_RECEIVERS = 64;
 
     /** A leader's log entry, as observed in a message. */
-    record ObservedEntry(Term leader, Seen seen, long index, long term, int checksum, long previousTerm) {}
+    record ObservedEntry(TermCommit leader, Seen seen, long index, long term, int checksum, long previousTerm) {}
 
-    /**
-     * Entry metadata that consecutive entries usually share.
-     *
-     * @param leader the most recent leader that sent the entry. For a committed entry, the leader at the time when the
-     *     entry was first known to be committed
-     * @param seen the first message that contained an entry with this origin. Timestamps are stored separately for each
-     *     entry
-     */
-    record Origin(Term leader, long term, long previousTerm, Seen seen) {
+    /** Entry metadata that consecutive entries usually share. */
+    private static final class Origin {
+        /**
+         * The most recent leader that sent the entry. For a committed entry, the leader at the time when the entry was
+         * first known to be committed.
+         */
+        private final TermCommit leader;
+
+        private final long term;
+        private final long previousTerm;
+
+        /** The first message that contained an entry with this origin. Each entry has its own timestamp. */
+        private final Seen seen;
+
+        /** The number of entries with this origin. */
+        private int references;
+
+        Origin(TermCommit leader, long term, long previousTerm, Seen seen) {
+            this.leader = leader;
+            this.term = term;
+            this.previousTerm = previousTerm;
+            this.seen = seen;
+        }
+
         boolean matches(ObservedEntry entry, long entryPreviousTerm) {
             return leader == entry.leader()
                     && term == entry.term()
@@ -62,15 +80,11 @@ final class SharedLog {
             checksums = new int[size];
             timesMillis = new long[size];
         }
-
-        void reuseAs(long newNumber) {
-            Arrays.fill(origins, null);
-            number = newNumber;
-        }
     }
 
     private final Violations violations;
     private final int segmentSize;
+    private final int maxOrigins;
     private final @Nullable Segment[] ring;
 
     /**
@@ -82,10 +96,14 @@ final class SharedLog {
     /** Caches the last segment used, which almost always contains the next entry. */
     private @Nullable Segment latest;
 
-    /** @param entries the minimum number of recent entries to retain */
-    SharedLog(Violations violations, int entries, int segmentSize) {
+    /** The number of distinct origins in the ring. */
+    private int originCount;
+
+    /** @param entries the minimum number of recent entries to retain, unless their origins exceed the limit */
+    SharedLog(Violations violations, int entries, int segmentSize, int maxOrigins) {
         this.violations = violations;
         this.segmentSize = segmentSize;
+        this.maxOrigins = maxOrigins;
         ring = new @Nullable Segment[(entries + segmentSize - 1) / segmentSize + 1];
     }
 
@@ -99,15 +117,49 @@ final class SharedLog {
         Origin known = segment.origins[at];
         if (known == null) {
             store(segment, at, entry);
-        } else if (known.term() == entry.term()) {
+        } else if (known.term == entry.term()) {
             checkSameTerm(segment, at, known, entry);
         } else {
             checkDifferentTerm(segment, at, known, entry);
         }
+        if (originCount > maxOrigins) {
+            evictOldestSegments();
+        }
+    }
+
+    /** Evicts down to half of the origin limit, which amortizes the cost over many entries. */
+    private void evictOldestSegments() {
+        List<Segment> segments = new ArrayList<>();
+        for (Segment segment : ring) {
+            if (segment != null) {
+                segments.add(segment);
+            }
+        }
+        segments.sort(Comparator.comparingLong(segment -> segment.number));
+        for (int i = 0; originCount > maxOrigins / 2; i++) {
+            clear(segments.get(i));
+        }
+    }
+
+    private void clear(Segment segment) {
+        for (int at = 0; at < segmentSize; at++) {
+            setOrigin(segment, at, null);
+        }
+    }
+
+    private void setOrigin(Segment segment, int at, @Nullable Origin origin) {
+        Origin replaced = segment.origins[at];
+        segment.origins[at] = origin;
+        if (origin != null && origin.references++ == 0) {
+            originCount++;
+        }
+        if (replaced != null && --replaced.references == 0) {
+            originCount--;
+        }
     }
 
     private void store(Segment segment, int at, ObservedEntry entry) {
-        segment.origins[at] = origin(entry, entry.previousTerm());
+        setOrigin(segment, at, origin(entry, entry.previousTerm()));
         segment.checksums[at] = entry.checksum();
         segment.timesMillis[at] = entry.seen().timeMillis();
     }
@@ -137,7 +189,8 @@ final class SharedLog {
             segment = new Segment(number, segmentSize);
             ring[slot] = segment;
         } else if (segment.number < number) {
-            segment.reuseAs(number);
+            clear(segment);
+            segment.number = number;
         }
         if (segment.number != number) {
             return null;
@@ -161,7 +214,7 @@ final class SharedLog {
                     "entry has checksum " + Integer.toHexString(checksum),
                     "entry has checksum " + Integer.toHexString(entry.checksum()));
         }
-        long previousTerm = known.previousTerm();
+        long previousTerm = known.previousTerm;
         if (previousTerm == UNKNOWN) {
             previousTerm = entry.previousTerm();
         } else if (entry.previousTerm() != UNKNOWN && entry.previousTerm() != previousTerm) {
@@ -174,11 +227,11 @@ final class SharedLog {
                     "previous entry has term " + previousTerm,
                     "previous entry has term " + entry.previousTerm());
         }
-        if (entry.leader().number() > known.leader().number() && !known.isCommitted(entry.index())) {
-            segment.origins[at] = origin(entry, previousTerm);
+        if (entry.leader().number() > known.leader.number() && !known.isCommitted(entry.index())) {
+            setOrigin(segment, at, origin(entry, previousTerm));
             segment.timesMillis[at] = entry.seen().timeMillis();
-        } else if (previousTerm != known.previousTerm()) {
-            segment.origins[at] = new Origin(known.leader(), known.term(), previousTerm, known.seen());
+        } else if (previousTerm != known.previousTerm) {
+            setOrigin(segment, at, new Origin(known.leader, known.term, previousTerm, known.seen));
         }
     }
 
@@ -186,10 +239,10 @@ final class SharedLog {
     private void checkDifferentTerm(Segment segment, int at, Origin known, ObservedEntry entry) {
         long knownMillis = segment.timesMillis[at];
         long leaderTerm = entry.leader().number();
-        long knownLeaderTerm = known.leader().number();
+        long knownLeaderTerm = known.leader.number();
         if (known.isCommitted(entry.index())) {
             if (leaderTerm >= knownLeaderTerm) {
-                reportLostEntry(knownMillis, known, entry, known.term(), knownLeaderTerm);
+                reportLostEntry(knownMillis, known, entry, known.term, knownLeaderTerm);
             }
         } else if (leaderTerm == knownLeaderTerm) {
             violated(
@@ -198,7 +251,7 @@ final class SharedLog {
                     known,
                     entry,
                     "the leader of term " + leaderTerm + " changed entry " + entry.index() + " of its own log",
-                    "entry has term " + known.term(),
+                    "entry has term " + known.term,
                     "entry has term " + entry.term());
         } else if (leaderTerm > knownLeaderTerm) {
             store(segment, at, entry);
@@ -215,9 +268,9 @@ final class SharedLog {
                 entry,
                 "entry " + entry.index() + " of term " + committed + " was committed by term " + since
                         + ", but the leader of term "
-                        + Math.max(known.leader().number(), entry.leader().number())
+                        + Math.max(known.leader.number(), entry.leader().number())
                         + " has a different entry",
-                "entry " + entry.index() + " has term " + known.term(),
+                "entry " + entry.index() + " has term " + known.term,
                 "entry " + entry.index() + " has term " + entry.term());
     }
 
@@ -229,7 +282,7 @@ final class SharedLog {
             String description,
             String before,
             String now) {
-        Seen template = known.seen();
+        Seen template = known.seen;
         Seen first = new Seen(knownMillis, template.type(), template.from(), template.to(), template.term());
         violations.add(
                 property,

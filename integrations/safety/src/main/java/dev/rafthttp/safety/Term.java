@@ -13,12 +13,12 @@ final class Term {
 
     private final long number;
     private final Map<Long, Vote> votes = new HashMap<>();
+    private final TermCommit commit;
     private @Nullable Seen leader;
-
-    private long commit;
 
     Term(long number) {
         this.number = number;
+        commit = new TermCommit(number);
     }
 
     long number() {
@@ -67,13 +67,7 @@ final class Term {
         return "sender votes for " + (voter == candidate ? "itself" : Long.toHexString(candidate));
     }
 
-    /** Returns the highest index known to be committed in this term. */
-    long commit() {
+    TermCommit commit() {
         return commit;
-    }
-
-    /** Marks the leader's entries up to {@code index} as committed, including those not observed yet. */
-    void recordCommit(long index) {
-        commit = Math.max(commit, index);
     }
 }

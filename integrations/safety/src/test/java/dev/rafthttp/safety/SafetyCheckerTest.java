@@ -361,6 +361,18 @@ class SafetyCheckerTest {
         assertThat(violations).isEmpty();
     }
 
+    @Test
+    void shouldEvictOldestEntriesWhenEveryEntryHasItsOwnTerm() {
+        for (long i = 1; i <= 9_000; i++) {
+            saw(append(A, B, i + 1, i, 1).setCommit(i));
+        }
+        saw(append(A, B, 9_001, 1, 2));
+        assertThat(violations).isEmpty();
+
+        saw(append(A, B, 9_001, 9_000, 2));
+        assertThat(violations).extracting(SafetyViolation::property).containsExactly(SafetyProperty.LEADER_COMPLETENESS);
+    }
+
     /** Extreme values must not cause an exception or a long loop. */
     @Test
     void shouldTolerateExtremeFieldValues() {
