@@ -8,13 +8,15 @@ import dev.rafthttp.raftpb.SnapshotMetadata;
 final class GroupChecker {
     /** Limits on a group's history: the number of entries, entries per segment, distinct entry origins, and terms. */
     record Limits(int entries, int segment, int origins, int terms) {
-        /** Limits for multi-group clusters: about 10 KB per group when the log is full. */
+        /** Limits for multi-group clusters: typically 7 KB per group when the log is full. */
         static final Limits SMALL = new Limits(256, 32, 128, 8);
 
         /** Returns the limits for a single-group cluster. */
-        static Limits large(int entries) {
+        static Limits large(int entries, long heapBytes) {
+            // A term uses up to 9 KB, so the terms use at most 4% of the heap.
+            int terms = (int) Math.min(Terms.MAX, heapBytes >> 18);
             // Origins add about 4 bytes per entry. The minimum of two segments spares the newest one from eviction.
-            return new Limits(entries, 4096, Math.max(2 * 4096, entries / 32), Terms.MAX);
+            return new Limits(entries, 4096, Math.max(2 * 4096, entries / 32), terms);
         }
     }
 
@@ -26,6 +28,11 @@ final class GroupChecker {
         this.violations = violations;
         terms = new Terms(limits.terms);
         log = new SharedLog(violations, limits.entries, limits.segment, limits.origins);
+    }
+
+    /** Returns the estimated heap size, including a fixed overhead for the empty collections. */
+    long heapBytes() {
+        return 512 + terms.heapBytes() + log.heapBytes();
     }
 
     /**

@@ -3,6 +3,7 @@ package dev.rafthttp.safety;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,13 +22,13 @@ public final class SafetyChecker {
     /** The default number of recent log entries to retain for comparison. This many entries use about 16 MB. */
     public static final int DEFAULT_ENTRIES = 1_000_000;
 
-    /**
-     * The maximum number of tracked groups. At up to 6 KB per group, they use at most a tenth of the heap. Beyond this
-     * limit, the least recently active group is evicted.
-     */
-    static final int MAX_GROUPS = (int) Math.min(16_384, Runtime.getRuntime().maxMemory() >> 16);
+    private final GroupChecker.Limits singleLimits;
 
-    private final int entries;
+    // The least recently active groups are evicted beyond either limit. The size limit allows 8 KiB per group, which is
+    // enough for a full log and a few terms. A group with many voters and terms can use more than ten times that.
+    private final int maxGroups;
+    private final long maxGroupBytes;
+
     private final Consumer<SafetyViolation> listener;
 
     // The remaining fields are guarded by this.
@@ -36,6 +37,9 @@ public final class SafetyChecker {
 
     /** The checker for each group, ordered from least to most recently active. */
     private final Map<Long, GroupChecker> groups = new LinkedHashMap<>(16, 0.75f, true);
+
+    /** The estimated heap size of {@link #groups}. */
+    private long groupBytes;
 
     private long messages;
     private long checked;
@@ -48,12 +52,18 @@ public final class SafetyChecker {
      * @param listener called for each violation, on the thread that passed the message and without holding the lock
      */
     public SafetyChecker(int entries, Consumer<SafetyViolation> listener) {
+        this(entries, Runtime.getRuntime().maxMemory(), listener);
+    }
+
+    SafetyChecker(int entries, long heapBytes, Consumer<SafetyViolation> listener) {
         if (entries <= 0) {
             throw new IllegalArgumentException("entries must be positive: " + entries);
         }
-        this.entries = entries;
+        this.singleLimits = GroupChecker.Limits.large(entries, heapBytes);
+        this.maxGroups = (int) Math.min(16_384, heapBytes >> 16);
+        this.maxGroupBytes = heapBytes / 8;
         this.listener = listener;
-        this.single = new GroupChecker(GroupChecker.Limits.large(entries), violations);
+        this.single = new GroupChecker(singleLimits, violations);
     }
 
     /**
@@ -68,7 +78,7 @@ public final class SafetyChecker {
     /**
      * Checks a message that belongs to a Raft group. Each group is checked independently, and the {@code from} and
      * {@code to} fields are treated as replica IDs. The checker retains the last 256 entries and 8 terms per group, for
-     * one group per 64 KiB of heap, up to 16,384 groups.
+     * one group per 64 KiB of heap, up to 16,384 groups and an eighth of the heap.
      *
      * @param group the unsigned group ID, or {@link Envelope#NO_GROUP}
      * @param timeMillis the observation time in epoch milliseconds, used only in reports
@@ -83,7 +93,7 @@ public final class SafetyChecker {
             // Skip messages without a term, such as forwarded proposals, which reveal nothing about the sender's state.
             if (message.getFrom() != 0 && message.getTo() != 0 && message.getTerm() > 0) {
                 violations.enterGroup(group);
-                if (of(group).check(message, checksums, Seen.of(message, timeMillis))) {
+                if (check(group, message, checksums, Seen.of(message, timeMillis))) {
                     checked++;
                 }
             }
@@ -92,19 +102,25 @@ public final class SafetyChecker {
         pending.forEach(listener);
     }
 
-    private GroupChecker of(long group) {
+    private boolean check(long group, Message message, int[] checksums, Seen seen) {
         if (group == Envelope.NO_GROUP) {
-            return single;
+            return single.check(message, checksums, seen);
         }
         GroupChecker checker = groups.get(group);
         if (checker == null) {
-            if (groups.size() == MAX_GROUPS) {
-                groups.remove(groups.keySet().iterator().next());
-            }
             checker = new GroupChecker(GroupChecker.Limits.SMALL, violations);
             groups.put(group, checker);
+        } else {
+            groupBytes -= checker.heapBytes();
         }
-        return checker;
+        boolean isChecked = checker.check(message, checksums, seen);
+        groupBytes += checker.heapBytes();
+        while (groups.size() > maxGroups || groupBytes > maxGroupBytes) {
+            Iterator<GroupChecker> eldest = groups.values().iterator();
+            groupBytes -= eldest.next().heapBytes();
+            eldest.remove();
+        }
+        return isChecked;
     }
 
     /** Returns the violations found so far. */
@@ -118,8 +134,9 @@ public final class SafetyChecker {
      */
     public synchronized void forget() {
         violations = new Violations();
-        single = new GroupChecker(GroupChecker.Limits.large(entries), violations);
+        single = new GroupChecker(singleLimits, violations);
         groups.clear();
+        groupBytes = 0;
         messages = 0;
         checked = 0;
     }

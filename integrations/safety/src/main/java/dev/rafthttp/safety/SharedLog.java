@@ -99,12 +99,19 @@ final class SharedLog {
     /** The number of distinct origins in the ring. */
     private int originCount;
 
+    private int segmentCount;
+
     /** @param entries the minimum number of recent entries to retain, unless their origins exceed the limit */
     SharedLog(Violations violations, int entries, int segmentSize, int maxOrigins) {
         this.violations = violations;
         this.segmentSize = segmentSize;
         this.maxOrigins = maxOrigins;
         ring = new @Nullable Segment[(entries + segmentSize - 1) / segmentSize + 1];
+    }
+
+    /** Returns the estimated heap size. An origin's size includes its message header and commit index. */
+    long heapBytes() {
+        return (segmentCount * (80 + (16L * segmentSize))) + (120L * originCount) + (190L * recentOrigins.size());
     }
 
     /** Records an entry from a leader's log and checks it against the known entry at that index. */
@@ -188,6 +195,7 @@ final class SharedLog {
         if (segment == null) {
             segment = new Segment(number, segmentSize);
             ring[slot] = segment;
+            segmentCount++;
         } else if (segment.number < number) {
             clear(segment);
             segment.number = number;

@@ -67,6 +67,11 @@ final class Term {
         return "sender votes for " + (voter == candidate ? "itself" : Long.toHexString(candidate));
     }
 
+    /** Returns the estimated heap size. */
+    int heapBytes() {
+        return 320 + (140 * votes.size());
+    }
+
     TermCommit commit() {
         return commit;
     }

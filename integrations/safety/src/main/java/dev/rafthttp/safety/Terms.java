@@ -6,7 +6,8 @@ import org.jspecify.annotations.Nullable;
 /** Tracks a bounded number of the most recent terms. Guarded by the checker's lock. */
 final class Terms {
     /**
-     * The number of terms to retain. This is enough for hours of failed elections, or for years of normal operation.
+     * The maximum number of terms to retain. This is enough for hours of failed elections, or for years of normal
+     * operation.
      */
     static final int MAX = 1024;
 
@@ -30,5 +31,16 @@ final class Terms {
             }
         }
         return term;
+    }
+
+    /** Returns the estimated heap size. Runs in time linear in the number of terms. */
+    int heapBytes() {
+        Term cached = latest;
+        // The cached term is not in the map if it is older than all retained terms.
+        int bytes = cached == null || terms.containsKey(cached.number()) ? 0 : cached.heapBytes();
+        for (Term term : terms.values()) {
+            bytes += term.heapBytes();
+        }
+        return bytes;
     }
 }

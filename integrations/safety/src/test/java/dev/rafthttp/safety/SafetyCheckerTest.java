@@ -23,8 +23,11 @@ class SafetyCheckerTest {
     private static final long C = 0xc;
     private static final long LONG_AFTER = 60_000;
 
+    /** The group limit for a heap of 64 MiB. */
+    private static final int MAX_GROUPS = 1_024;
+
     private final List<SafetyViolation> violations = new ArrayList<>();
-    private final SafetyChecker checker = new SafetyChecker(10_000, violations::add);
+    private final SafetyChecker checker = new SafetyChecker(10_000, 64 << 20, violations::add);
     private long nowMillis = 1_000_000;
 
     private void saw(Message.Builder message) {
@@ -370,7 +373,9 @@ class SafetyCheckerTest {
         assertThat(violations).isEmpty();
 
         saw(append(A, B, 9_001, 9_000, 2));
-        assertThat(violations).extracting(SafetyViolation::property).containsExactly(SafetyProperty.LEADER_COMPLETENESS);
+        assertThat(violations)
+                .extracting(SafetyViolation::property)
+                .containsExactly(SafetyProperty.LEADER_COMPLETENESS);
     }
 
     /** Extreme values must not cause an exception or a long loop. */
@@ -406,7 +411,7 @@ class SafetyCheckerTest {
 
     @Test
     void shouldEvictLeastRecentlyActiveGroup() {
-        for (long group = 0; group <= SafetyChecker.MAX_GROUPS + 1; group++) {
+        for (long group = 0; group <= MAX_GROUPS + 1; group++) {
             leadsGroup(group, 1 + group % 2);
         }
         assertThat(violations).isEmpty();
@@ -417,6 +422,48 @@ class SafetyCheckerTest {
         leadsGroup(1, 3);
 
         assertThat(violations).extracting(SafetyViolation::group).containsExactly(2L, 3L, 0L);
+    }
+
+    @Test
+    void shouldEvictGroupsWhenVotesExceedSizeLimit() {
+        leadsGroup(1, A);
+        for (long group = 2; group < 200; group++) {
+            for (int i = 0; i < 8 * 64; i++) {
+                checker.saw(group, vote(1 + (i % 64), B, 2 + (i / 64)).build(), 0);
+            }
+        }
+        leadsGroup(1, B);
+        assertThat(violations).isEmpty();
+
+        checker.saw(199, grant(64, B, 9).build(), 0);
+        assertThat(violations).extracting(SafetyViolation::group).containsExactly(199L);
+    }
+
+    @Test
+    void shouldRetainAllGroupsWhenTheirLogsAreFull() {
+        for (long group = 1; group <= MAX_GROUPS; group++) {
+            for (long voter = 1; voter <= 4; voter++) {
+                checker.saw(group, grant(voter, A, 5).build(), 0);
+            }
+            for (long index = 1; index < 640; index += 32) {
+                checker.saw(
+                        group, append(A, 1 + ((index / 32) % 4), 5, index, 5).build(), 0);
+            }
+        }
+        leadsGroup(1, B);
+
+        assertThat(violations).extracting(SafetyViolation::group).containsExactly(1L);
+    }
+
+    @Test
+    void shouldRetainFewerTermsWhenHeapIsSmall() {
+        for (long term = 1; term <= 257; term++) {
+            saw(heartbeat(A, C, term, 0));
+        }
+        saw(heartbeat(B, C, 1, 0));
+        saw(heartbeat(B, C, 2, 0));
+
+        assertViolation(SafetyProperty.ELECTION_SAFETY, "term 2 has two leaders, a and b");
     }
 
     @Test
