@@ -15,9 +15,16 @@ import org.jspecify.annotations.Nullable;
 final class GroupTable {
 
     /**
-     * Maximum number of groups to observe. At about 1 KiB per group, the table uses at most one sixteenth of the heap.
+     * Maximum number of groups to observe. At about 400 bytes per group, excluding followers, the table uses at most
+     * one fortieth of the heap.
      */
     static final int MAX_GROUPS = (int) Math.min(20_000, MemoryBudget.HEAP_BYTES >> 14);
+
+    /**
+     * Maximum number of followers in all groups together, enough for a full table of five-member groups. At about 250
+     * bytes each, they use at most one sixteenth of the heap.
+     */
+    static final int MAX_FOLLOWERS = (int) Math.min(1 << 18, MemoryBudget.HEAP_BYTES >> 12);
 
     /** The hash multiplier, which is random so that a peer cannot craft colliding group IDs. */
     private final long multiplier = ThreadLocalRandom.current().nextLong() | 1;

@@ -11,6 +11,7 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -50,7 +51,12 @@ final class ObservedGroup {
 
     private final long id;
     private final Timeline timeline;
+
+    /** Limits the followers of all groups that share it. Each element of {@link #followers} holds one permit. */
+    private final Semaphore followerQuota;
+
     private long seenAt;
+    private boolean expired;
 
     private @Nullable MemberId leader;
     private long leaderTerm;
@@ -91,9 +97,10 @@ final class ObservedGroup {
             double commitsPerSecond,
             List<Follower> followers) {}
 
-    ObservedGroup(long id, Timeline timeline, long now) {
+    ObservedGroup(long id, Timeline timeline, Semaphore followerQuota, long now) {
         this.id = id;
         this.timeline = timeline;
+        this.followerQuota = followerQuota;
         this.seenAt = now;
         this.leaderSeenAt = now;
     }
@@ -102,8 +109,13 @@ final class ObservedGroup {
         return id;
     }
 
-    synchronized long seenAt() {
-        return seenAt;
+    /** Releases the followers and returns true if the last message predates the cutoff. */
+    synchronized boolean expireIfIdleSince(long cutoff) {
+        if (seenAt < cutoff) {
+            expired = true;
+            retainFollowers(NO_FOLLOWERS);
+        }
+        return expired;
     }
 
     /** Returns whether a message reveals Raft state. Forwarded requests do not, because they carry no term. */
@@ -152,6 +164,9 @@ final class ObservedGroup {
         if (follower == null) {
             follower = addFollower(to);
         }
+        if (follower == null) {
+            return;
+        }
         follower.addressed(now);
         if (message.getType() == MessageType.MsgHeartbeat) {
             follower.heartbeat(message.getCommit());
@@ -170,13 +185,16 @@ final class ObservedGroup {
         electionTerm = 0;
         if (leader != null && commit > 0) {
             // The previous leader has every entry that it reported as committed.
-            addFollower(leader.value()).matched(commit);
+            Progress previous = addFollower(leader.value());
+            if (previous != null) {
+                previous.matched(commit);
+            }
         }
         leader = next;
         leaderTerm = term;
-        followers = Arrays.stream(followers)
+        retainFollowers(Arrays.stream(followers)
                 .filter(follower -> !follower.member().equals(next))
-                .toArray(Progress[]::new);
+                .toArray(Progress[]::new));
         for (Progress follower : followers) {
             follower.leaderChanged(commit);
         }
@@ -231,19 +249,26 @@ final class ObservedGroup {
     }
 
     /**
-     * Adds a follower. If the limit is reached, evicts the follower that has gone longest without a message from the
-     * leader.
+     * Adds a follower. If the group is full, evicts the follower that has gone longest without a message from the
+     * leader. Returns null if the quota is exhausted, or if the group has expired and would never release the permit.
      */
-    private Progress addFollower(long member) {
-        Progress added = new Progress(new MemberId(member));
+    private @Nullable Progress addFollower(long member) {
         if (followers.length == MAX_MEMBERS) {
             Arrays.sort(
                     followers, Comparator.comparingLong(Progress::addressedAt).reversed());
-        } else {
+        } else if (!expired && followerQuota.tryAcquire()) {
             followers = Arrays.copyOf(followers, followers.length + 1);
+        } else {
+            return null;
         }
+        Progress added = new Progress(new MemberId(member));
         followers[followers.length - 1] = added;
         return added;
+    }
+
+    private void retainFollowers(Progress[] retained) {
+        followerQuota.release(followers.length - retained.length);
+        followers = retained;
     }
 
     private void fromFollower(long from, long to, Message message, long now) {
@@ -253,7 +278,7 @@ final class ObservedGroup {
             leader = null;
             leaderTerm = 0;
             commit = 0;
-            followers = NO_FOLLOWERS;
+            retainFollowers(NO_FOLLOWERS);
         }
         steppedDown |= message.getTerm() > leaderTerm && isLeader(from);
         Progress follower = follower(from);

@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
@@ -45,6 +46,7 @@ public final class RaftObserver {
     private final Timeline timeline;
     private final ObservedGroup single;
     private final GroupTable groups = new GroupTable();
+    private final Semaphore followerQuota = new Semaphore(GroupTable.MAX_FOLLOWERS);
     private final LongAdder untracked = new LongAdder();
     private final LongAdder uninterpreted = new LongAdder();
     private volatile boolean hasInterpreted;
@@ -60,7 +62,8 @@ public final class RaftObserver {
         clock = () -> nanoTime.getAsLong() - start;
         links = new Links(self, clock);
         timeline = new Timeline();
-        single = new ObservedGroup(0, timeline, 0);
+        // Group 0 has its own quota, so that other groups cannot displace its followers.
+        single = new ObservedGroup(0, timeline, new Semaphore(ObservedGroup.MAX_MEMBERS), 0);
     }
 
     /**
@@ -81,7 +84,7 @@ public final class RaftObserver {
         long now = clock.getAsLong();
         ObservedGroup observed = group == 0 ? single : groups.find(group);
         if (observed == null && !groups.isFull()) {
-            observed = groups.add(new ObservedGroup(group, timeline, now));
+            observed = groups.add(new ObservedGroup(group, timeline, followerQuota, now));
         }
         if (observed == null) {
             untracked.increment();
@@ -136,12 +139,12 @@ public final class RaftObserver {
     /** Evicts idle groups and returns views of the rest, starting with group 0. */
     private List<ObservedGroup.View> views(Links.View members) {
         long now = clock.getAsLong();
-        groups.removeIf(group -> now - group.seenAt() > IDLE_TIMEOUT);
+        groups.removeIf(group -> group.expireIfIdleSince(now - IDLE_TIMEOUT));
         List<ObservedGroup> all = groups.all();
         // A single-member cluster sends no messages, so any earlier observations are stale.
         boolean isAlone = members.members().size() <= 1
                 && knownVoters.map(voters -> voters.size() <= 1).orElse(true);
-        all.add(0, isAlone ? new ObservedGroup(single.id(), timeline, now) : single);
+        all.add(0, isAlone ? new ObservedGroup(single.id(), timeline, followerQuota, now) : single);
         return all.stream().map(group -> group.view(members, now)).toList();
     }
 

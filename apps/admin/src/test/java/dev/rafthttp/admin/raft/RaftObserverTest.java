@@ -286,6 +286,32 @@ class RaftObserverTest extends ObserverFixture {
     }
 
     @Test
+    void shouldLimitFollowersAcrossGroupsUntilGroupsExpire() {
+        Message heartbeat = message(MsgHeartbeat, 2).build();
+        for (int i = 0; i < GroupTable.MAX_FOLLOWERS; i++) {
+            observer.observe(2 + (i / 32), A.value(), 0x100 + (i % 32), heartbeat);
+        }
+        send(1, A, B, message(MsgHeartbeat, 2));
+        send(0, A, C, message(MsgHeartbeat, 2));
+        assertThat(observer.totals().followers()).extracting(Follower::member).containsExactly(C);
+
+        pass(301_000);
+        assertThat(observer.status().groups()).isEmpty();
+        send(1, A, B, message(MsgHeartbeat, 2));
+        assertThat(observer.totals().followers()).extracting(Follower::member).containsExactly(C, B);
+    }
+
+    @Test
+    void shouldNotExhaustFollowerLimitWhenLeaderChanges() {
+        for (int term = 1; term <= GroupTable.MAX_FOLLOWERS + 1; term++) {
+            send(1, A, B, message(MsgHeartbeat, term).setCommit(1));
+        }
+        send(2, A, C, message(MsgHeartbeat, 1));
+
+        assertThat(observer.totals().followers()).extracting(Follower::member).containsExactlyInAnyOrder(B, C);
+    }
+
+    @Test
     void shouldNotReportNegativeValuesForRandomMessages() {
         Random random = new Random(42);
         long[] numbers = {0, 1, 2, 3, 4, 1_000, Long.MAX_VALUE, -1};
