@@ -2,6 +2,7 @@ package dev.rafthttp.admin.faults;
 
 import dev.rafthttp.Lane;
 import dev.rafthttp.admin.json.RoutedMessage;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
@@ -12,10 +13,21 @@ import java.util.concurrent.atomic.LongAdder;
 
 /** An installed fault rule with its counters and its state for each directed link. Thread-safe. */
 final class ActiveRule {
+    /**
+     * Maximum number of directions with their own state, divided equally among the rules of a plan. A forwarded
+     * proposal can name any sender. At about 125 bytes each, the directions use at most 3% of the heap.
+     */
+    static final int MAX_DIRECTIONS = (int) Math.min(1 << 16, MemoryBudget.HEAP_BYTES >> 12);
+
     private final FaultRule rule;
     private final long seed;
     private final int number;
+    private final int maxDirections;
     private final Map<Direction, DirectionState> directions = new ConcurrentHashMap<>();
+
+    /** The state that all directions beyond the limit share. */
+    private final DirectionState shared;
+
     private final LongAdder matched = new LongAdder();
     private final AtomicLong applied = new AtomicLong();
     private final LongAdder overflowed = new LongAdder();
@@ -44,11 +56,16 @@ final class ActiveRule {
         }
     }
 
-    /** @param number the rule's index in its plan */
-    ActiveRule(FaultRule rule, long seed, int number) {
+    /**
+     * @param number the rule's index in its plan
+     * @param ruleCount the number of rules in the plan
+     */
+    ActiveRule(FaultRule rule, long seed, int number, int ruleCount) {
         this.rule = rule;
         this.seed = seed;
         this.number = number;
+        maxDirections = MAX_DIRECTIONS / ruleCount;
+        shared = new DirectionState(Objects.hash(seed, number));
     }
 
     FaultRule rule() {
@@ -56,8 +73,13 @@ final class ActiveRule {
     }
 
     private DirectionState of(RoutedMessage message) {
+        Direction direction = Direction.of(message);
+        // Concurrent callers can exceed the limit by one entry each.
+        if (directions.size() >= maxDirections) {
+            return directions.getOrDefault(direction, shared);
+        }
         return directions.computeIfAbsent(
-                Direction.of(message), key -> new DirectionState(Objects.hash(seed, number, key.from(), key.to())));
+                direction, key -> new DirectionState(Objects.hash(seed, number, key.from(), key.to())));
     }
 
     /** Returns whether to apply the fault to a message, and updates the counters. */

@@ -39,7 +39,8 @@ public final class FaultInjector implements AutoCloseable {
         Active with(FaultPlan plan) {
             List<ActiveRule> all = new ArrayList<>(rules);
             for (FaultRule rule : plan.rules()) {
-                all.add(new ActiveRule(rule, plan.seed(), all.size()));
+                all.add(new ActiveRule(
+                        rule, plan.seed(), all.size(), plan.rules().size()));
             }
             return new Active(plan.seed(), all);
         }
