@@ -5,6 +5,7 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.HttpUrl;
 import dev.rafthttp.admin.json.StrictJson;
 import dev.rafthttp.internal.util.LogText;
@@ -19,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /** One member's view of the cluster membership, which may be arbitrarily stale. Immutable. */
 public record MemberList(ClusterId cluster, List<ListedMember> members) {
-    /** The response size limit, enough for about a thousand members. */
+    /** The response size limit, which allows 1 KiB for each member of the longest list. */
     public static final int MAX_BYTES = 256 << 10;
 
     /**
@@ -54,7 +55,13 @@ public record MemberList(ClusterId cluster, List<ListedMember> members) {
 
     private static List<ListedMember> members(@Nullable JsonElement array, String idField) {
         Map<MemberId, ListedMember> members = new LinkedHashMap<>();
-        for (JsonElement element : elements("the member list", array)) {
+        List<JsonElement> listed = elements("the member list", array);
+        // The relay may send a request for each listed member, and cannot route more members than this anyway.
+        if (listed.size() > ApiSettings.MAX_PEERS) {
+            throw new IllegalArgumentException(
+                    "too many members in the list: " + listed.size() + " (limit " + ApiSettings.MAX_PEERS + ")");
+        }
+        for (JsonElement element : listed) {
             JsonObject json = object("a member", element);
             ListedMember member = new ListedMember(
                     new MemberId(id(json, idField)),

@@ -51,6 +51,9 @@ public final class MemberListClient implements AutoCloseable {
     /** A placeholder member ID for requests to an unknown member. It is never checked against a certificate. */
     private static final MemberId UNKNOWN_MEMBER = new MemberId(1);
 
+    /** The body size limit for a rejected stream request. Many may be in flight, and etcd's body is one line. */
+    private static final int MAX_REJECTION_BYTES = 16 << 10;
+
     private final Optional<PeerTls> tls;
     private final Optional<URI> forwardProxy;
     private final boolean isAlone;
@@ -183,12 +186,14 @@ public final class MemberListClient implements AutoCloseable {
     /** Requests a stream on behalf of a member. The request has no valid recipient, so it is always rejected. */
     private CompletableFuture<ContentResponse> requestStream(
             RelayMember at, ClusterId cluster, MemberId from, boolean isProxied) {
-        return send(request(at.nextHop(), Protocol.pullPath(StreamType.MESSAGE, from), Optional.of(at.id()), isProxied)
+        Request request = request(
+                        at.nextHop(), Protocol.pullPath(StreamType.MESSAGE, from), Optional.of(at.id()), isProxied)
                 .headers(headers -> headers.put(Protocol.CLUSTER_ID, cluster.toString())
                         .put(Protocol.SERVER_FROM, from.toString())
                         .put(Protocol.SERVER_VERSION, ServerVersion.DEFAULT.toString())
                         .put(Protocol.MIN_CLUSTER_VERSION, ServerVersion.MIN_CLUSTER.toString())
-                        .put(Protocol.RAFT_TO, NO_RECIPIENT)));
+                        .put(Protocol.RAFT_TO, NO_RECIPIENT));
+        return send(request, MAX_REJECTION_BYTES);
     }
 
     private Request request(URI url, String path, Optional<MemberId> member, boolean isProxied) {
@@ -198,12 +203,12 @@ public final class MemberListClient implements AutoCloseable {
                 .timeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    private static CompletableFuture<ContentResponse> send(Request request) {
-        return new CompletableResponseListener(request, MemberList.MAX_BYTES).send();
+    private static CompletableFuture<ContentResponse> send(Request request, int maxBodyBytes) {
+        return new CompletableResponseListener(request, maxBodyBytes).send();
     }
 
     private static CompletableFuture<Reply> list(URI url, Request request) {
-        return send(request)
+        return send(request, MemberList.MAX_BYTES)
                 .thenApply(response -> reply(url, response))
                 .exceptionally(failure -> Reply.failed(url, Failures.brief(Failures.cause(failure))));
     }
