@@ -13,7 +13,6 @@ import java.time.Duration;
 import java.util.concurrent.Executor;
 import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.client.transport.HttpClientTransportOverHTTP;
-import org.eclipse.jetty.http.HttpCookieStore;
 import org.eclipse.jetty.io.ClientConnector;
 import org.eclipse.jetty.util.thread.Invocable.InvocationType;
 import org.eclipse.jetty.util.thread.Scheduler;
@@ -87,7 +86,6 @@ final class PeerHttpClient {
         http.setFollowRedirects(false);
         config.forwardProxy().ifPresent(url -> ForwardProxy.use(http, url));
         http.setUserAgentField(null);
-        http.setHttpCookieStore(new HttpCookieStore.Empty());
         http.setSocketAddressResolver(
                 new PeerAddresses(executor, scheduler, config.timers().dialTimeout()));
     }

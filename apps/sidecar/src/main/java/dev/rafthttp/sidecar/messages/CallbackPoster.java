@@ -25,6 +25,7 @@ import org.eclipse.jetty.client.ByteBufferRequestContent;
 import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.client.Result;
 import org.eclipse.jetty.client.transport.HttpClientTransportOverHTTP;
+import org.eclipse.jetty.http.HttpCookieStore;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.io.ClientConnector;
@@ -116,6 +117,7 @@ public final class CallbackPoster implements NodeLink {
         http.setMaxConnectionsPerDestination(1);
         http.setIdleTimeout(timeoutMillis);
         http.setFollowRedirects(false);
+        http.setHttpCookieStore(new HttpCookieStore.Empty());
         http.setMaxResponseHeadersSize(MAX_HEADER_BYTES);
         try {
             http.start();

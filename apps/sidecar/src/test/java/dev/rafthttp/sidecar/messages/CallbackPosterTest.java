@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.http.ApiServer;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecar.fixture.Parts;
@@ -19,13 +20,20 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.eclipse.jetty.io.Content;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Callback;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests posting to a node whose responses never complete. */
+/** Tests posting to a node that misbehaves. */
 class CallbackPosterTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final long POST_TIMEOUT_MILLIS = 300;
@@ -123,6 +131,33 @@ class CallbackPosterTest {
             await().atMost(TIMEOUT).until(() -> posts.get() >= 3);
             assertThat(attachment.status()).isEqualTo(new NodeAttachment.Status(0, 0, 1, 0, 0, 0));
             assertThat(attachment.isAttached()).isTrue();
+        }
+    }
+
+    @Test
+    void shouldNotStoreCookies() throws Exception {
+        URI url = FreeUrls.next();
+        Queue<Boolean> hasCookie = new ConcurrentLinkedQueue<>();
+        Handler handler = new Handler.Abstract() {
+            @Override
+            public boolean handle(Request request, Response response, Callback callback) {
+                hasCookie.add(request.getHeaders().contains("Cookie"));
+                response.getHeaders().add("Set-Cookie", "name=value");
+                Content.Source.consumeAll(request, callback);
+                return true;
+            }
+        };
+        try (ApiServer node = new ApiServer(url, handler, Duration.ofMillis(100));
+                CallbackPoster poster =
+                        new CallbackPoster(url.resolve("/take"), Optional.empty(), Optional.empty(), attachment)) {
+            node.start();
+            poster.start();
+
+            await().atMost(TIMEOUT).until(attachment::isAttached);
+            attachment.put(new Envelope(new MemberId(1), 0, message(1)));
+
+            await().atMost(TIMEOUT).until(() -> hasCookie.size() >= 2);
+            assertThat(hasCookie).containsOnly(false);
         }
     }
 }

@@ -22,6 +22,7 @@ import org.eclipse.jetty.client.InputStreamResponseListener;
 import org.eclipse.jetty.client.Request;
 import org.eclipse.jetty.client.Response;
 import org.eclipse.jetty.client.transport.HttpClientTransportOverHTTP;
+import org.eclipse.jetty.http.HttpCookieStore;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.http.HttpStatus;
@@ -86,6 +87,7 @@ public final class SidecarHttp implements AutoCloseable {
         connector.setExecutor(threads);
         http = new HttpClient(new HttpClientTransportOverHTTP(connector));
         http.setExecutor(threads);
+        http.setHttpCookieStore(new HttpCookieStore.Empty());
         http.setConnectTimeout(TimeUnit.SECONDS.toMillis(TIMEOUT_SECONDS));
         // Disable the idle timeout, because streaming requests may be idle for hours.
         http.setIdleTimeout(0);

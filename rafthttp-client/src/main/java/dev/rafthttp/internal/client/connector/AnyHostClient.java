@@ -10,6 +10,7 @@ import org.eclipse.jetty.client.Origin;
 import org.eclipse.jetty.client.Request;
 import org.eclipse.jetty.client.Response;
 import org.eclipse.jetty.client.transport.HttpResponse;
+import org.eclipse.jetty.http.HttpCookieStore;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.util.Promise;
@@ -85,6 +86,8 @@ public class AnyHostClient extends HttpClient {
     @Override
     protected void doStart() throws Exception {
         setMaxResponseHeadersSize(MAX_HEADER_BYTES);
+        // Jetty's default store is unbounded, so a server could fill the heap with cookies.
+        setHttpCookieStore(new HttpCookieStore.Empty());
         super.doStart();
     }
 

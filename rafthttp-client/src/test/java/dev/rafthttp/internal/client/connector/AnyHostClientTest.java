@@ -155,4 +155,19 @@ class AnyHostClientTest {
             }
         }
     }
+
+    @Test
+    void shouldNotStoreCookies() throws Exception {
+        int port = start(HttpServer.create(free(), 0), new AnyHostClient());
+        server.createContext("/cookie", exchange -> {
+            exchange.getResponseHeaders().add("Set-Cookie", "name=value");
+            exchange.sendResponseHeaders(204, -1);
+            exchange.close();
+        });
+
+        assertThat(http.GET("http://member:" + port + "/cookie").getHeaders().get("Set-Cookie"))
+                .isEqualTo("name=value");
+
+        assertThat(http.getHttpCookieStore().all()).isEmpty();
+    }
 }
