@@ -2,6 +2,7 @@ package dev.rafthttp.sidecar.snapshots;
 
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.spi.FileSnapshotStore;
@@ -42,7 +43,11 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
      */
     private static final Duration MIN_AGE = Duration.ofMinutes(5);
 
+    /** The limit on the number of files. Each needs about 500 bytes of heap while the directory is listed. */
+    private static final long MAX_FILES = MemoryBudget.HEAP_BYTES >> 13;
+
     private final FileSnapshotStore store;
+    private final long maxFiles;
     private final RateLimitedLogger deletionLog = new RateLimitedLogger(ReceivedSnapshots.class);
 
     /**
@@ -57,7 +62,12 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
     private record References(MemberId sender, int count) {}
 
     public ReceivedSnapshots(FileSnapshotStore store) {
+        this(store, MAX_FILES);
+    }
+
+    ReceivedSnapshots(FileSnapshotStore store, long maxFiles) {
         this.store = store;
+        this.maxFiles = maxFiles;
     }
 
     @Override
@@ -130,10 +140,11 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
 
     /**
      * Rejects a new snapshot if the sender's stored snapshots are already larger than the remaining free space. This
-     * leaves room for a snapshot from the next leader.
+     * leaves room for a snapshot from the next leader. The same rule applies to the number of files.
      */
     @Override
     public synchronized void admit(MemberId sender, long partialBytes) throws IOException {
+        checkFileLimit(sender);
         while (true) {
             long stored = references.entrySet().stream()
                     .filter(each -> each.getValue().sender.equals(sender))
@@ -151,6 +162,37 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
             }
             discard(evictable.get(0), "evicted to free space");
         }
+    }
+
+    private void checkFileLimit(MemberId sender) throws IOException {
+        if (hasRoomForFile(sender)) {
+            return;
+        }
+        // The node may have moved or deleted files without using the API.
+        references.keySet().removeIf(key -> !Files.exists(path(key)) && !arriving.contains(key));
+        for (Stored file : evictable()) {
+            if (hasRoomForFile(sender)) {
+                return;
+            }
+            if (references.containsKey(file.key())) {
+                discard(file, "evicted to free space");
+            }
+        }
+        if (!hasRoomForFile(sender)) {
+            throw new IOException("snapshot file limit exceeded: the node has not deleted " + filesFrom(sender)
+                    + " files from member " + sender + "; the remaining " + Math.max(0, maxFiles - references.size())
+                    + " of " + maxFiles + " files are reserved for other members");
+        }
+    }
+
+    private boolean hasRoomForFile(MemberId sender) {
+        return filesFrom(sender) < maxFiles - references.size();
+    }
+
+    private long filesFrom(MemberId sender) {
+        return references.values().stream()
+                .filter(each -> each.sender.equals(sender))
+                .count();
     }
 
     @Override

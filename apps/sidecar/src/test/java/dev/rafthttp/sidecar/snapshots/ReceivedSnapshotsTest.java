@@ -194,4 +194,32 @@ class ReceivedSnapshotsTest {
         snapshotStore.expire(Duration.ofDays(1));
         assertThat(snapshotStore.list()).isEmpty();
     }
+
+    @Test
+    void shouldLimitNumberOfFilesAndReserveSomeForOtherMembers() throws Exception {
+        ReceivedSnapshots snapshotStore = new ReceivedSnapshots(new FileSnapshotStore(directory), 4);
+        receive(snapshotStore, snapshot(0xa, 1), 0);
+        receive(snapshotStore, snapshot(0xa, 2), 0);
+
+        assertThatThrownBy(() -> receive(snapshotStore, snapshot(0xa, 3), 0))
+                .hasMessageEndingWith(
+                        "2 files from member a; the remaining 2 of 4 files are reserved for other members");
+
+        receive(snapshotStore, snapshot(0xb, 3), 0);
+        assertThat(indexes(snapshotStore)).containsExactly(1L, 2L, 3L);
+    }
+
+    @Test
+    void shouldAdmitSnapshotAtFileLimitWhenFileIsMissingOrEvictable() throws Exception {
+        ReceivedSnapshots snapshotStore = new ReceivedSnapshots(new FileSnapshotStore(directory), 4);
+        receive(snapshotStore, snapshot(0xa, 1), 0);
+        receive(snapshotStore, snapshot(0xa, 2), 0);
+
+        Files.delete(snapshotStore.path(key(1)));
+        receive(snapshotStore, snapshot(0xa, 3), 0);
+        Files.setLastModifiedTime(snapshotStore.path(key(2)), FileTime.from(Instant.EPOCH));
+        receive(snapshotStore, snapshot(0xa, 4), 0);
+
+        assertThat(indexes(snapshotStore)).containsExactly(3L, 4L);
+    }
 }
