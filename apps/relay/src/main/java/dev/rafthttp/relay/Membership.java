@@ -35,7 +35,13 @@ final class Membership {
      * The maximum number of removed members whose removal is confirmed again after a restart. Requests from members
      * that were removed earlier are rejected with 404 instead of 410.
      */
-    private static final int MAX_FORMER = 32;
+    static final int MAX_FORMER = 32;
+
+    /**
+     * The maximum number of earlier removals that stay in effect until the relay restarts. Each needs less than 1 KiB of
+     * heap. A real cluster does not reach this limit, but a faulty target can add and remove members indefinitely.
+     */
+    static final int MAX_RETIRED = 1024;
 
     private final Map<MemberId, String> names;
     private final Topology topology;
@@ -51,6 +57,9 @@ final class Membership {
      * because the cluster may have been restored from a backup, and a 410 response would shut them down.
      */
     private final Set<MemberId> confirmed = ConcurrentHashMap.newKeySet();
+
+    /** The members that were evicted from the former members, oldest first. */
+    private final Set<MemberId> retired = new LinkedHashSet<>();
 
     private volatile State state;
     private boolean closed;
@@ -305,6 +314,7 @@ final class Membership {
             proxies.put(member);
         } catch (Throwable e) {
             find(member.id()).ifPresent(unchanged -> names.put(unchanged.id(), unchanged.name()));
+            forgetIfUnused(member.id());
             throw e;
         }
     }
@@ -377,15 +387,41 @@ final class Membership {
         }
         State next = state.without(id, state.changes.forgetting(id));
         next.former.add(id);
-        if (next.former.size() > MAX_FORMER) {
-            next.former.stream()
-                    .filter(oldest -> !configured.contains(oldest))
-                    .findFirst()
-                    .ifPresent(next.former::remove);
-        }
+        Optional<MemberId> evicted = next.former.size() > MAX_FORMER
+                ? next.former.stream()
+                        .filter(oldest -> !configured.contains(oldest))
+                        .findFirst()
+                : Optional.empty();
+        evicted.ifPresent(next.former::remove);
         save(state, next);
         confirmed.add(id);
         state = next;
         proxies.remove(Removal.confirmed(id, witness));
+        evicted.ifPresent(this::retire);
+    }
+
+    /** Discards a former member's counters. Its removal stays in effect until it is the oldest of too many. */
+    private void retire(MemberId id) {
+        proxies.forgetTraffic(id);
+        retired.remove(id);
+        retired.add(id);
+        if (retired.size() > MAX_RETIRED) {
+            MemberId oldest = retired.iterator().next();
+            retired.remove(oldest);
+            forgetIfUnused(oldest);
+        }
+    }
+
+    /** Discards all state for an ID, unless it belongs to a member or its removal must stay in effect. */
+    private void forgetIfUnused(MemberId id) {
+        if (!state.members.containsKey(id)
+                && !state.former.contains(id)
+                && !state.changes.removed().contains(id)
+                && !retired.contains(id)) {
+            confirmed.remove(id);
+            names.remove(id);
+            proxies.forgetTraffic(id);
+            proxies.forgetRemoval(id);
+        }
     }
 }

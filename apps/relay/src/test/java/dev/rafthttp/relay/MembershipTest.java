@@ -38,9 +38,10 @@ class MembershipTest {
             Relays.member(Relays.A, URI.create("http://127.0.0.1:11380"), URI.create("http://127.0.0.1:21380"));
 
     private final RelayOptions options = Relays.options(MEMBER);
+    private final Traffic traffic = new Traffic(Instruments.of(Experiment.NONE, Optional.empty()));
     private final MemberProxies proxies = new MemberProxies(
             options.topology(),
-            new Traffic(Instruments.of(Experiment.NONE, Optional.empty())),
+            traffic,
             new EventLog(),
             new RelayThreads(),
             Duration.ofSeconds(2),
@@ -145,5 +146,44 @@ class MembershipTest {
         }
 
         assertThat(file().read()).isEqualTo(before);
+    }
+
+    @Test
+    void shouldForgetNewMemberWhenBindFails() throws IOException {
+        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            RelayMember added =
+                    Relays.member(Relays.B, URI.create("http://127.0.0.1:" + taken.getLocalPort()), Relays.freeUrl());
+            assertThatThrownBy(() -> membership.put(added)).isInstanceOf(CannotListenException.class);
+        }
+
+        assertThat(names).containsOnlyKeys(Relays.A);
+        assertThat(traffic.isKnown(Relays.B)).isFalse();
+    }
+
+    @Test
+    void shouldBoundStateOfRemovedMembers() {
+        int kept = Membership.MAX_FORMER + Membership.MAX_RETIRED;
+        MemberId removedByApi = new MemberId(1000);
+        MemberId forgotten = new MemberId(1001);
+        MemberId oldestKept = new MemberId(1002);
+        traffic.register(Relays.A);
+
+        for (int i = 0; i < kept + 2; i++) {
+            MemberId id = new MemberId(1000L + i);
+            names.put(id, "member-" + i);
+            traffic.register(id);
+            traffic.of(id, Relays.A).corrupt();
+            membership.removeConfirmed(id, Relays.A);
+            if (id.equals(removedByApi)) {
+                membership.remove(id);
+            }
+        }
+
+        assertThat(traffic.directions()).hasSize(Membership.MAX_FORMER);
+        assertThat(membership.isRejected(removedByApi)).isTrue();
+        assertThat(membership.isRejected(oldestKept)).isTrue();
+        assertThat(membership.isRejected(forgotten)).isFalse();
+        assertThat(names).containsKey(oldestKept).doesNotContainKey(forgotten);
+        assertThat(proxies.removed()).hasSize(kept + 1);
     }
 }

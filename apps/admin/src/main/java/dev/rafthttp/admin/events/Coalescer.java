@@ -3,11 +3,13 @@ package dev.rafthttp.admin.events;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.BinaryOperator;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Coalesces frequent occurrences into rate-limited events. The first occurrence of a subject is emitted immediately;
- * later ones are merged into at most one event per interval. Subjects are never evicted, so their number must be small.
+ * later ones are merged into at most one event per interval. Subjects are kept until {@link #forget} is called, so
+ * their number must be small.
  *
  * <p>Thread-safe. The listener is invoked without holding the lock.
  *
@@ -99,6 +101,11 @@ public final class Coalescer<S, T> {
             }
             throw e;
         }
+    }
+
+    /** Discards the totals of the matching subjects. Their pending events are still emitted. */
+    public synchronized void forget(Predicate<S> subjects) {
+        tallies.keySet().removeIf(subjects);
     }
 
     /** Returns the total number of occurrences per subject. */

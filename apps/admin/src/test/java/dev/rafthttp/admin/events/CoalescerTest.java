@@ -64,4 +64,14 @@ class CoalescerTest {
 
         assertThat(events).containsExactly("a 1 of 2, last 2");
     }
+
+    @Test
+    void shouldDiscardTotalsOfForgottenSubjects() {
+        add("a", 1);
+        add("b", 2);
+
+        coalescer.forget("a"::equals);
+
+        assertThat(coalescer.totals()).isEqualTo(Map.of("b", 1L));
+    }
 }

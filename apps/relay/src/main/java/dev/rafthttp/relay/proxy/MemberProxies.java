@@ -318,6 +318,18 @@ public final class MemberProxies implements AutoCloseable {
         }
     }
 
+    /** Discards the traffic counters of a member that has no proxy. */
+    public void forgetTraffic(MemberId member) {
+        traffic.forget(member);
+        events.forget(member);
+    }
+
+    /** Discards the record of a member's removal, so that its requests are treated as those of an unknown member. */
+    public synchronized void forgetRemoval(MemberId member) {
+        removed.remove(member);
+        couplings.forgetRemoval(member);
+    }
+
     /** Returns whether any link is carrying messages. */
     public boolean isAnyLinkAttached() {
         return couplings.isAnyAttached();

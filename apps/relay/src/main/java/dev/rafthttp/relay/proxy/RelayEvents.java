@@ -177,4 +177,9 @@ public final class RelayEvents implements Coupling.Listener {
         boolean isDuplicateMember = reason.startsWith(RejectionReason.DUPLICATE_MEMBER.text());
         rejections.add(new Rejection(frontend, from, request, status, isDuplicateMember), reason, later);
     }
+
+    /** Discards the rejection totals that involve a member. */
+    void forget(MemberId member) {
+        rejections.forget(each -> each.frontend().equals(member) || each.from().equals(Optional.of(member)));
+    }
 }

@@ -49,6 +49,14 @@ public final class Traffic {
         known.add(member);
     }
 
+    /** Discards a member's counters. Its later messages are counted with those of unknown members. */
+    public void forget(MemberId member) {
+        known.remove(member);
+        directions
+                .keySet()
+                .removeIf(pair -> pair.from().equals(member) || pair.to().equals(member));
+    }
+
     /** Returns whether the ID belongs to a current or former member. */
     public boolean isKnown(MemberId member) {
         return known.contains(member);
