@@ -121,7 +121,10 @@ public final class AdminApi implements AutoCloseable {
         server.start();
     }
 
-    /** Schedules a non-blocking task. The task is discarded if the server is not running. */
+    /**
+     * Schedules a non-blocking task. If the server has not started yet, the delay begins when it starts. The task is
+     * discarded if the server is closed.
+     */
     public void schedule(Runnable task, long delayMillis) {
         server.schedule(task, delayMillis);
     }

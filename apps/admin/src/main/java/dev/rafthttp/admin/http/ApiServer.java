@@ -15,6 +15,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -64,6 +66,11 @@ public final class ApiServer implements AutoCloseable {
     private final EventLoopConnector connector;
     private final Optional<UnixSocketFile> socketFile;
     private boolean isBound;
+
+    /** Submits the tasks that were scheduled before the start. Its monitor guards it and {@link #hasStarted}. */
+    private final List<Runnable> deferred = new ArrayList<>();
+
+    private boolean hasStarted;
 
     /**
      * Creates a server without binding it.
@@ -201,6 +208,11 @@ public final class ApiServer implements AutoCloseable {
         } catch (Exception e) {
             throw new IllegalStateException("failed to start the API server", e);
         }
+        synchronized (deferred) {
+            hasStarted = true;
+            deferred.forEach(Runnable::run);
+            deferred.clear();
+        }
     }
 
     /**
@@ -237,8 +249,18 @@ public final class ApiServer implements AutoCloseable {
         }
     }
 
-    /** Schedules a non-blocking task. The task is discarded if the server is not running. */
+    /**
+     * Schedules a non-blocking task. If the server has not started yet, the delay begins when it starts. The task is
+     * discarded if the server is closed.
+     */
     public void schedule(Runnable task, long delayMillis) {
+        synchronized (deferred) {
+            if (!hasStarted) {
+                // Jetty's scheduler silently discards tasks until it has started.
+                deferred.add(() -> schedule(task, delayMillis));
+                return;
+            }
+        }
         jetty.getScheduler().schedule(task, delayMillis, TimeUnit.MILLISECONDS);
     }
 }
