@@ -6,13 +6,10 @@ import dev.rafthttp.RaftTransport;
 import dev.rafthttp.raftpb.Message;
 import io.microraft.RaftNode;
 import io.microraft.RaftNode.RaftNodeBuilder;
-import io.microraft.executor.RaftNodeExecutor;
-import io.microraft.lifecycle.RaftNodeLifecycleAware;
 import io.microraft.model.RaftModelFactory;
 import io.microraft.model.impl.DefaultRaftModelFactory;
 import java.io.IOException;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongFunction;
@@ -39,7 +36,7 @@ final class GroupReplica {
         node = options.setGroupId(group)
                 .setModelFactory(MODELS)
                 .setTransport(sender(host, group, mapping))
-                .setExecutor(new SharedThread(thread, () -> terminated.accept(this)))
+                .setExecutor(new NodeExecutor(thread, () -> terminated.accept(this)))
                 .build();
         MemberId member = host.memberOf.apply(id());
         if (!member.equals(host.id)) {
@@ -80,31 +77,6 @@ final class GroupReplica {
     void process(Envelope envelope) throws IOException {
         if (envelope.message().getTo() == id()) {
             callback.process(envelope);
-        }
-    }
-
-    /** Runs a node on a shared thread that outlives the node. */
-    private record SharedThread(ScheduledExecutorService thread, Runnable terminated)
-            implements RaftNodeExecutor, RaftNodeLifecycleAware {
-        @Override
-        public void execute(Runnable task) {
-            thread.execute(task);
-        }
-
-        @Override
-        public void submit(Runnable task) {
-            thread.execute(task);
-        }
-
-        @Override
-        @SuppressWarnings("FutureReturnValueIgnored") // MicroRaft's tasks log their own failures.
-        public void schedule(Runnable task, long delay, TimeUnit unit) {
-            thread.schedule(task, delay, unit);
-        }
-
-        @Override
-        public void onRaftNodeTerminate() {
-            terminated.run();
         }
     }
 }

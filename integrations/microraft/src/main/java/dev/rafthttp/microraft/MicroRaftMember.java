@@ -240,7 +240,8 @@ public final class MicroRaftMember implements AutoCloseable {
         }
 
         private RaftNodeBuilder newNode() {
-            RaftNodeBuilder node = RaftNode.newBuilder();
+            RaftNodeBuilder node =
+                    RaftNode.newBuilder().setExecutor(NodeExecutor.withOwnThread("microraft-" + local.id()));
             raftOptions.accept(node);
             return restored == null
                     ? node.setLocalEndpoint(local).setInitialGroupMembers(initialMembers)

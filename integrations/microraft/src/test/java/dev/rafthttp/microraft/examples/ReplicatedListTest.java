@@ -2,16 +2,20 @@ package dev.rafthttp.microraft.examples;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
+import java.time.Duration;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** Runs the MicroRaft example program. */
 class ReplicatedListTest {
 
     @Test
-    void shouldReplicateListToAddedMember() throws InterruptedException {
+    void shouldReplicateListToAddedMemberAndExit() throws InterruptedException {
+        Set<Thread> before = Thread.getAllStackTraces().keySet();
         PrintStream stdout = System.out;
         ByteArrayOutputStream printed = new ByteArrayOutputStream();
         System.setOut(new PrintStream(printed, true, UTF_8));
@@ -21,5 +25,12 @@ class ReplicatedListTest {
             System.setOut(stdout);
         }
         assertThat(printed.toString(UTF_8)).contains("member 4 has [hello, world]");
+        // A remaining thread would prevent the JVM from exiting. The query's timeout would keep one alive for a minute.
+        await().pollInSameThread()
+                .atMost(Duration.ofSeconds(30))
+                .untilAsserted(() -> assertThat(Thread.getAllStackTraces().keySet())
+                        .noneMatch(thread -> !before.contains(thread)
+                                && !thread.isDaemon()
+                                && !thread.equals(Thread.currentThread())));
     }
 }
