@@ -8,9 +8,9 @@ import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -53,14 +53,17 @@ public final class PeerAddresses implements SocketAddressResolver {
     /** The glibc and musl messages for EAI_NONAME (the name does not exist). */
     private static final List<String> NO_SUCH_NAME = List.of(": Name or service not known", ": Name does not resolve");
 
+    /** The size of the cache. It is limited because remotes can advertise any number of names over time. */
+    static final int MAX_NAMES = 1024;
+
     private final Lookup lookup;
     private final Executor executor;
     private final Scheduler scheduler;
     private final Duration lookupTimeout;
     private final Duration fallbackDelay;
 
-    /** Lookup state by host name. Entries are never removed. */
-    private final Map<String, Name> names = new ConcurrentHashMap<>();
+    /** Lookup state by host name, least recently used first. Guarded by this. */
+    private final Map<String, Name> names = new LinkedHashMap<>(16, 0.75f, true);
 
     /** A blocking DNS lookup. */
     @FunctionalInterface
@@ -101,7 +104,15 @@ public final class PeerAddresses implements SocketAddressResolver {
                 return;
             }
         }
-        names.computeIfAbsent(host, Name::new).resolve(port, promise);
+        nameOf(host).resolve(port, promise);
+    }
+
+    private synchronized Name nameOf(String host) {
+        Name name = names.computeIfAbsent(host, Name::new);
+        if (names.size() > MAX_NAMES) {
+            names.remove(names.keySet().iterator().next());
+        }
+        return name;
     }
 
     /** The cached addresses of one host, and the dials waiting for its current lookup. Guarded by its own monitor. */

@@ -80,6 +80,24 @@ class PeerAddressesTest {
     }
 
     @Test
+    void shouldForgetLeastRecentlyUsedNameWhenCacheIsFull() {
+        for (int i = 0; i <= PeerAddresses.MAX_NAMES; i++) {
+            records.put("etcd-" + i, "10.0.0.1");
+            dial("etcd-" + i);
+            completeLookup();
+        }
+        failure = "Temporary failure in name resolution";
+
+        Dial cached = dial("etcd-1");
+        completeLookup();
+        Dial forgotten = dial("etcd-0");
+        completeLookup();
+
+        assertThat(cached.found).hasSize(1);
+        assertThat(forgotten.found).isNullOrEmpty();
+    }
+
+    @Test
     void shouldShareLookupBetweenConcurrentDials() {
         records.put("etcd-0", "10.0.0.1");
         Dial one = dial("etcd-0");
