@@ -36,6 +36,9 @@ public interface RaftCallback {
      *       bounded backlog. Always complete the stage, at the latest when the replica is removed.
      * </ul>
      *
+     * <p>A MsgProp or a group's message no longer counts toward the memory budget once this method has been called. If
+     * you retain such messages, limit their total size.
+     *
      * <p>The transport drops message types that are local to a Raft node. For ungrouped messages, it also verifies that
      * {@code to} is the local member and that {@code from} is the sending peer. In MsgProp, MsgReadIndex and
      * MsgTransferLeader, {@code from} may be any member that has not been removed.
@@ -94,8 +97,8 @@ public interface RaftCallback {
      * until it receives this report.
      *
      * @param snapshot the envelope that was sent. The message's {@code to} field identifies the follower. If the
-     *     message is large and belongs to a group, only its type, sender, recipient and term, and the snapshot's term
-     *     and index, are retained
+     *     message belongs to a group, it may be reduced to its type, sender, recipient and term, and the snapshot's
+     *     term and index
      */
     default void reportSnapshot(Envelope snapshot, SnapshotStatus status) {}
 

@@ -45,8 +45,6 @@ public final class OutboundStream {
      */
     private static final int HEARTBEATS_PER_READ_TIMEOUT = 3;
 
-    private static final int MAX_RETAINED_SNAPSHOT_BYTES = 16 << 10;
-
     /**
      * In etcd's dialect, a write may stall for up to this many timeout periods, provided that the peer is still
      * sending.
@@ -93,6 +91,8 @@ public final class OutboundStream {
 
     /** The unacknowledged MsgSnap messages of groups, oldest first. */
     private final Queue<UnackedSnapshot> snapshots = new ArrayDeque<>();
+
+    private final long maxSnapshots;
 
     /** The peer's message size limit. */
     private final int peerMaxBytes;
@@ -190,6 +190,7 @@ public final class OutboundStream {
         this.sent = new BatchCounter(type.lane(), stats::sent);
         this.groups = extensions.hasGroups() ? new GroupEncoder(encoder, limits.groupSlots()) : null;
         this.peerMaxBytes = limits.maxMessageBytes();
+        this.maxSnapshots = config.memory().maxTrackedGroups();
     }
 
     /** Marks the stream as attached and starts its timeouts. */
@@ -268,6 +269,9 @@ public final class OutboundStream {
             drop(envelope, DropReason.GROUPS_UNSUPPORTED);
         } else if (message.size() > peerMaxBytes) {
             stats.tooLarge(type.lane(), envelope, peerMaxBytes, true);
+        } else if (envelope.message().getType() == MessageType.MsgSnap && snapshots.size() >= maxSnapshots) {
+            // The peer keeps the stream alive without acknowledging its messages.
+            drop(envelope, DropReason.QUEUE_FULL);
         } else {
             encode(envelope);
         }
@@ -292,7 +296,7 @@ public final class OutboundStream {
             hasSentSinceHeartbeat = true;
         }
         if (message.getType() == MessageType.MsgSnap) {
-            snapshots.add(new UnackedSnapshot(withoutLargeData(envelope), counters.sent() + batchMessages));
+            snapshots.add(new UnackedSnapshot(withoutData(envelope), counters.sent() + batchMessages));
         }
         long before = batch.size();
         try {
@@ -307,14 +311,11 @@ public final class OutboundStream {
     }
 
     /**
-     * Strips a large MsgSnap down to its metadata. This is necessary because the message is retained until it is
+     * Strips a MsgSnap down to its metadata. This is necessary because the message is retained until it is
      * acknowledged, without being charged to the memory budget.
      */
-    private static Envelope withoutLargeData(Envelope snapshot) {
+    private static Envelope withoutData(Envelope snapshot) {
         Message message = snapshot.message();
-        if (message.getSerializedSize() <= MAX_RETAINED_SNAPSHOT_BYTES) {
-            return snapshot;
-        }
         SnapshotMetadata metadata = message.getSnapshot().getMetadata();
         Message summary = Message.newBuilder()
                 .setType(message.getType())

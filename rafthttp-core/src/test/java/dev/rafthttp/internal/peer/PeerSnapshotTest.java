@@ -7,18 +7,23 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.RecordingCallback.SnapshotReport;
+import dev.rafthttp.fixture.ScriptedSink;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** Tests the Raft callbacks and metrics that result from snapshot transfers. */
@@ -48,6 +53,26 @@ class PeerSnapshotTest {
         assertThat(bench.peer.activeSince()).isPresent();
         assertThat(bench.metrics.count("snapshotBytes", Direction.OUTBOUND)).isEqualTo(1024);
         assertThat(bench.metrics.count("snapshotFailures", Direction.OUTBOUND)).isZero();
+    }
+
+    @Test
+    void shouldFailGroupSnapshotsWhileTooManyAreUnacknowledged() {
+        long memoryBytes = 1 << 20;
+        long limit = new MemoryBudget(memoryBytes).maxTrackedGroups();
+        PeerBench small = new PeerBench(
+                builder -> builder.groups(true).maxMessageBytes(1 << 10).queue(4096, memoryBytes), false);
+        Extensions groups = new Extensions(true, false, true, Optional.empty(), Optional.empty());
+        small.peer.attach(StreamType.MSGAPP, new ScriptedSink().completeAtOnce(), groups);
+        small.settle();
+
+        for (long group = 1; group <= limit + 2; group++) {
+            small.peer.send(new Envelope(ID, group, SNAPSHOT));
+            small.settle();
+        }
+        small.pass(10);
+
+        assertThat(small.status(Lane.MSGAPP).sent()).isEqualTo(limit);
+        assertThat(small.status(Lane.MSGAPP).dropped()).isEqualTo(Map.of(DropReason.QUEUE_FULL, 2L));
     }
 
     @Test
