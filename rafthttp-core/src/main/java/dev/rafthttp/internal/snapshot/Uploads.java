@@ -200,6 +200,13 @@ public final class Uploads {
                     (smallOfGroup >= MAX_SMALL ? MAX_SMALL : MAX_SMALL_OF_GROUPS) + " small uploads from peer "
                             + sender.id() + " within " + TimeUnit.NANOSECONDS.toMillis(timeoutNanos()) + " ms");
         }
+        // A remembered upload occupies several times the memory of other per-group state.
+        long maxUploads = environment.memory().maxTrackedGroups() / 4;
+        if (own.size() >= maxUploads) {
+            throw new SnapshotRejectedException(
+                    RejectionReason.SNAPSHOTS_TOO_MANY,
+                    "too many recent uploads from peer " + sender.id() + " for this heap (limit " + maxUploads + ")");
+        }
         directory.admit(sender.id(), directory.pathOf(sender.id(), offer));
         freeSlot(sender, own.stream().filter(InboundUpload::isActive).toList());
         // Log group snapshots at DEBUG, because a rejoining member may receive thousands of them.

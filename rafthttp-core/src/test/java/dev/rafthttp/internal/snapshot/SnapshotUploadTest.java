@@ -141,6 +141,24 @@ class SnapshotUploadTest {
     }
 
     @Test
+    void shouldRejectOffersWhileTooManyUploadsAreRemembered() throws IOException {
+        try (UploadFixture small = new UploadFixture(
+                QUOTA, config -> config.maxMessageBytes(1 << 10).queue(16, 256 << 10))) {
+            List<UploadResponse> responses = new ArrayList<>();
+            for (long group = 1; group <= 65; group++) {
+                small.uploads.handle(small.sender, new UploadRequest.Offer(group, 1, 1, 0, false), responses::add);
+                small.pass(Duration.ofMillis(1));
+            }
+
+            assertThat(responses.subList(0, 64)).hasOnlyElementsOfType(UploadResponse.Accepted.class);
+            assertThat(responses.get(64))
+                    .isInstanceOfSatisfying(
+                            Rejected.class,
+                            rejected -> assertThat(rejected.reason()).contains("too many recent uploads", "limit 64"));
+        }
+    }
+
+    @Test
     void shouldSucceedWhenProcessingOutlastsSnapshotTimeout() {
         CompletableFuture<Void> accepted = new CompletableFuture<>();
         receiver.accepted = accepted;

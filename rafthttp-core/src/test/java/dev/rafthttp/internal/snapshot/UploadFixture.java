@@ -8,6 +8,7 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.fixture.PeerFixture;
+import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
@@ -25,6 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
@@ -33,9 +35,8 @@ import java.util.stream.Stream;
  */
 final class UploadFixture implements AutoCloseable {
     final PeerFixture member = new PeerFixture();
-    final PeerEnvironment environment =
-            member.environment(config -> config.groups(true), task -> member.scheduler.schedule(task, 0));
-    final Peer sender = newPeer();
+    final PeerEnvironment environment;
+    final Peer sender;
     final FileSnapshotStore store;
 
     /** The data of each delivered snapshot. */
@@ -45,6 +46,13 @@ final class UploadFixture implements AutoCloseable {
     Uploads uploads;
 
     UploadFixture(long quota) {
+        this(quota, UnaryOperator.identity());
+    }
+
+    UploadFixture(long quota, UnaryOperator<TestConfig> changes) {
+        environment = member.environment(
+                config -> changes.apply(config.groups(true)), task -> member.scheduler.schedule(task, 0));
+        sender = newPeer();
         FileSystem memory = Jimfs.newFileSystem(Configuration.unix().toBuilder()
                 .setBlockSize(512)
                 .setFileTimeSource(() -> FileTime.from(member.scheduler.now()))
