@@ -2,6 +2,7 @@ package dev.rafthttp.admin.http;
 
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.internal.eventloop.EventLoopConnector;
+import dev.rafthttp.internal.eventloop.FieldLimit;
 import dev.rafthttp.internal.jetty.SharedBufferPool;
 import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.util.LimitedExecutor;
@@ -155,7 +156,7 @@ public final class ApiServer implements AutoCloseable {
         http.setInputBufferSize(INPUT_BUFFER_BYTES);
         // Disable Jetty's header cache. It uses 100 KiB per connection, and the memory budget does not account for it.
         http.setHeaderCacheSize(0);
-        HttpConnectionFactory http1 = new HttpConnectionFactory(http);
+        HttpConnectionFactory http1 = FieldLimit.newConnectionFactory(http);
         if (isUnix(listen)) {
             // Jetty derives a missing Host header from the local address, but a Unix socket address has no host.
             http.setServerAuthority(new HostPort("localhost"));

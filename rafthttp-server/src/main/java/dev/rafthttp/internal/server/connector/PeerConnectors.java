@@ -4,6 +4,7 @@ import dev.rafthttp.AccessLimits;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.eventloop.EventLoop;
 import dev.rafthttp.internal.eventloop.EventLoopConnector;
+import dev.rafthttp.internal.eventloop.FieldLimit;
 import dev.rafthttp.internal.jetty.TrustSweep;
 import dev.rafthttp.internal.tls.TlsReloader;
 import java.io.IOException;
@@ -19,7 +20,6 @@ import java.util.function.Predicate;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.HttpConfiguration;
-import org.eclipse.jetty.server.HttpConnectionFactory;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Server;
 
@@ -96,7 +96,7 @@ public final class PeerConnectors {
      */
     public EventLoopConnector open(Server server, EventLoop loop, String host, int port) throws IOException {
         EventLoopConnector connector =
-                new EventLoopConnector(server, loop, server.getThreadPool(), new HttpConnectionFactory(http));
+                new EventLoopConnector(server, loop, server.getThreadPool(), FieldLimit.newConnectionFactory(http));
         tls.ifPresent(outer -> outer.addTo(connector));
         limiter.addTo(connector);
         connector.setIdleTimeout(idleTimeout.toMillis());
