@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Quota {
     /**
-     * The number of bytes that each request may use without being charged. Additional memory is charged in multiples of
+     * The number of bytes that a request to a top-level quota may use without being charged. Additional memory is charged in multiples of
      * this size.
      */
     public static final int FREE_BYTES = 64 << 10;
@@ -25,6 +25,9 @@ public final class Quota {
      * is large enough for a heartbeat or a vote.
      */
     private static final int SMALL_FREE_BYTES = 4 << 10;
+
+    /** The uncharged allowance for a member's request, in bytes. It is large enough for a batch of heartbeats. */
+    static final int MEMBER_FREE_BYTES = 16 << 10;
 
     private final MemoryBudget budget;
     private final @Nullable Quota parent;
@@ -81,7 +84,7 @@ public final class Quota {
                         this,
                         member.map(id -> "requests from peer " + id).orElse("unauthenticated requests"),
                         maxBytes / 3 * 2,
-                        member.isPresent() ? FREE_BYTES : SMALL_FREE_BYTES));
+                        member.isPresent() ? MEMBER_FREE_BYTES : SMALL_FREE_BYTES));
     }
 
     /** Discards the quotas of a removed member. Open charges stay valid. */

@@ -21,10 +21,10 @@ class QuotaTest {
     @Test
     void shouldChargeOnlyBytesAboveFreeAllowance() {
         Quota.Charge charge = peer.open();
-        charge.reserve(Quota.FREE_BYTES);
+        charge.reserve(Quota.MEMBER_FREE_BYTES);
         assertThat(budget.usedBytes()).isZero();
 
-        charge.reserve(3 * Quota.FREE_BYTES);
+        charge.reserve(Quota.MEMBER_FREE_BYTES + 2 * Quota.FREE_BYTES);
         assertThat(budget.usedBytes()).isEqualTo(2 * Quota.FREE_BYTES);
 
         charge.release();

@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -131,14 +132,27 @@ final class UploadServlet extends HttpServlet {
         }
         AsyncContext exchange = Exchanges.open(request);
         BodyBuffer body = new BodyBuffer(environment, limit, request.getContentLengthLong(), charge);
-        Runnable onComplete = () -> uploads.handle(sender, withBody.apply(body.takePieces()), result -> {
-            charge.close();
-            respond(exchange, result);
-        });
-        body.read(request, environment.executor(), onComplete, cause -> {
+        Consumer<Throwable> onFailure = cause -> {
             charge.close();
             guard.rejectOrAbort(exchange, cause instanceof MemoryLimitException ? outOfMemory(cause) : cause);
-        });
+        };
+        Runnable onComplete = () -> {
+            UploadRequest complete = withBody.apply(body.takePieces());
+            try {
+                if (complete instanceof Part part && part.offset() > 0) {
+                    // The part may have to wait for an earlier one. However small it is, it keeps its input buffer.
+                    charge.reserve(Quota.FREE_BYTES);
+                }
+            } catch (MemoryLimitException e) {
+                onFailure.accept(e);
+                return;
+            }
+            uploads.handle(sender, complete, result -> {
+                charge.close();
+                respond(exchange, result);
+            });
+        };
+        body.read(request, environment.executor(), onComplete, onFailure);
     }
 
     private static RejectedException outOfMemory(Throwable cause) {

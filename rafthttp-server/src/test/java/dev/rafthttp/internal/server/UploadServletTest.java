@@ -106,6 +106,18 @@ class UploadServletTest {
     }
 
     @Test
+    void shouldChargeInputBufferWhileSmallPartWaitsForEarlierPart() throws IOException {
+        byte[] body = {1};
+        peer.send(part(body)
+                .with(UploadHeaders.OFFSET, "1")
+                .with("Content-Length", "1")
+                .bytes());
+        peer.send(body);
+
+        await().until(() -> budget.usedBytes() == Quota.FREE_BYTES);
+    }
+
+    @Test
     void shouldAcceptPartWhenAnotherPeerExhaustsQuota() throws IOException {
         MemberId greedy = new MemberId(3);
         member.addPeer(greedy, List.of(URI.create("http://127.0.0.1:9")));

@@ -1,6 +1,7 @@
 package dev.rafthttp.admin.config;
 
 import dev.rafthttp.AccessLimits;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.sidecarclient.internal.TokenFile;
 import dev.rafthttp.tls.PeerTls;
 import java.net.URI;
@@ -14,8 +15,12 @@ import java.util.Optional;
  * @param tls the TLS settings, present if the URL is https
  */
 public record ApiSettings(URI listen, Optional<TokenFile> token, Optional<PeerTls> tls) {
-    /** Maximum number of concurrent connections: the lower of 1,024 and one eighth of the file descriptor limit. */
-    public static final int MAX_CONNECTIONS = AccessLimits.DEFAULT.unauthenticatedConnections();
+    /**
+     * Maximum number of concurrent connections: the lowest of 1,024, one eighth of the file descriptor limit, and one
+     * for each 256 KiB of heap. Each connection may use 64 KiB outside the memory budget.
+     */
+    public static final int MAX_CONNECTIONS =
+            (int) Math.min(AccessLimits.DEFAULT.unauthenticatedConnections(), MemoryBudget.HEAP_BYTES >> 18);
 
     /** Maximum number of concurrent readers per streaming endpoint (tap and events). */
     public static final int MAX_READERS = 8;

@@ -2,9 +2,11 @@ package dev.rafthttp.internal.server.connector;
 
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.util.LogLimiter;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -17,7 +19,9 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -58,6 +62,20 @@ public final class ConnectionLimiter implements Connection.Listener {
 
     /** The interval between checks for header timeouts. */
     private static final long TICK_MILLIS = 500;
+
+    /**
+     * The limit for all limiters together, such as those of a relay's frontends. A connection uses tens of kilobytes
+     * outside the memory budget.
+     */
+    private static final long MAX_PROCESS_CONNECTIONS = MemoryBudget.HEAP_BYTES >> 17;
+
+    private static final AtomicInteger PROCESS_CONNECTIONS = new AtomicInteger();
+
+    /** The limiters that have connections. */
+    private static final Set<ConnectionLimiter> ACTIVE = ConcurrentHashMap.newKeySet();
+
+    /** Limits delayed requests. Each can hold a 64 KiB input buffer, even after its connection has been closed. */
+    private final Semaphore delayed = new Semaphore((int) Math.min(Integer.MAX_VALUE, MemoryBudget.HEAP_BYTES >> 21));
 
     private final AccessLimits limits;
     private final LongSupplier nanoTime;
@@ -129,6 +147,11 @@ public final class ConnectionLimiter implements Connection.Listener {
             if (waitNanos == 0) {
                 return super.handle(request, response, callback);
             }
+            if (!delayed.tryAcquire()) {
+                request.getConnectionMetaData().getConnection().getEndPoint().close();
+                callback.failed(new EofException("too many delayed requests"));
+                return true;
+            }
             Components server = request.getComponents();
             Runnable later = () -> server.getExecutor().execute(() -> handleDelayed(request, response, callback));
             server.getScheduler().schedule(later, waitNanos, TimeUnit.NANOSECONDS);
@@ -140,6 +163,7 @@ public final class ConnectionLimiter implements Connection.Listener {
          * error handling.
          */
         private void handleDelayed(Request request, Response response, Callback callback) {
+            delayed.release();
             if (!request.getConnectionMetaData().getConnection().getEndPoint().isOpen()) {
                 callback.failed(new EofException("connection closed while the request was delayed"));
                 return;
@@ -158,11 +182,37 @@ public final class ConnectionLimiter implements Connection.Listener {
     @Override
     public void onOpened(Connection connection) {
         TrackedConnection tracked = track(outermost(connection.getEndPoint()));
+        enforceProcessLimit();
         if (connection instanceof ConnectionMetaData http) {
             tracked.readBy(connection);
             http.setAttribute(TRACKED, tracked);
             http.setAttribute(LIMITER, this);
         }
+    }
+
+    /** Makes room in the process, at the expense of the limiter with the most unauthenticated connections. */
+    private static void enforceProcessLimit() {
+        if (PROCESS_CONNECTIONS.get() > MAX_PROCESS_CONNECTIONS) {
+            ACTIVE.stream()
+                    .max(Comparator.comparingInt(ConnectionLimiter::unauthenticatedCount))
+                    .ifPresent(ConnectionLimiter::evictUnauthenticated);
+        }
+    }
+
+    private synchronized int unauthenticatedCount() {
+        return unauthenticated.size();
+    }
+
+    private void evictUnauthenticated() {
+        TrackedConnection evicted;
+        synchronized (this) {
+            if (unauthenticated.isEmpty()) {
+                return;
+            }
+            evicted = oldestOfBusiestAddress();
+            untrack(evicted);
+        }
+        close(evicted, Reason.TOO_MANY);
     }
 
     private TrackedConnection track(EndPoint endPoint) {
@@ -179,7 +229,7 @@ public final class ConnectionLimiter implements Connection.Listener {
                     addressOf(endPoint.getRemoteSocketAddress()),
                     nanoTime.getAsLong(),
                     new RequestRate(limits.requestsPerSecond()));
-            all.put(endPoint, tracked);
+            register(tracked);
             unauthenticated.add(tracked);
             Set<TrackedConnection> sameAddress =
                     unauthenticatedByAddress.computeIfAbsent(tracked.address, any -> new LinkedHashSet<>());
@@ -231,8 +281,18 @@ public final class ConnectionLimiter implements Connection.Listener {
         }
     }
 
+    private synchronized void register(TrackedConnection tracked) {
+        all.put(tracked.endPoint, tracked);
+        PROCESS_CONNECTIONS.incrementAndGet();
+        ACTIVE.add(this);
+    }
+
     private synchronized void untrack(TrackedConnection tracked) {
         all.remove(tracked.endPoint);
+        PROCESS_CONNECTIONS.decrementAndGet();
+        if (all.isEmpty()) {
+            ACTIVE.remove(this);
+        }
         if (tracked.member == null) {
             unauthenticated.remove(tracked);
             remove(unauthenticatedByAddress, tracked.address, tracked);
@@ -345,7 +405,7 @@ public final class ConnectionLimiter implements Connection.Listener {
             }
             untrack(tracked);
             tracked.member = member;
-            all.put(tracked.endPoint, tracked);
+            register(tracked);
             byMember.computeIfAbsent(member, any -> new LinkedHashSet<>()).add(tracked);
         }
         unused.ifPresent(each -> close(each, Reason.TOO_MANY_OF_MEMBER));

@@ -197,6 +197,43 @@ class SmallHeapIT extends SidecarFixture {
         assertMessagesFlow();
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldRejectIncompleteRequestsWithThousandsOfFields(boolean onPeerPort) throws Exception {
+        byte[] request = ("GET / HTTP/1.1\r\n" + "a:b\r\n".repeat(1500)).getBytes(StandardCharsets.US_ASCII);
+        for (int i = 0; i < 100; i++) {
+            Socket socket = connect(onPeerPort ? peerA : nodeA);
+            sockets.add(socket);
+            socket.setSoTimeout((int) TIMEOUT.toMillis());
+            socket.getOutputStream().write(request);
+            assertThat(outcome(socket)).isEqualTo("431");
+        }
+
+        assertMessagesFlow();
+    }
+
+    @Test
+    void shouldLimitConnectionsByHeapSize() throws Exception {
+        // Use two addresses, so that neither reaches the limit per address.
+        for (int i = 0; i < HEAP_MIB * 8 + 100; i++) {
+            InetAddress source = InetAddress.getByName("127.0.0." + (2 + i % 2));
+            sockets.add(new Socket(InetAddress.getLoopbackAddress(), peerA.getPort(), source, 0));
+        }
+
+        await().atMost(TIMEOUT).until(() -> sidecar.output().contains("too many unauthenticated connections"));
+        assertMessagesFlow();
+    }
+
+    @Test
+    void shouldSurviveFloodOfDelayedRequests() throws Exception {
+        for (int i = 0; i < 5000; i++) {
+            send(peerA, "/raft", "", 2, new byte[1], 1).close();
+        }
+
+        assertMessagesFlow();
+        assertThat(sidecar.output()).doesNotContain("OutOfMemoryError");
+    }
+
     @Test
     void shouldTerminateAllRequestsAndRecoverWhenOverloaded() throws Exception {
         Map<String, List<Socket>> all = new TreeMap<>();
