@@ -8,7 +8,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.internal.stats.NonBlockingCallback;
+import dev.rafthttp.internal.config.NonBlockingCallback;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecar.messages.DropReports;
 import dev.rafthttp.sidecar.messages.NodeEvents;

@@ -8,6 +8,7 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.TransportStatus.Removal;
+import dev.rafthttp.internal.config.NonBlockingCallback;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.FatalErrors;

@@ -8,6 +8,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.PeerFixture;
+import dev.rafthttp.internal.config.NonBlockingCallback;
 import dev.rafthttp.raftpb.Message;
 import java.util.ArrayList;
 import java.util.List;

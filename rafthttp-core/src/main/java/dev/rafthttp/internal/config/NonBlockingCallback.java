@@ -1,4 +1,4 @@
-package dev.rafthttp.internal.stats;
+package dev.rafthttp.internal.config;
 
 import dev.rafthttp.RaftCallback;
 
