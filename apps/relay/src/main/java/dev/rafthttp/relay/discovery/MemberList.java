@@ -23,6 +23,12 @@ public record MemberList(ClusterId cluster, List<ListedMember> members) {
     /** The response size limit, which allows 1 KiB for each member of the longest list. */
     public static final int MAX_BYTES = 256 << 10;
 
+    /** Limits the size of the parsed JSON, which can be 40 times that of the text. A member has about ten values. */
+    private static final int MAX_JSON_VALUES = 16 * ApiSettings.MAX_PEERS;
+
+    /** Limits the size of a list, because the lists of all members are held until a polling round ends. */
+    private static final int MAX_URLS = 2 * ApiSettings.MAX_PEERS;
+
     /**
      * The pattern for valid member names. It is restrictive because names appear in options, logs and shell commands.
      */
@@ -38,7 +44,22 @@ public record MemberList(ClusterId cluster, List<ListedMember> members) {
      * @throws IllegalArgumentException if the response is malformed
      */
     static MemberList parse(ClusterId cluster, byte[] body) {
-        return new MemberList(cluster, members(StrictJson.parse(ByteBuffer.wrap(body)), "id"));
+        int separators = 0;
+        for (byte each : body) {
+            separators += each == ',' || each == '[' || each == '{' ? 1 : 0;
+        }
+        if (separators > MAX_JSON_VALUES) {
+            throw new IllegalArgumentException(
+                    "too many JSON values in the member list: " + separators + " (limit " + MAX_JSON_VALUES + ")");
+        }
+        MemberList list = new MemberList(cluster, members(StrictJson.parse(ByteBuffer.wrap(body)), "id"));
+        int urls = list.members.stream()
+                .mapToInt(member -> member.peerUrls().size())
+                .sum();
+        if (urls > MAX_URLS) {
+            throw new IllegalArgumentException("too many peer URLs in the list: " + urls + " (limit " + MAX_URLS + ")");
+        }
+        return list;
     }
 
     /**

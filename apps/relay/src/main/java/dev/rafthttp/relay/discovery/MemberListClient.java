@@ -1,5 +1,6 @@
 package dev.rafthttp.relay.discovery;
 
+import com.google.protobuf.ByteString;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.ServerVersion;
@@ -28,10 +29,11 @@ import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.eclipse.jetty.client.CompletableResponseListener;
-import org.eclipse.jetty.client.ContentResponse;
+import org.eclipse.jetty.client.BufferingResponseListener;
 import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.client.Request;
+import org.eclipse.jetty.client.Result;
+import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.util.component.LifeCycle;
 
@@ -67,6 +69,8 @@ public final class MemberListClient implements AutoCloseable {
 
     /** @param isBound whether the certificate must identify a specific member in addition to the host */
     private record ClientKey(boolean isBound, Optional<URI> forwardProxy) {}
+
+    private record BufferedResponse(int status, HttpFields headers, ByteString body) {}
 
     /**
      * The result of a member list request.
@@ -160,7 +164,7 @@ public final class MemberListClient implements AutoCloseable {
 
     private CompletableFuture<Boolean> respondsAs(RelayMember at, ClusterId cluster, MemberId listed) {
         return requestStream(at, cluster, listed, isAlone)
-                .thenApply(response -> response.getStatus() == RejectionReason.SENDER_NOT_FOUND.status());
+                .thenApply(response -> response.status() == RejectionReason.SENDER_NOT_FOUND.status());
     }
 
     /**
@@ -177,14 +181,14 @@ public final class MemberListClient implements AutoCloseable {
                         && RejectionReason.meaning(
                                         RejectionReason.RequestKind.STREAM,
                                         cluster,
-                                        response.getHeaders()::get,
-                                        response.getStatus(),
+                                        response.headers()::get,
+                                        response.status(),
                                         "")
                                 == RejectionReason.Meaning.REMOVED);
     }
 
     /** Requests a stream on behalf of a member. The request has no valid recipient, so it is always rejected. */
-    private CompletableFuture<ContentResponse> requestStream(
+    private CompletableFuture<BufferedResponse> requestStream(
             RelayMember at, ClusterId cluster, MemberId from, boolean isProxied) {
         Request request = request(
                         at.nextHop(), Protocol.pullPath(StreamType.MESSAGE, from), Optional.of(at.id()), isProxied)
@@ -203,8 +207,26 @@ public final class MemberListClient implements AutoCloseable {
                 .timeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    private static CompletableFuture<ContentResponse> send(Request request, int maxBodyBytes) {
-        return new CompletableResponseListener(request, maxBodyBytes).send();
+    /**
+     * Sends a request and copies the response body. Jetty's {@code CompletableResponseListener} would retain a whole
+     * direct buffer for each read, so a body that arrives byte by byte could exhaust direct memory.
+     */
+    private static CompletableFuture<BufferedResponse> send(Request request, int maxBodyBytes) {
+        CompletableFuture<BufferedResponse> outcome = new CompletableFuture<>();
+        request.send(new BufferingResponseListener(maxBodyBytes) {
+            @Override
+            public void onComplete(Result result) {
+                if (result.isFailed()) {
+                    outcome.completeExceptionally(result.getFailure());
+                } else {
+                    outcome.complete(new BufferedResponse(
+                            result.getResponse().getStatus(),
+                            result.getResponse().getHeaders(),
+                            ByteString.copyFrom(getContent())));
+                }
+            }
+        });
+        return outcome;
     }
 
     private static CompletableFuture<Reply> list(URI url, Request request) {
@@ -213,23 +235,24 @@ public final class MemberListClient implements AutoCloseable {
                 .exceptionally(failure -> Reply.failed(url, Failures.brief(Failures.cause(failure))));
     }
 
-    private static Reply reply(URI url, ContentResponse response) {
-        String cluster = response.getHeaders().get(Protocol.CLUSTER_ID);
-        if (response.getStatus() != HttpStatus.OK_200 || cluster == null) {
-            String failure = "response is not a member list (status " + response.getStatus() + ")";
+    private static Reply reply(URI url, BufferedResponse response) {
+        String cluster = response.headers().get(Protocol.CLUSTER_ID);
+        if (response.status() != HttpStatus.OK_200 || cluster == null) {
+            String failure = "response is not a member list (status " + response.status() + ")";
             return new Reply(url, true, Optional.empty(), Map.of(), failure);
         }
         return new Reply(
                 url,
                 true,
-                Optional.of(MemberList.parse(ClusterId.parse(cluster), response.getContent())),
+                Optional.of(MemberList.parse(
+                        ClusterId.parse(cluster), response.body().toByteArray())),
                 uplinksIn(response),
                 "");
     }
 
-    private static Map<MemberId, URI> uplinksIn(ContentResponse response) {
+    private static Map<MemberId, URI> uplinksIn(BufferedResponse response) {
         Map<MemberId, URI> uplinks = new HashMap<>();
-        for (String entry : response.getHeaders().getCSV(UPLINKS, false)) {
+        for (String entry : response.headers().getCSV(UPLINKS, false)) {
             int separator = entry.indexOf('=');
             if (separator > 0) {
                 uplinks.put(

@@ -24,4 +24,22 @@ class MemberListTest {
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage("too many members in the list: 257 (limit 256)");
     }
+
+    @Test
+    void shouldRejectListWhenItExceedsUrlLimit() {
+        String json = IntStream.rangeClosed(1, 513)
+                .mapToObj(port -> "\"http://a:" + port + "\"")
+                .collect(Collectors.joining(",", "[{\"id\":1,\"peerURLs\":[", "]}]"));
+
+        assertThatThrownBy(() -> MemberList.parse(Relays.CLUSTER, json.getBytes(StandardCharsets.UTF_8)))
+                .hasMessage("too many peer URLs in the list: 513 (limit 512)");
+    }
+
+    @Test
+    void shouldRejectListWithTooManyValuesBeforeParsing() {
+        byte[] unterminated = ("[" + "{},".repeat(5000)).getBytes(StandardCharsets.UTF_8);
+
+        assertThatThrownBy(() -> MemberList.parse(Relays.CLUSTER, unterminated))
+                .hasMessage("too many JSON values in the member list: 10001 (limit 4096)");
+    }
 }
