@@ -13,6 +13,11 @@
   <name>rafthttp server</name>
   <description>The inbound half of the transport (servlets on jetty-server) and the facade that combines both halves.</description>
 
+  <properties>
+    <!-- Required by FieldLimit. -->
+    <jetty.exports>--add-exports=org.eclipse.jetty.server/org.eclipse.jetty.server.internal=dev.rafthttp.server</jetty.exports>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.rafthttp</groupId>
@@ -69,9 +74,15 @@
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
           <compilerArgs combine.children="append">
-            <!-- Required by FieldLimit. -->
-            <arg>--add-exports=org.eclipse.jetty.server/org.eclipse.jetty.server.internal=dev.rafthttp.server</arg>
+            <arg>${jetty.exports}</arg>
           </compilerArgs>
+        </configuration>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-javadoc-plugin</artifactId>
+        <configuration>
+          <additionalOptions>${jetty.exports}</additionalOptions>
         </configuration>
       </plugin>
     </plugins>
