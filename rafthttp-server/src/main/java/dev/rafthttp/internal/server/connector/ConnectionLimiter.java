@@ -65,9 +65,12 @@ public final class ConnectionLimiter implements Connection.Listener {
 
     /**
      * The limit for all limiters together, such as those of a relay's frontends. A connection uses tens of kilobytes
-     * outside the memory budget.
+     * outside the memory budget. Above this limit, each member can still open the minimum number of connections.
      */
     private static final long MAX_PROCESS_CONNECTIONS = MemoryBudget.HEAP_BYTES >> 17;
+
+    /** The number of unauthenticated connections that each limiter may keep anyway, so that members can connect. */
+    private static final int MIN_UNAUTHENTICATED = 32;
 
     private static final AtomicInteger PROCESS_CONNECTIONS = new AtomicInteger();
 
@@ -206,7 +209,7 @@ public final class ConnectionLimiter implements Connection.Listener {
     private void evictUnauthenticated() {
         TrackedConnection evicted;
         synchronized (this) {
-            if (unauthenticated.isEmpty()) {
+            if (unauthenticated.size() <= MIN_UNAUTHENTICATED) {
                 return;
             }
             evicted = oldestOfBusiestAddress();
@@ -395,7 +398,10 @@ public final class ConnectionLimiter implements Connection.Listener {
                 return true;
             }
             Set<TrackedConnection> connections = byMember.getOrDefault(member, Set.of());
-            if (connections.size() >= limits.connectionsPerMember()) {
+            int limit = PROCESS_CONNECTIONS.get() > MAX_PROCESS_CONNECTIONS
+                    ? AccessLimits.MIN_CONNECTIONS_PER_MEMBER
+                    : limits.connectionsPerMember();
+            if (connections.size() >= limit) {
                 unused = connections.stream().filter(each -> !each.isInUse()).findFirst();
                 if (unused.isEmpty()) {
                     count(Reason.TOO_MANY_OF_MEMBER, tracked);
