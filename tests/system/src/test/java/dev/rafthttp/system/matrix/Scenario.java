@@ -347,7 +347,7 @@ final class Scenario {
 
     private void checkAccounting() {
         eventually(() -> {
-            assertThat(numbers(sender.reports.stream().map(Member.Report::snapshot)))
+            assertThat(sender.reports.stream().map(report -> report.snapshot().message().getSnapshot().getMetadata().getIndex()))
                     .as("one report for each snapshot")
                     .containsExactlyInAnyOrderElementsOf(numbers(ofType(sent.stream(), MsgSnap).stream()));
             PeerStatus status = sender.status();
