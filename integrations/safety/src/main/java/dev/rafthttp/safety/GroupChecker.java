@@ -15,7 +15,7 @@ final class GroupChecker {
         static Limits large(int entries, long heapBytes) {
             // A term uses up to 9 KB, so the terms use at most 4% of the heap.
             int terms = (int) Math.min(Terms.MAX, heapBytes >> 18);
-            // Origins add about 4 bytes per entry. The minimum of two segments spares the newest one from eviction.
+            // Origins add about 4 bytes per entry. With at least two segments, the newest is never evicted.
             return new Limits(entries, 4096, Math.max(2 * 4096, entries / 32), terms);
         }
     }

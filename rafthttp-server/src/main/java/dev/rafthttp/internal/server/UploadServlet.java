@@ -140,7 +140,7 @@ final class UploadServlet extends HttpServlet {
             UploadRequest complete = withBody.apply(body.takePieces());
             try {
                 if (complete instanceof Part part && part.offset() > 0) {
-                    // The part may have to wait for an earlier one. However small it is, it keeps its input buffer.
+                    // A part that waits for an earlier one retains its input buffer, regardless of its size.
                     charge.reserve(Quota.FREE_BYTES);
                 }
             } catch (MemoryLimitException e) {

@@ -68,7 +68,7 @@ public final class ApiServer implements AutoCloseable {
     private final Optional<UnixSocketFile> socketFile;
     private boolean isBound;
 
-    /** Submits the tasks that were scheduled before the start. Its monitor guards it and {@link #hasStarted}. */
+    /** Tasks scheduled before the server started. This list's monitor also guards {@link #hasStarted}. */
     private final List<Runnable> deferred = new ArrayList<>();
 
     private boolean hasStarted;

@@ -347,7 +347,12 @@ final class Scenario {
 
     private void checkAccounting() {
         eventually(() -> {
-            assertThat(sender.reports.stream().map(report -> report.snapshot().message().getSnapshot().getMetadata().getIndex()))
+            assertThat(sender.reports.stream()
+                            .map(report -> report.snapshot()
+                                    .message()
+                                    .getSnapshot()
+                                    .getMetadata()
+                                    .getIndex()))
                     .as("one report for each snapshot")
                     .containsExactlyInAnyOrderElementsOf(numbers(ofType(sent.stream(), MsgSnap).stream()));
             PeerStatus status = sender.status();
