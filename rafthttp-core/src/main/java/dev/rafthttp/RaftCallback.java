@@ -79,8 +79,8 @@ public interface RaftCallback {
     /**
      * Reports that a group's messages to a peer were dropped although the peer is reachable. Treat the group's replica
      * on that peer as unreachable. One call may cover several drops. Drops in {@link Envelope#NO_GROUP} are reported
-     * through {@link #reportUnreachable} instead, as in etcd. So are further drops while thousands of these calls are
-     * pending.
+     * through {@link #reportUnreachable} instead, as in etcd. The same applies to further drops while thousands of
+     * these calls are pending.
      */
     default void reportDropped(MemberId peer, long group, DropReason reason) {}
 

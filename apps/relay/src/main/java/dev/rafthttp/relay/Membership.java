@@ -38,8 +38,8 @@ final class Membership {
     static final int MAX_FORMER = 32;
 
     /**
-     * The maximum number of earlier removals that stay in effect until the relay restarts. Each needs less than 1 KiB of
-     * heap. A real cluster does not reach this limit, but a faulty target can add and remove members indefinitely.
+     * The maximum number of earlier removals that stay in effect until the relay restarts. Each needs less than 1 KiB
+     * of heap. A real cluster does not reach this limit, but a faulty target can add and remove members indefinitely.
      */
     static final int MAX_RETIRED = 1024;
 
@@ -400,7 +400,7 @@ final class Membership {
         evicted.ifPresent(this::retire);
     }
 
-    /** Discards a former member's counters. Its removal stays in effect until it is the oldest of too many. */
+    /** Discards a former member's counters. Its removal stays in effect for {@link #MAX_RETIRED} more removals. */
     private void retire(MemberId id) {
         proxies.forgetTraffic(id);
         retired.remove(id);

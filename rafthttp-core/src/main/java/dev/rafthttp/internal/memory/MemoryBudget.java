@@ -203,8 +203,8 @@ public final class MemoryBudget {
     }
 
     /**
-     * Returns the number of groups for which bookkeeping may be kept on behalf of one peer: one for each KiB of its share
-     * of the budget, and at least 256. A peer can name any number of groups, and this state cannot be reclaimed.
+     * Returns the number of groups for which bookkeeping may be kept on behalf of one peer: one for each KiB of its
+     * share of the budget, and at least 256. A peer can name any number of groups, and this state cannot be reclaimed.
      */
     public long maxTrackedGroups() {
         return Math.max(256, maxBytes / peers() / 1024);

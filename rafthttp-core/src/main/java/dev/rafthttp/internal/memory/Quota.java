@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Quota {
     /**
-     * The number of bytes that a request to a top-level quota may use without being charged. Additional memory is charged in multiples of
-     * this size.
+     * The number of bytes that a request to a top-level quota may use without being charged. Additional memory is
+     * charged in multiples of this size.
      */
     public static final int FREE_BYTES = 64 << 10;
 

@@ -49,7 +49,8 @@ public abstract class ServiceCommand implements Callable<Integer> {
      */
     private static void drain(Service service) throws InterruptedException {
         LOG.info(
-                "shutting down; waiting up to {} ms for the Raft node or etcd members to disconnect (signal again to exit immediately)",
+                "shutting down; waiting up to {} ms for the Raft node or etcd members to disconnect"
+                        + " (signal again to exit immediately)",
                 service.grace().toMillis());
         long deadline = System.nanoTime() + service.grace().toNanos();
         service.drain();
