@@ -55,13 +55,13 @@ class HostNamesIT extends SidecarFixture {
 
         assertThat(post(frames(2, 100)).statusCode()).isEqualTo(200);
 
-        Message message = next(received);
-        while (message.equals(Sidecars.message(1))) {
-            message = next(received);
-        }
-        assertThat(message).isEqualTo(Sidecars.message(2));
-        for (long index = 3; index <= 100; index++) {
-            assertThat(next(received)).isEqualTo(Sidecars.message(index));
+        for (long index = 2; index <= 100; index++) {
+            Message message = next(received);
+            // A retry that was sent as a POST is not ordered relative to the stream, so it can arrive at any time.
+            while (message.equals(Sidecars.message(1))) {
+                message = next(received);
+            }
+            assertThat(message).isEqualTo(Sidecars.message(index));
         }
         assertThat(get(peerA.resolve("/version")).body())
                 .isEqualTo("{\"etcdserver\":\"3.4.23\",\"etcdcluster\":\"3.0.0\",\"storage\":\"unknown\"}");
