@@ -167,7 +167,7 @@ func Start[M any](config Config, codec Codec[M], raft Raft[M]) (*Client[M], erro
 	return start(config, codec, func(log *logger) Groups[M] { return oneGroup[M]{raft, log} })
 }
 
-// StartGroups is like Start but for a multi-group node.
+// StartGroups returns a client for a multi-group node. It otherwise behaves like Start.
 func StartGroups[M any](config Config, codec Codec[M], groups Groups[M]) (*Client[M], error) {
 	return start(config, codec, func(*logger) Groups[M] { return groups })
 }
@@ -246,7 +246,7 @@ func (c *Client[M]) stop(reason error) {
 			c.log.Error("stopped sending and receiving", "error", reason)
 			return
 		}
-		// Close does not wait for this goroutine, so Stop can call Close without deadlocking.
+		// Call Stop on a goroutine that Close does not wait for, so that Stop can call Close without deadlocking.
 		go c.config.Stop(reason)
 	})
 }

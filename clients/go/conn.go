@@ -8,7 +8,7 @@ import (
 )
 
 // A conn is a net.Conn that invokes a callback when it is closed. The callback is needed because net/http does not
-// abort a request on a lost connection while it is blocked reading the request body.
+// abort a request that is blocked reading its request body, even if the connection is lost.
 type conn struct {
 	net.Conn
 	isClosed atomic.Bool

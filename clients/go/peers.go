@@ -74,7 +74,8 @@ func (s *peerSet) members() members {
 // peerState tracks the desired peers. It holds back messages to a peer until the sidecar has added that peer.
 type peerState struct {
 	mutex sync.Mutex
-	// The last element is the desired set. Earlier sets are kept as fallbacks in case the sidecar rejects it.
+	// The requested peer sets, oldest first. The last one is the desired set. Earlier sets are kept as fallbacks in
+	// case the sidecar rejects the desired set.
 	sets   []*peerSet
 	closed bool
 	// changed is closed and replaced on every state change to wake waiting goroutines.
@@ -184,7 +185,8 @@ func (p *peerState) reject(set *peerSet, known members, err error) {
 	})
 }
 
-// updatePeers sends the desired peer set until the sidecar acknowledges it, one request at a time.
+// updatePeers sends the desired peer set to the sidecar, retrying until it is acknowledged. Only one request is in
+// flight at a time.
 func (s *session[M]) updatePeers() error {
 	p := &s.peers
 	for retry := (backoff{}); ; {

@@ -14,7 +14,7 @@ const (
 	// The byte limit for queued urgent messages. It is large enough for 100,000 groups to send one heartbeat each to
 	// two followers.
 	maxUrgentBytes = 32 << 20
-	// The number of bytes that a route may write per turn.
+	// The number of bytes that may be written for a route in each round-robin turn.
 	quantumBytes = 16 << 10
 )
 
@@ -26,7 +26,8 @@ type sendQueue struct {
 	mutex    sync.Mutex
 	readable sync.Cond
 	closed   bool
-	// MsgApp, MsgProp and MsgSnap are bulk. All other messages are urgent, and are written first.
+	// MsgApp, MsgProp and MsgSnap are bulk messages. All other messages are urgent and are written before bulk
+	// messages.
 	urgent, bulk scheduler
 	// The routes on which a received message was dropped. The sender on each route must be notified.
 	overflows map[route]struct{}

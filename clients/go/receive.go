@@ -88,7 +88,7 @@ func readHeader(in *bufio.Reader) (h header, err error) {
 }
 
 // deliver passes a message to Raft. Proposals and group messages are queued, and all other messages are delivered
-// synchronously. The caller reuses the message buffer after the call, unless the message is a large snapshot.
+// synchronously. The caller reuses the message buffer after deliver returns, unless the message is a large snapshot.
 func (s *session[M]) deliver(h header, message []byte) {
 	ctx, kind := s.ctx, typeOf(message)
 	if h.hasSeparateData {

@@ -71,7 +71,8 @@ func (r *reports) failSnapshot(snapshot *pendingSnapshot) {
 	r.update(func() { r.complete(snapshot.to, slices.Index(r.pending[snapshot.to], snapshot), false) })
 }
 
-// completeSnapshot assigns a result from the sidecar to the oldest pending snapshot for that replica, if there is one.
+// completeSnapshot records the result reported by the sidecar. The result applies to the replica's oldest pending
+// snapshot, if there is one.
 func (r *reports) completeSnapshot(to address, received bool) {
 	r.update(func() { r.complete(to, 0, received) })
 }

@@ -34,7 +34,7 @@ func (c *Client[M]) SendGroups(envelopes []Envelope[M]) {
 }
 
 // encode appends the message's frame to the given slice. Invalid messages are dropped, and large snapshots are queued
-// separately. The session may be nil.
+// separately. The session is nil while the client is disconnected.
 func (c *Client[M]) encode(s *session[M], frames []frame, envelope Envelope[M]) []frame {
 	to := addressOf(envelope, c.codec.Describe(envelope.Message))
 	var data []byte

@@ -102,7 +102,7 @@ func (s *session[M]) open() error {
 			break // Older sidecars have no separate snapshot stream.
 		}
 		if err != nil {
-			return fmt.Errorf("GET %s failed: %w", path, err) // Canceling the context closes the other response.
+			return fmt.Errorf("GET %s failed: %w", path, err) // Canceling the context closes any open response.
 		}
 		bodies = append(bodies, response.Body)
 	}

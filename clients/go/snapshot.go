@@ -19,7 +19,7 @@ const (
 	// The maximum number of concurrent uploads per member. It is higher than the sidecar's default of 4 concurrent
 	// transfers, but well below the sidecar's connection limit.
 	maxUploadsPerMember = 8
-	// Matches the sidecar's Retry-After header.
+	// The delay before a rejected upload is retried. It matches the sidecar's Retry-After header.
 	retryDelay = time.Second
 )
 
@@ -28,7 +28,7 @@ var errNotConnected = errors.New("not connected to the sidecar")
 // A largeSnapshot is a MsgSnap passed to Send that requires a separate request.
 type largeSnapshot struct {
 	*pendingSnapshot
-	// The encoded message, split to avoid copying the data.
+	// The encoded message, split into parts to avoid copying the snapshot data.
 	parts [][]byte
 }
 
@@ -67,7 +67,8 @@ func (s *session[M]) writeLargeSnapshots() error {
 	}
 }
 
-// writeLargeSnapshot posts one snapshot. If it returns nil, the sidecar reports the result in an event.
+// writeLargeSnapshot posts one snapshot. If the request succeeds, the sidecar later reports the result of the transfer
+// in an event.
 func (s *session[M]) writeLargeSnapshot(snapshot largeSnapshot) error {
 	if err := s.peers.awaitMember(s.ctx, snapshot.to.member); err != nil {
 		return err
@@ -235,7 +236,7 @@ type SnapshotProgress struct {
 	Remaining time.Duration
 	// Retries counts the interruptions of the transfer, by reason.
 	Retries map[string]int
-	// Error describes the error that caused the transfer to fail, or that caused the most recent retry.
+	// Error describes the error that caused the transfer to fail or triggered the most recent retry.
 	Error string
 }
 

@@ -27,7 +27,8 @@ const (
 	// followers can catch up without a snapshot.
 	snapshotEvery = 1000
 	noGroup       = 0
-	// The in-flight limit per follower. A higher limit would overflow the sidecar's queue and cause retransmissions.
+	// The limit on in-flight bytes per follower. A higher limit would overflow the sidecar's queue and cause
+	// retransmissions.
 	maxInflightBytes = 8 << 20
 )
 
@@ -61,8 +62,8 @@ type store struct {
 	state   state
 	applied uint64
 	lead    uint64
-	// leaderLost is closed and replaced when the leader changes. This fails the pending proposals, which may have been
-	// lost if they were forwarded to the old leader.
+	// leaderLost is closed and replaced when the leader changes. Closing it fails the pending proposals, because they
+	// may have been forwarded to the old leader and lost.
 	leaderLost chan struct{}
 }
 

@@ -141,7 +141,7 @@ func (n *node) read() error {
 		if err := binary.Read(in, binary.BigEndian, &length); err != nil {
 			return err
 		}
-		data := make([]byte, length) // Snapshots have no size limit.
+		data := make([]byte, length) // The length is not checked, because snapshots have no size limit.
 		if _, err := io.ReadFull(in, data); err != nil {
 			return err
 		}

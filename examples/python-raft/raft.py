@@ -17,7 +17,8 @@ ELECTION_TICKS = 10
 MAX_ENTRIES_PER_MESSAGE = 64
 MAX_BYTES_PER_MESSAGE = 1 << 20
 MAX_ENTRIES_IN_FLIGHT = 256
-# The in-flight limit per follower. A higher limit would overflow the sidecar's queue and cause retransmissions.
+# The limit on in-flight bytes per follower. A higher limit would overflow the sidecar's queue and cause
+# retransmissions.
 MAX_BYTES_IN_FLIGHT = 8 << 20
 NONE = 0
 

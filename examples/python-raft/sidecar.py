@@ -37,7 +37,7 @@ OVERHEAD_BYTES = 1024
 MAX_PENDING_SNAPSHOTS = 256
 MAX_FRAME_BYTES = 1 << 40
 WRITE_BYTES = 64 << 10
-# Kept small because heartbeats cannot overtake data that is already in a socket buffer.
+# The socket buffers are kept small because heartbeats cannot overtake data that is already buffered.
 SOCKET_BUFFER_BYTES = 128 << 10
 INVALID_PEERS_STATUSES = (400, 409, 413, 415)
 FRAMES = {"Content-Type": "application/octet-stream"}

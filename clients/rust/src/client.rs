@@ -34,8 +34,8 @@ impl Client {
     /// Starts a client that connects in the background as soon as the sidecar is available. Fails
     /// only if the configuration is invalid.
     ///
-    /// `wake` is called when messages or reports become available, and not again until the next
-    /// call to [`deliver`](Client::deliver). It must not block.
+    /// `wake` is called when messages or reports become available. It is not called again until
+    /// after the next call to [`deliver`](Client::deliver). It must not block.
     pub fn start(config: Config, wake: impl Fn() + Send + Sync + 'static) -> Result<Client, Error> {
         let shared = Arc::new(Shared::new(config, Box::new(wake))?);
         let runtime = Builder::new_current_thread().enable_all().build()?;
@@ -120,16 +120,16 @@ impl Client {
         Ok(arrivals)
     }
 
-    /// Sets the desired peers. Never blocks: the client retries until the sidecar accepts the set,
-    /// and sends it again after each reconnect.
+    /// Sets the desired peers without blocking. In the background, the client retries until the
+    /// sidecar accepts the set, and sends the set again after each reconnect.
     ///
     /// `peers` contains each member's peer URLs. The sidecar notifies the `removed` members of
-    /// their removal. Both may include the local member. Messages to a new peer are held until the
-    /// sidecar has added the peer.
+    /// their removal. Both arguments may include the local member. Messages to a new peer are held
+    /// until the sidecar has added the peer.
     ///
-    /// The returned channel yields `Ok` once the sidecar accepts this set or a later one, and may
-    /// be dropped. If the set is invalid, the error is logged and sent to the channel, and the
-    /// previous set remains in effect.
+    /// The returned channel yields `Ok` once the sidecar accepts this set or a later one. The
+    /// caller may drop the channel if the result is not needed. If the set is invalid, the error is
+    /// logged and sent to the channel, and the previous set remains in effect.
     pub fn set_peers(
         &self,
         peers: impl IntoIterator<Item = (u64, Vec<String>)>,

@@ -14,8 +14,9 @@ use crate::error::Error;
 #[cfg(feature = "tls")]
 use crate::tls;
 
-/// Caps the socket and hyper buffers, because heartbeats cannot overtake entries that are already
-/// buffered. Linux would otherwise grow socket buffers to several megabytes.
+/// The size of the socket buffers and hyper's buffers. It is kept small because heartbeats cannot
+/// overtake entries that are already buffered. By default, Linux would grow socket buffers to
+/// several megabytes.
 pub(crate) const BUFFER_BYTES: usize = 128 << 10;
 
 pub(crate) struct Dialer {

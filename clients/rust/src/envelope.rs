@@ -43,8 +43,8 @@ pub struct Arrivals {
     /// The messages for all groups, including groups unknown to the node. Order is preserved within
     /// each group.
     pub messages: Vec<Envelope>,
-    /// The members that are considered unreachable because messages to them were probably lost.
-    /// Notify every group that has a replica on one of these members.
+    /// The members that are considered unreachable because messages to them were probably lost. The
+    /// caller should notify every group that has a replica on one of these members.
     pub unreachable: BTreeSet<u64>,
     /// The (member, group) pairs for which messages were dropped although the member is reachable.
     pub dropped: BTreeSet<(u64, u64)>,

@@ -59,7 +59,8 @@ struct Usage {
 }
 
 impl Usage {
-    /// Returns the bytes of a message that count against the limit, and the excess bytes.
+    /// Splits a message's size into the bytes that count against the byte limit and the excess
+    /// bytes.
     fn split(&self, message: &QueuedMessage) -> (usize, usize) {
         let counted = message.weight().min(self.max_bytes / 4);
         (counted, message.weight() - counted)
@@ -91,8 +92,8 @@ impl FairQueue {
         }
         let mut dropped = Vec::new();
         if self.usage.bytes + counted > max_bytes {
-            // Free an extra sixteenth of the limit, so that the flows need not be sorted on every
-            // push.
+            // Free an extra sixteenth of the byte limit, so that a full queue does not have to sort
+            // its flows on every push.
             dropped = self.shed_to(max_bytes - counted - max_bytes / 16);
         }
         let flow = self.flows.entry(id).or_default();
@@ -107,8 +108,9 @@ impl FairQueue {
         dropped
     }
 
-    /// Shrinks the queue to `bytes` by dropping the newer half of the longest flows. Skips flows
-    /// smaller than half the average size, so that only overloaded groups lose messages.
+    /// Shrinks the queue to `bytes` by dropping the newer half of the messages in each of the
+    /// longest flows. Skips flows smaller than half the average size, so that only overloaded
+    /// groups lose messages.
     fn shed_to(&mut self, bytes: usize) -> Vec<QueuedMessage> {
         let mut dropped = Vec::new();
         while self.usage.bytes > bytes {

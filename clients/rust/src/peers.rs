@@ -17,8 +17,8 @@ use crate::error::Error;
 use crate::outbox::Outbox;
 use crate::throttled_log::ThrottledLog;
 
-/// The retry delay is shorter than an election timeout, because messages to new peers are held
-/// until the update succeeds.
+/// The delay before a failed peer update is retried. It is shorter than an election timeout,
+/// because messages to new peers are held until the update succeeds.
 const RETRY_DELAY: Duration = Duration::from_millis(250);
 
 /// Tracks the desired peers, and holds outgoing messages to those that the sidecar has not added
@@ -34,7 +34,7 @@ pub(crate) struct Peers {
 #[derive(Default)]
 struct State {
     /// The requested peer sets, oldest first. The last one is the desired set. Earlier sets are
-    /// kept as fallbacks until the sidecar accepts a later one.
+    /// kept as fallbacks until the sidecar accepts a newer set.
     sets: Vec<Arc<PeerSet>>,
     /// The peers confirmed by the sidecar.
     known: BTreeSet<u64>,

@@ -30,7 +30,7 @@ pub struct SnapshotProgress {
     pub remaining: Option<Duration>,
     /// The number of retries, keyed by reason.
     pub retries: BTreeMap<String, u64>,
-    /// The error that caused the transfer to fail, or that caused the most recent retry.
+    /// The error that caused the transfer to fail or triggered the most recent retry.
     pub error: Option<String>,
 }
 

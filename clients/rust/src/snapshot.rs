@@ -33,7 +33,7 @@ const CHANNEL_CAPACITY: usize = 4;
 /// The maximum number of concurrent uploads per member. It is higher than the sidecar's default of
 /// 4 concurrent transfers, but well below the sidecar's connection limit.
 const MAX_UPLOADS_PER_MEMBER: usize = 8;
-/// Matches the sidecar's `Retry-After` header.
+/// The delay before a rejected upload is retried. It matches the sidecar's `Retry-After` header.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 /// How long an upload waits for the client to connect. If the sidecar is running, connecting takes
 /// far less time than this.
@@ -162,8 +162,8 @@ impl Snapshots {
         Ok(result)
     }
 
-    /// Runs a task on the client's thread. The channel closes without a value if the client is
-    /// closed.
+    /// Runs a task on the client's thread and returns a channel for its result. If the client is
+    /// closed, the channel closes without a value.
     fn spawn<T: Send + 'static, F>(&self, task: impl FnOnce(Arc<Shared>) -> F) -> oneshot::Receiver<T>
     where
         F: Future<Output = T> + Send + 'static,

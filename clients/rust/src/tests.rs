@@ -516,8 +516,8 @@ fn rejects_invalid_url() {
     }
 }
 
-/// Returns a message with every field set, including the fields that are missing or have a
-/// different meaning in etcd.
+/// Returns a message with every field set, including the fields that etcd's message format lacks or
+/// interprets differently.
 fn full_message(kind: MessageType, index: u64) -> Message {
     let mut entry = Entry { index: index + 1, term: 7, sync_log: true, ..Entry::default() };
     (entry.data, entry.context) = ("data".into(), "context of an entry".into());

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use slog::{Logger, warn};
 
-/// Matches the sidecar's log rate limit.
+/// The minimum interval between warnings. It matches the sidecar's log rate limit.
 const INTERVAL: Duration = Duration::from_secs(5);
 
 /// Logs one kind of warning, at most once per interval.

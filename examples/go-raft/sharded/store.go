@@ -24,8 +24,8 @@ const (
 	campaignTicks = 10
 	// The index and term of the empty snapshot that every replica starts from. The snapshot lists the voters.
 	initial uint64 = 1
-	// The log is compacted when it grows beyond twice its size after the last compaction, plus this many bytes. This
-	// bounds write amplification.
+	// The log is compacted when its size exceeds 2*n + compactionBytes, where n is its size after the last compaction.
+	// This threshold bounds write amplification.
 	compactionBytes = 1 << 20
 	// The limit on in-flight bytes per follower. It is divided among the groups because they share the sidecar's queue.
 	// Each group is still allowed minGroupInflightBytes, so that a busy group keeps a reasonable throughput.
@@ -59,7 +59,7 @@ type store struct {
 	mutex       sync.Mutex     // Guards the fields below. Not held during disk writes.
 	replicas    []*replica     // Indexed by group ID minus 1.
 	due         []*replica     // Replicas that may have a Ready.
-	outstanding map[uint64]int // Heartbeats generated since the last response, by follower ID.
+	outstanding map[uint64]int // Heartbeats generated since each follower's last response.
 	waiting     map[uint64]chan struct{}
 	snapshots   int // The number of snapshots received.
 	heartbeats  int // The number of heartbeats and heartbeat responses received.
@@ -241,8 +241,8 @@ func (s *store) tick(mayCampaign bool) {
 	defer s.mutex.Unlock()
 	for _, r := range s.replicas {
 		r.node.Tick()
-		// Campaign early so that a new group need not wait for an election timeout. PreVote keeps the term unchanged
-		// until a majority is up.
+		// Campaign early so that a new group need not wait for an election timeout. With PreVote, these campaigns do
+		// not increase the term until a majority of the members is running.
 		if mayCampaign && s.firstLeader(r.group) == s.local && r.node.BasicStatus().GetTerm() == initial {
 			must(0, r.node.Campaign())
 		}
@@ -267,8 +267,8 @@ func (s *store) begin() round {
 	return next[:count]
 }
 
-// isSurplus reports whether m is a heartbeat that should be dropped. Raft has no flow control for heartbeats, so they
-// would otherwise pile up without bound when a member is slow.
+// isSurplus reports whether m is a heartbeat that should be dropped. Raft has no flow control for heartbeats, so
+// heartbeats to a slow member would accumulate without bound if none were dropped.
 func (s *store) isSurplus(m *raftpb.Message) bool {
 	if m.GetType() != raftpb.MsgHeartbeat {
 		return false

@@ -63,8 +63,8 @@ impl Disk {
         Ok(self.file.sync_data()?)
     }
 
-    /// Rewrites the file so that it contains the snapshot and all later entries. `kept` is the
-    /// number of entries before the snapshot index to retain as well.
+    /// Rewrites the file so that it contains the snapshot and all later entries. Up to `kept`
+    /// entries before the snapshot index are also retained.
     pub fn compact(&mut self, snapshot: Snapshot, kept: u64) -> Result<()> {
         let (index, term) = (snapshot.get_metadata().index, snapshot.get_metadata().term);
         if self.term(index) != Ok(term) {

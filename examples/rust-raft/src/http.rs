@@ -15,7 +15,7 @@ use tokio::{runtime, task};
 use crate::Result;
 use crate::store::{Event, TIMEOUT};
 
-/// Starts an HTTP server on a new thread that forwards requests to the store.
+/// Starts an HTTP server on a new thread. The server forwards requests to the store.
 pub fn serve(address: &str, events: Sender<Event>) -> Result<()> {
     let runtime = runtime::Builder::new_current_thread().enable_all().build()?;
     let listener = runtime.block_on(TcpListener::bind(address))?;

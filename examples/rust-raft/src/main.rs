@@ -21,7 +21,8 @@ type Result<T> = std::result::Result<T, Box<dyn std::error::Error + Send + Sync>
 fn main() {
     let Err(reason) = run(&env::args().collect::<Vec<_>>()) else { return };
     eprintln!("{reason}");
-    // Exit status 3 signals that a restart will not help, for example after removal.
+    // Exit status 3 signals that a restart will not help, for example because the member was
+    // removed from the cluster.
     process::exit(if reason.is::<Stop>() { 3 } else { 1 });
 }
 

@@ -8,8 +8,8 @@ import (
 	"go.etcd.io/raft/v3/tracker"
 )
 
-// How long to wait for a leadership transfer. Raft aborts a transfer after one election timeout, so this value is
-// longer than that. It is also shorter than the sidecar's 5 s shutdown grace period.
+// How long to wait for a leadership transfer. The timeout is longer than one election timeout, after which Raft aborts
+// the transfer, but shorter than the sidecar's 5 s shutdown grace period.
 const handOverTimeout = 2 * time.Second
 
 // Successor returns the most up-to-date active follower. It returns raft.None if this member is not the leader or has

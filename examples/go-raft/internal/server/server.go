@@ -28,7 +28,7 @@ type Options struct {
 func ParseOptions() (Options, error) {
 	o := Options{Members: map[uint64][]string{}, Sidecar: sidecar.Config{Stop: func(err error) {
 		log.Print(err)
-		os.Exit(3) // Status 3 signals that a restart will not help.
+		os.Exit(3) // Exit code 3 indicates that restarting the process will not help.
 	}}}
 	id := flag.String("id", "1", "member ID in hexadecimal; must match the sidecar's")
 	cluster := flag.String("cluster", "1", "cluster ID in hexadecimal")
@@ -82,7 +82,8 @@ func (do Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 // Serve serves client requests, with handlers keyed by http.ServeMux pattern. It returns nil on SIGTERM or SIGINT, but
-// keeps serving until the process exits. A second signal terminates the process immediately.
+// the HTTP server keeps running in the background until the process exits. A second signal terminates the process
+// immediately.
 func Serve(address string, handlers map[string]Handler) error {
 	mux := http.NewServeMux()
 	for pattern, handler := range handlers {

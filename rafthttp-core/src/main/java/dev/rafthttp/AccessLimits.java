@@ -36,17 +36,20 @@ public record AccessLimits(
      */
     public static final Duration BODY_GRACE_PERIOD = Duration.ofSeconds(10);
 
-    /** Enough for a few dozen members, each with eight connections: two streams, four posts, a snapshot and a probe. */
+    /**
+     * The default total connection limit, unless the file descriptor limit requires a lower one. It is enough for a few
+     * dozen members with eight connections each: two streams, four posts, a snapshot and a probe.
+     */
     private static final int DEFAULT_CONNECTIONS = 4096;
 
-    /** Allows 64 posts in flight, plus streams, a snapshot and a probe. */
+    /** The default connection limit per member. It allows 64 posts in flight, plus streams, a snapshot and a probe. */
     private static final int DEFAULT_PER_MEMBER = 80;
 
     private static final Duration DEFAULT_HEADER_TIMEOUT = Duration.ofSeconds(10);
 
     private static final int DEFAULT_BODY_RATE = 1 << 10;
 
-    /** Ten times the rate at which a member redials after being rejected. */
+    /** The default limit on requests per second. It is ten times the rate at which a rejected member redials. */
     private static final int DEFAULT_REQUEST_RATE = 100;
 
     /** The lowest valid value of {@link #connections}. */

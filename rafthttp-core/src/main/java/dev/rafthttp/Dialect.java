@@ -7,7 +7,9 @@ import java.util.Locale;
  * dialect that is configured for the peer.
  */
 public enum Dialect {
-    /** The sender dials: each member opens the streams for its own messages. Use this for peers that run rafthttp. */
+    /**
+     * The sender dials: each member opens the streams on which it sends messages. Use this for peers that run rafthttp.
+     */
     PUSH,
 
     /** The receiver dials, as in etcd: each member requests its peer's messages. Use this for etcd members. */

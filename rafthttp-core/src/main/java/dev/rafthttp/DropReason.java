@@ -9,13 +9,16 @@ public enum DropReason {
     QUEUE_FULL("queue_full"),
     /** No stream was attached and the pipeline's queue was full. */
     NO_ROUTE("no_route"),
-    /** The message was still queued when its stream was lost, or when the preceding dial or post failed. */
+    /**
+     * The message was still queued when its stream was lost, or when an earlier connection attempt or POST request
+     * failed.
+     */
     STREAM_LOST("stream_lost"),
     /** The transport could not open a connection for the post or the group stream, so nothing was written. */
     UNREACHABLE("unreachable"),
     /** The peer responded to the post with an error. */
     REFUSED("refused"),
-    /** The message exceeded the local or the peer's size limit. */
+    /** The message exceeded the size limit of either the local member or the peer. */
     TOO_LARGE("too_large"),
     /** The peer was paused. Applies to both inbound and outbound messages. */
     PAUSED("paused"),

@@ -78,9 +78,11 @@ public interface RaftCallback {
 
     /**
      * Reports that a group's messages to a peer were dropped although the peer is reachable. Treat the group's replica
-     * on that peer as unreachable. One call may cover several drops. Drops in {@link Envelope#NO_GROUP} are reported
-     * through {@link #reportUnreachable} instead, as in etcd. The same applies to further drops while thousands of
-     * these calls are pending.
+     * on that peer as unreachable. One call may cover several drops.
+     *
+     * <p>Drops in {@link Envelope#NO_GROUP} are reported through {@link #reportUnreachable} instead, as in etcd. The
+     * transport also falls back to {@code reportUnreachable} when thousands of calls to this method are already
+     * pending.
      */
     default void reportDropped(MemberId peer, long group, DropReason reason) {}
 

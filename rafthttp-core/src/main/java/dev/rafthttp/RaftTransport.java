@@ -17,8 +17,8 @@ import java.util.function.Function;
  */
 public interface RaftTransport extends AutoCloseable {
     /**
-     * The lowest valid snapshot rate limit, in bytes per second. A slower transfer could violate the receiver's minimum
-     * body rate.
+     * The lowest valid snapshot rate limit, in bytes per second. A slower transfer could fall below the minimum data
+     * rate that the receiver enforces for request bodies.
      */
     int MIN_SNAPSHOT_RATE = 32 << 10;
 
@@ -142,8 +142,8 @@ public interface RaftTransport extends AutoCloseable {
     void setPeers(Map<MemberId, List<URI>> members);
 
     /**
-     * Replaces the set of peers like {@link #setPeers(Map)}, with a dialect for each member. A peer whose dialect
-     * changes is removed and added again.
+     * Replaces the set of peers like {@link #setPeers(Map)}, but uses {@code dialects} to choose each member's dialect.
+     * A peer whose dialect changes is removed and added again.
      */
     void setPeers(Map<MemberId, List<URI>> members, Function<MemberId, Dialect> dialects);
 
@@ -158,12 +158,13 @@ public interface RaftTransport extends AutoCloseable {
     void addPeer(MemberId id, List<URI> urls);
 
     /**
-     * Adds a peer like {@link #addPeer(MemberId, List)}, with the given dialect.
+     * Adds a peer with the given dialect and starts dialing it. Otherwise behaves like {@link #addPeer(MemberId,
+     * List)}.
      *
      * @param dialect determines which member dials the streams. If the two members disagree, all messages use the
      *     pipeline
-     * @throws IllegalArgumentException also if the dialect is {@link Dialect#ETCD} and checksums are {@link
-     *     Checksums#ON}
+     * @throws IllegalArgumentException if {@code urls} is empty or contains an invalid URL, if {@code id} is the local
+     *     member, or if the dialect is {@link Dialect#ETCD} and checksums are {@link Checksums#ON}
      */
     void addPeer(MemberId id, List<URI> urls, Dialect dialect);
 

@@ -20,7 +20,7 @@ public abstract class RaftTransportException extends RuntimeException {
         return Objects.requireNonNull(super.getMessage());
     }
 
-    /** Returns whether retries will keep failing until a configuration changes. */
+    /** Returns whether the failure is permanent, meaning that retries will fail until the configuration is changed. */
     public boolean isPermanent() {
         return false;
     }

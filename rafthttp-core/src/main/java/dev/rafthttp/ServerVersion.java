@@ -23,7 +23,7 @@ public record ServerVersion(int major, int minor, int patch) {
     /** The version that a transport announces by default. */
     public static final ServerVersion DEFAULT = new ServerVersion(3, 6, 0);
 
-    /** The largest version component, because {@link #parse} accepts at most nine digits. */
+    /** The maximum value of a version component. It matches the nine digits that {@link #parse} accepts. */
     private static final int MAX_NUMBER = 999_999_999;
 
     private static final Pattern SEMVER =
@@ -72,7 +72,9 @@ public record ServerVersion(int major, int minor, int patch) {
         return value == null || value.isEmpty() ? UNANNOUNCED : parse(value);
     }
 
-    /** Removes a leading {@code v} from a version string, because etcd panics on it. */
+    /**
+     * Removes a leading {@code v} from a version string, because etcd panics if it receives a version with that prefix.
+     */
     public static String withoutPrefix(String text) {
         return text.startsWith("v") ? text.substring(1) : text;
     }

@@ -36,8 +36,8 @@ public interface SnapshotSource extends Closeable {
     }
 
     /**
-     * Returns a source that can be read only once. Its upload resumes after a lost connection, but fails if the peer
-     * loses the stored data.
+     * Returns a source for an input stream, which can be read only once. The upload resumes after a lost connection,
+     * but fails if the peer loses the data that it has already stored.
      *
      * @param data the stream. Closing it should interrupt a blocked read
      * @param size the size in bytes, or {@link #UNKNOWN_SIZE}

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The expected IDs were reported by a real etcd 3.4.23 cluster. */
+/** Tests the derivation of member and cluster IDs. The expected IDs were reported by a real etcd 3.4.23 cluster. */
 class ClusterIdentityTest {
     private static final List<MemberId> LAB = Stream.of("2d1b1a9e7e94b7cb", "2d6ad8dfaeaf7635", "bf6e0f83ce820b52")
             .map(MemberId::parse)

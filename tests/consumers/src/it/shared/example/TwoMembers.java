@@ -56,8 +56,8 @@ public final class TwoMembers {
         for (int tries = 0; tries < 60; tries++) {
             inbox.clear();
             sender.send(message);
-            // Compare the string forms, because toString uses protobuf reflection and fails on version or module
-            // conflicts.
+            // Compare the string forms in order to exercise toString(), which uses protobuf reflection and therefore
+            // fails if there is a version or module conflict.
             if (message.toString().equals(String.valueOf(inbox.poll(1, TimeUnit.SECONDS)))) {
                 return;
             }

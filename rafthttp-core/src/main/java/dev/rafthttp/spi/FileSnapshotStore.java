@@ -114,7 +114,7 @@ public final class FileSnapshotStore implements SnapshotReceiver {
         Sender sender = new Sender(snapshot.peer(), snapshot.message().getTerm());
         boolean isFirst = store(key, sender, data);
         return raft.apply(snapshot).whenComplete((accepted, failure) -> {
-            // Raft rejected the message and will not read the data, so any member may replace it.
+            // If Raft rejected the message, it will not read the file, so any member may replace the file.
             if (failure != null && isFirst) {
                 synchronized (senders) {
                     senders.remove(key, sender);
@@ -123,7 +123,7 @@ public final class FileSnapshotStore implements SnapshotReceiver {
         });
     }
 
-    /** Moves the data to its final path. Returns false if it replaced data that Raft may still use. */
+    /** Moves the snapshot file to its final path. Returns false if the move replaced a file that Raft may still use. */
     private boolean store(Key key, Sender sender, Path data) throws IOException {
         synchronized (senders) {
             Sender earlier = Files.exists(path(key)) ? senders.get(key) : null;

@@ -34,18 +34,18 @@ public interface PeerListener {
     default void closed() {}
 
     /**
-     * Called when messages are written to a stream or post.
+     * Called when messages are written to a stream or sent in a post.
      *
      * @param messages the number of messages, at least 1
-     * @param bytes the size of their frames or of the post
+     * @param bytes the total size of their frames, or the size of the post
      */
     default void sent(Lane lane, MessageType type, int messages, long bytes) {}
 
     /**
-     * Called when received messages are passed to Raft or to its backlog.
+     * Called when received messages are passed to Raft or added to a backlog.
      *
      * @param messages the number of messages, at least 1
-     * @param bytes the size of their frames or of the post
+     * @param bytes the total size of their frames, or the size of the post
      */
     default void received(Lane lane, MessageType type, int messages, long bytes) {}
 
@@ -63,7 +63,7 @@ public interface PeerListener {
      */
     default void tooLarge(long group, MessageType type, String error) {}
 
-    /** Called when a stream or post fails, and it is unknown whether the peer received the messages. */
+    /** Called when a stream or post fails and the transport cannot determine whether the peer received the messages. */
     default void inDoubt(Lane lane, long messages) {}
 
     /** Called when Raft fails to process a received message. */

@@ -15,8 +15,8 @@ public interface TransportListener {
     PeerListener forPeer(MemberId id);
 
     /**
-     * Returns the listener for a recipient that is not a peer. Called for every such message, which is then {@linkplain
-     * PeerListener#dropped dropped}.
+     * Returns the listener for a recipient that is not a peer. Called for every message that is addressed to such a
+     * recipient. The message is then {@linkplain PeerListener#dropped dropped}.
      */
     default PeerListener forUnknown(MemberId id) {
         return forPeer(id);

@@ -6,12 +6,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Restricts which certificates from the trusted CA are accepted; etcd's {@code AllowedCNs} and {@code
- * AllowedHostnames}. At least one list must be empty. If both are, every certificate from the CA is accepted.
+ * Restricts which certificates from the trusted CA are accepted. Corresponds to etcd's {@code AllowedCNs} and {@code
+ * AllowedHostnames}. At least one list must be empty. If both are empty, every certificate from the CA is accepted.
  *
  * @param commonNames the allowed CNs, compared case-sensitively
- * @param hostnames the allowed host names or IP addresses. One must match a subject alternative name of the
- *     certificate, which may have {@code *} as its first label. The CN is ignored
+ * @param hostnames the allowed host names or IP addresses. At least one must match a subject alternative name in the
+ *     certificate. A subject alternative name may have the wildcard {@code *} as its first label. The CN is ignored
  */
 public record AllowedPeers(List<String> commonNames, List<String> hostnames) {
     /** Allows every certificate from the trusted CA. */
@@ -35,12 +35,12 @@ public record AllowedPeers(List<String> commonNames, List<String> hostnames) {
         }
     }
 
-    /** Allows certificates with one of the given CNs; etcd's {@code --peer-cert-allowed-cn}. */
+    /** Allows certificates with one of the given CNs. Equivalent to etcd's {@code --peer-cert-allowed-cn}. */
     public static AllowedPeers ofCommonNames(String... commonNames) {
         return new AllowedPeers(List.of(commonNames), List.of());
     }
 
-    /** Allows certificates for one of the given hosts; etcd's {@code --peer-cert-allowed-hostname}. */
+    /** Allows certificates for one of the given hosts. Equivalent to etcd's {@code --peer-cert-allowed-hostname}. */
     public static AllowedPeers ofHostnames(String... hostnames) {
         return new AllowedPeers(List.of(), List.of(hostnames));
     }

@@ -35,8 +35,8 @@ public final class MemberBinding {
     private static final String COMMON_NAME = "CN=";
 
     /**
-     * Accepts a certificate for any member whose host appears in the certificate. A certificate that is shared by all
-     * members therefore authenticates all of them.
+     * Accepts a certificate as proof of a member's identity if the certificate contains that member's host. A
+     * certificate that is shared by all members therefore authenticates all of them.
      */
     public static final MemberBinding BY_HOST = new MemberBinding(List.of(HOST), MemberId::toString);
 
@@ -70,7 +70,10 @@ public final class MemberBinding {
         return new MemberBinding(List.copyOf(templates), names);
     }
 
-    /** Returns a binding like {@link #byName(List, Function)}, in which a member's name is its hexadecimal ID. */
+    /**
+     * Returns a binding that requires a certificate to match one of the templates, using each member's hexadecimal ID
+     * as its name. See {@link #byName(List, Function)}.
+     */
     public static MemberBinding byName(String... templates) {
         return byName(List.of(templates), MemberId::toString);
     }

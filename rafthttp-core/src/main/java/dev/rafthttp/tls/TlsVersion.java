@@ -5,10 +5,10 @@ import java.util.List;
 
 /** The supported TLS versions, oldest first. */
 public enum TlsVersion {
-    /** RFC 5246. The newest version that etcd accepts from peers, at least up to etcd 3.5. */
+    /** TLS 1.2 (RFC 5246). This is the newest version that etcd accepts from peers, at least up to etcd 3.5. */
     TLS_1_2("1.2"),
 
-    /** RFC 8446. */
+    /** TLS 1.3 (RFC 8446). */
     TLS_1_3("1.3");
 
     private final String number;

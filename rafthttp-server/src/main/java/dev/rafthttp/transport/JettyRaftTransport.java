@@ -74,7 +74,10 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         return new InternalBuilder(member, cluster);
     }
 
-    /** Returns the URLs of the transport's own server with the bound ports, or an empty list if it is not running. */
+    /**
+     * Returns the listen URLs of the transport's own server, including the bound ports. Returns an empty list if the
+     * server is not running.
+     */
     List<URI> urls();
 
     /**
@@ -343,7 +346,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
             return this;
         }
 
-        /** Like {@link #dialTls(PeerTls)}, but uses the application's own TLS context. */
+        /** Enables TLS only for dialing, like {@link #dialTls(PeerTls)}, but uses the application's own TLS context. */
         public Builder dialTls(SSLContext context) {
             tlsContext = new TlsContext(requireNonNull(context, "context"), false);
             onlyDialsWithTls = true;
@@ -438,8 +441,11 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Lowers the message size limit. The limit does not apply to streamed snapshot data. A message is normally
-         * measured by its encoded length, but a message with many thousands of tiny entries is treated as larger.
+         * Lowers the message size limit. The limit does not apply to streamed snapshot data.
+         *
+         * <p>A message's size is normally its encoded length. If the decoded message needs more than twice that much
+         * heap, for example because it contains thousands of tiny entries, its size is about half of its estimated heap
+         * usage instead.
          *
          * @param bytes the limit, between 1 KiB and the default. The default is a quarter of the {@linkplain
          *     #maxMemoryBytes memory budget}, up to 512 MiB

@@ -82,7 +82,7 @@ class OwnFormatTest {
         Map<MemberId, List<URI>> members = Map.of(A, sender.urls(), B, receiver.urls());
         receiver.setPeers(members);
         sender.setPeers(members);
-        // Messages are ordered only on streams.
+        // Wait for the streams to attach, because the pipeline does not preserve message order.
         await().until(() -> sender.status().peers().get(0).lanes().entrySet().stream()
                 .allMatch(lane ->
                         lane.getKey() == Lane.PIPELINE || lane.getValue().attached()));

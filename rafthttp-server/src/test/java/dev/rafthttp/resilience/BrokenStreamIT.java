@@ -32,7 +32,10 @@ class BrokenStreamIT {
     private static final long SEED = 20261124;
     private static final int CUTS = 200;
 
-    /** The number of disconnects for etcd's dialect. It is lower because each redial takes 100 ms instead of 50 ms. */
+    /**
+     * The number of disconnects to test in etcd's dialect. It is lower than for the push dialect because each redial
+     * takes 100 ms instead of 50 ms.
+     */
     private static final int ETCD_CUTS = 60;
 
     private static final int MAX_MESSAGES_A_CUT = 3_000;

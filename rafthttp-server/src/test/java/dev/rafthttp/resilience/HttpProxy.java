@@ -15,7 +15,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A loopback reverse proxy that simulates the quirks of real ones. It parses requests and streams responses unchanged.
+ * A loopback reverse proxy that simulates the quirks of real proxies. It parses each request, but streams responses
+ * back unchanged.
  */
 final class HttpProxy implements AutoCloseable {
     private static final Pattern LENGTH = Pattern.compile("\r\nContent-Length: (\\d+)");

@@ -39,9 +39,12 @@ final class MisbehavingGroups implements RaftCallback {
     private static final long BUDGET_BYTES = 16 << 20;
 
     enum Behavior {
-        /** The receivers accept no messages, while the leaders send twice the memory budget in total. */
+        /**
+         * The receivers accept no messages, while the leaders send messages whose total size is twice the memory
+         * budget.
+         */
         STALLED,
-        /** The leaders send twice the memory budget in each round. */
+        /** In each round, the leaders send messages whose total size is twice the memory budget. */
         FLOODING
     }
 

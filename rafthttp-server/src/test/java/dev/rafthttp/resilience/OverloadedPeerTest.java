@@ -11,7 +11,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 
-/** Verifies that a uniformly slow peer, as under CPU load, is not mistaken for one behind a buffering proxy. */
+/**
+ * Verifies that a peer that responds slowly to all requests, for example because of CPU load, is not mistaken for a
+ * peer behind a buffering proxy.
+ */
 class OverloadedPeerTest extends ProxyFixture {
     private final List<String> requests = new CopyOnWriteArrayList<>();
 

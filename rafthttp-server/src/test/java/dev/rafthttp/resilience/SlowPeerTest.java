@@ -42,8 +42,8 @@ class SlowPeerTest {
 
         link.delay(Duration.ofMillis(150));
         await().atMost(TIMEOUT).untilAsserted(() -> {
-            // Check only the latest notification, because a busy machine may trigger an earlier one before the delay
-            // starts.
+            // Check only the latest notification, because a busy machine may cause a spurious notification before the
+            // test adds the delay.
             assertThat(lastReport())
                     .hasValueSatisfying(report -> assertThat(report.slow()).isTrue());
             assertThat(a.statusOf(b.id()).link())

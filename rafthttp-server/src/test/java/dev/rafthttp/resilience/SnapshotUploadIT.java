@@ -147,7 +147,10 @@ class SnapshotUploadIT {
         return offset.find() && headers.contains("Content-Digest") ? Long.parseLong(offset.group(1)) : -1;
     }
 
-    /** Starts an upload and waits until the follower has stored a prefix and the proxy is blocking the next part. */
+    /**
+     * Starts an upload and waits until the follower has stored the beginning of the snapshot and the proxy is blocking
+     * the next part.
+     */
     private CompletionStage<Void> sendPrefix() {
         AtomicBoolean isHeld = new AtomicBoolean();
         proxy.filter = (headers, body) -> {

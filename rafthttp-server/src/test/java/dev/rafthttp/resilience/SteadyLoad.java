@@ -85,7 +85,7 @@ final class SteadyLoad implements AutoCloseable {
         }
     }
 
-    /** Stops sending, waits for in-flight messages, and returns the total count. */
+    /** Stops sending, waits for in-flight messages, and returns the total number of messages sent. */
     long finish(Future<?> sending, Duration limit) {
         sending.cancel(false);
         thread.shutdown();

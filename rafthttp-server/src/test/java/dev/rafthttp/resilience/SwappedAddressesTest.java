@@ -22,7 +22,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests a sender that is unaware that two members have swapped addresses. */
+/** Tests a sender that still uses the old addresses of two members after they have swapped addresses. */
 class SwappedAddressesTest {
     private static final int MESSAGES = 20;
 

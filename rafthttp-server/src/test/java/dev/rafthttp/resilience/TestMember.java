@@ -34,7 +34,10 @@ final class TestMember implements RaftCallback, AutoCloseable {
 
     private final BiConsumer<Lane, Message> inbox;
 
-    /** Whether this thread's next message is a post. The listener is notified just before a post is processed. */
+    /**
+     * Whether the next message that this thread processes arrived in a post. The listener is notified just before a
+     * post is processed.
+     */
     private final ThreadLocal<Boolean> isPost = ThreadLocal.withInitial(() -> false);
 
     /** Stream messages that this thread has processed. They are held here until the listener reports their lane. */

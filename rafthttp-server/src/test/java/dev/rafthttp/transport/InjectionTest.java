@@ -175,7 +175,10 @@ class InjectionTest {
         return builder -> builder.sslContext(context, clientCertAuth);
     }
 
-    /** Returns a context that trusts the test CA. If hosts are given, it includes a certificate from the issuer. */
+    /**
+     * Returns a context that trusts the test CA. If hosts are given, the context also contains a certificate for those
+     * hosts, signed by {@code issuer}.
+     */
     private SSLContext context(TestCa issuer, String... hosts) throws Exception {
         char[] password = "secret".toCharArray();
         KeyStore own = KeyStore.getInstance("JKS");

@@ -307,7 +307,7 @@ class UserCodeIT {
         a.addPeer(B, List.of(urlB));
     }
 
-    /** Waits until a message is delivered in each direction, or until the callback's action prevents that. */
+    /** Waits until a message is delivered in each direction, unless the callback's action makes delivery impossible. */
     private void exchange() {
         boolean wasCalled = called.isDone();
         Message toB = message(A, B);

@@ -33,8 +33,9 @@ public final class Main {
     private static final int EXIT_FATAL = 3;
 
     /**
-     * Default system properties that prevent Jetty from starting JMX to compute cache line padding and from enumerating
-     * the JDK's 1,000 locales. Each property saves memory and about 10% of the startup CPU time.
+     * Default system properties that speed up startup. One prevents Jetty from starting JMX to compute cache line
+     * padding, and the other prevents it from enumerating the JDK's 1,000 locales. Each property saves memory and about
+     * 10% of the startup CPU time.
      */
     private static final Map<String, String> DEFAULT_PROPERTIES =
             Map.of("org.eclipse.jetty.util.referencesPerCacheLine", "16", "java.locale.providers", "SPI");
@@ -59,8 +60,8 @@ public final class Main {
     }
 
     /**
-     * Logs an uncaught exception. An {@link Error} leaves the process in an unknown state, so in that case this method
-     * also halts the JVM so that a supervisor can restart it.
+     * Logs an uncaught exception. An {@link Error} also halts the JVM, because it leaves the process in an unknown
+     * state. A supervisor can then restart the process.
      */
     private static void onUncaughtException(Thread thread, Throwable failure) {
         try {

@@ -135,7 +135,7 @@ class TapCommandTest {
         CountDownLatch stop = new CountDownLatch(1);
         Running tap = tap(stop, "--type=MsgHeartbeat", "--to=b");
 
-        // Retry, because a message may be sent before the tap attaches.
+        // Keep posting messages, because the tap misses any that are sent before it attaches.
         await().atMost(TIMEOUT).until(() -> {
             post();
             return !tap.text().isEmpty();

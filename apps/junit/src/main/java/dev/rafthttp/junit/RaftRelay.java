@@ -195,7 +195,8 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
     }
 
     /**
-     * Injects faults in addition to the active ones. If several faults match a message, the earliest one applies.
+     * Injects faults in addition to the active ones. If several faults match a message, the one that was added first
+     * applies.
      *
      * @throws IllegalArgumentException if a fault refers to an unknown member or has an invalid value
      */

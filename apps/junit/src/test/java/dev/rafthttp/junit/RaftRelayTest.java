@@ -150,7 +150,7 @@ class RaftRelayTest {
 
     private static void awaitAtB(MessageType type) throws InterruptedException {
         while (nextAtB() != type) {
-            // Skip retransmissions of other types.
+            // Skip retransmitted messages of other types.
         }
     }
 

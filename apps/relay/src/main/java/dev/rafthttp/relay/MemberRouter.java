@@ -162,7 +162,8 @@ final class MemberRouter {
     }
 
     /**
-     * Returns whether the options now assign the member's current target to other members instead of to this member.
+     * Returns whether the member's current target is now a candidate target for another member, and no longer for this
+     * one.
      */
     private boolean isReassigned(RelayMember member, Collection<ListedMember> listed) {
         List<MemberId> claimants = listed.stream()

@@ -32,14 +32,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class Membership {
     /**
-     * The maximum number of removed members whose removal is confirmed again after a restart. Requests from members
-     * that were removed earlier are rejected with 404 instead of 410.
+     * The maximum number of former members to persist. Their removal must be confirmed again after a restart. Older
+     * former members are not persisted, so after a restart their requests are rejected with 404 instead of 410.
      */
     static final int MAX_FORMER = 32;
 
     /**
-     * The maximum number of earlier removals that stay in effect until the relay restarts. Each needs less than 1 KiB
-     * of heap. A real cluster does not reach this limit, but a faulty target can add and remove members indefinitely.
+     * The maximum size of {@code retired}. Each entry needs less than 1 KiB of heap. A real cluster does not reach this
+     * limit, but a faulty target can add and remove members indefinitely.
      */
     static final int MAX_RETIRED = 1024;
 
@@ -58,7 +58,10 @@ final class Membership {
      */
     private final Set<MemberId> confirmed = ConcurrentHashMap.newKeySet();
 
-    /** The members that were evicted from the former members, oldest first. */
+    /**
+     * Removed members that no longer fit in the persisted set of former members, oldest first. Their removal stays in
+     * effect until the relay restarts.
+     */
     private final Set<MemberId> retired = new LinkedHashSet<>();
 
     private volatile State state;
@@ -251,7 +254,7 @@ final class Membership {
     }
 
     /**
-     * Adds or updates a discovered member, unless the API has changed it concurrently.
+     * Adds or updates a discovered member, unless the member was changed concurrently through the API.
      *
      * @param expected the member's state when the caller read it
      */
@@ -400,7 +403,10 @@ final class Membership {
         evicted.ifPresent(this::retire);
     }
 
-    /** Discards a former member's counters. Its removal stays in effect for {@link #MAX_RETIRED} more removals. */
+    /**
+     * Discards a former member's counters. Its removal stays in effect until {@link #MAX_RETIRED} more members have
+     * been retired.
+     */
     private void retire(MemberId id) {
         proxies.forgetTraffic(id);
         retired.remove(id);
@@ -412,7 +418,7 @@ final class Membership {
         }
     }
 
-    /** Discards all state for an ID, unless it belongs to a member or its removal must stay in effect. */
+    /** Discards all state for a member ID, unless the member is still routed or its removal must stay in effect. */
     private void forgetIfUnused(MemberId id) {
         if (!state.members.containsKey(id)
                 && !state.former.contains(id)

@@ -29,8 +29,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests messages that Raft forwards for another member: c sends a message to a with {@code from} set to b. They must be
- * routed like c's own messages.
+ * Tests messages that Raft forwards on behalf of another member. Member c sends messages to member a with {@code from}
+ * set to member b, and the relay must route them like c's own messages.
  */
 class ForwardedMessagesIT {
     private static final List<MessageType> FORWARDED =
@@ -43,7 +43,7 @@ class ForwardedMessagesIT {
     private final Map<MemberId, URI> targets =
             Map.of(Relays.A, Relays.freeUrl(), Relays.B, Relays.freeUrl(), Relays.C, Relays.freeUrl());
 
-    /** The peer URLs that a and c dial. */
+    /** The peer URLs that members a and c dial. */
     private Map<MemberId, URI> frontendsOfA = Map.of();
 
     private Map<MemberId, URI> frontendsOfC = Map.of();

@@ -23,8 +23,8 @@ class RelayRateIT {
     private static final byte[] NO_BODY = {};
 
     /**
-     * Allows four unauthenticated connections. The request rate is so low that the allowance is not replenished during
-     * a test.
+     * Limits that allow four unauthenticated connections. The permitted request rate is so low that the allowance is
+     * not replenished during a test.
      */
     private static final AccessLimits LIMITS = new AccessLimits(16, 8, Duration.ofSeconds(30), 0, 1);
 

@@ -95,7 +95,7 @@ class RelayRotationIT {
     private void rotateCa(int uplinkStreams) throws IOException {
         await().atMost(TIMEOUT).until(() -> isAttached(a) && isAttached(b));
         sendBatch();
-        // Messages may have been lost while the initial streams were replaced.
+        // Record a baseline, because messages may already have been lost while the initial streams were replaced.
         long unaccounted = Math.max(0, unaccounted());
         Optional<Instant> since = peerOf(a).activeSince();
 

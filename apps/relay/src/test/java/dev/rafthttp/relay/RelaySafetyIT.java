@@ -20,7 +20,7 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import org.junit.jupiter.api.Test;
 
-/** Tests {@code --check-safety} with traffic that violates a safety property. */
+/** Tests {@code --check-safety} with traffic that violates a Raft safety property. */
 class RelaySafetyIT {
     private final HttpClient http = HttpClient.newHttpClient();
 

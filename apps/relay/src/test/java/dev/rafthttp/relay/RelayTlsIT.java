@@ -136,7 +136,7 @@ class RelayTlsIT {
                 .until(() -> a.status().peers().get(0).lanes().get(Lane.MESSAGE).attached()
                         && a.status().peers().get(0).lanes().get(Lane.MSGAPP).attached());
 
-        // Retry as Raft does, because etcd's dialect loses messages when a stream is replaced.
+        // Resend the message as Raft would, because etcd's dialect can lose messages when a stream is replaced.
         await().atMost(TIMEOUT).untilAsserted(() -> {
             a.send(message(MessageType.MsgHeartbeat));
             a.send(message(MessageType.MsgApp));

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Verifies that versions and rejections are preserved when b requests a's stream through the relay. */
+/** Verifies that the relay preserves versions and rejections when member b requests a stream from member a. */
 class RelayedStreamIT {
     private final ScriptedOrigin a = new ScriptedOrigin();
     private final URI frontend = Relays.freeUrl();

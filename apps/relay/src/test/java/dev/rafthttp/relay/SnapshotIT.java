@@ -61,7 +61,7 @@ class SnapshotIT extends RelayFixture {
                             chunk(client, new byte[1 << 10]);
                         }
                     } catch (UncheckedIOException closed) {
-                        // Expected after the relay has responded.
+                        // The write is expected to fail once the relay has responded and closed the connection.
                     }
                 })
                 .start();

@@ -127,7 +127,7 @@ class UplinkEncodingIT {
                             .setIndex(7)
                             .addEntries(entry)
                             .build();
-                    // Keep sending until the streams are open, because earlier messages are posted instead.
+                    // Keep sending until the streams are open. Until then, messages are sent as POST requests.
                     await().atMost(TIMEOUT).untilAsserted(() -> {
                         b.send(message);
                         JsonObject encoding = Relays.encoding(besideB, B, lane.label());

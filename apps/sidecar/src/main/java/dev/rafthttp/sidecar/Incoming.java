@@ -50,8 +50,8 @@ final class Incoming implements IncomingSnapshots.Node {
 
     /**
      * Queues a message for the node. If the message is a snapshot without a group, the sender's request stays open
-     * until it is delivered. Group snapshots are queued like other messages, because they share a stream with other
-     * groups.
+     * until the snapshot is delivered. Group snapshots are queued like other messages, because they share a stream with
+     * other groups.
      */
     private CompletionStage<Void> enqueue(Envelope envelope) {
         boolean isPostedSnapshot =
@@ -78,8 +78,8 @@ final class Incoming implements IncomingSnapshots.Node {
     }
 
     private RoutedMessage observe(Envelope envelope) {
-        // Check whether the process was suspended. If so, this call detaches the node, so that the node never receives
-        // this stale message.
+        // Check whether the process was suspended. If it was, this call detaches the node, which prevents a stale
+        // message from being delivered.
         suspension.epoch();
         RoutedMessage routed = RoutedMessage.receivedBy(member, envelope);
         instruments.tap().observe(routed);

@@ -48,7 +48,10 @@ import org.eclipse.jetty.util.component.LifeCycle;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A sidecar that connects a Raft node to a transport. One thread starts it once and later closes it. */
+/**
+ * A sidecar that connects a Raft node to a transport. It can be started only once, and must be started and closed by
+ * the same thread.
+ */
 public final class Sidecar implements Service {
     private static final Logger LOG = LoggerFactory.getLogger(Sidecar.class);
 
@@ -145,7 +148,8 @@ public final class Sidecar implements Service {
     }
 
     /**
-     * Returns the {@link Incoming} instance. It is looked up lazily, because it and the transport depend on each other.
+     * Returns the {@link Incoming} instance. Callers look it up lazily, because it and the transport depend on each
+     * other.
      */
     private Incoming incoming() {
         return incoming;

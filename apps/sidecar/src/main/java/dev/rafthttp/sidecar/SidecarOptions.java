@@ -53,9 +53,10 @@ public record SidecarOptions(
     public record Self(MemberId id, List<URI> listen, List<URI> advertised) {}
 
     /**
-     * The node's endpoint for received messages.
+     * The endpoint to which the sidecar posts received messages for the node.
      *
-     * @param trustedCa the CA that verifies an https URL; empty for the JVM's trust store
+     * @param trustedCa the CA used to verify the server certificate of an https URL, or empty to use the JVM's trust
+     *     store
      */
     public record Callback(URI url, Optional<TrustedCa> trustedCa) {}
 

@@ -12,8 +12,8 @@ import org.junit.jupiter.api.Test;
 
 class DrainTest extends SidecarFixture {
     /**
-     * The message is several times larger than the socket buffers, so it is still being written when the sidecar
-     * closes, although the queue is already empty.
+     * The message is several times larger than the socket buffers. When the sidecar closes, the queue is therefore
+     * empty, but the message is still being written.
      */
     @Test
     void shouldDeliverInFlightMessageBeforeClosing() throws Exception {

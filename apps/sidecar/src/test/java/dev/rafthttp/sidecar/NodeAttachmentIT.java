@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A message reaches only the node process that was attached when it was sent. */
+/** Verifies that a message reaches only the node process that was attached when the message was sent. */
 class NodeAttachmentIT extends SidecarFixture {
     private static final long FRESH = 1_000_000;
 
@@ -124,7 +124,10 @@ class NodeAttachmentIT extends SidecarFixture {
         await().atMost(AWAIT_TIMEOUT).until(() -> firstPeerOf(nodeA).has("activeSince"));
     }
 
-    /** The backlog fills the inbox, the receiver's transport, the sockets and, without groups, the sender's queue. */
+    /**
+     * The backlog fills the inbox, the receiver's transport and the socket buffers. For ungrouped messages, it also
+     * fills the sender's queue.
+     */
     @ParameterizedTest
     @CsvSource({"PUSH, MsgApp, 0", "PUSH, MsgProp, 0", "PUSH, MsgApp, 7", "ETCD, MsgApp, 0", "ETCD, MsgProp, 0"})
     void shouldDiscardBacklogWhenStalledNodeIsReplaced(Dialect dialect, MessageType type, long group) throws Exception {

@@ -137,7 +137,7 @@ class PeersIT extends SidecarFixture {
         assertSet(json(response), List.of("e"), List.of("c", "f"));
         first.close();
         a();
-        // Peer b is absent even though it is in the options.
+        // Peer b is no longer listed, even though it is configured in the options.
         assertSet(json(get(peers)), List.of("e"), List.of("c", "f"));
     }
 

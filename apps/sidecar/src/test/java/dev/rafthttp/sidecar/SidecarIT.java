@@ -148,7 +148,7 @@ class SidecarIT extends SidecarFixture {
         JsonObject response = json(post(largeFrames(40_000)));
         await().atMost(AWAIT_TIMEOUT)
                 .until(() -> nodeStatus(nodeB).get("backpressured").getAsInt() == 1);
-        // The flow's 4 MiB window fills before the 4,096-message limit is reached.
+        // The 4 MiB flow control window fills before the 4,096-message limit is reached.
         assertThat(nodeStatus(nodeB).get("waitingMessages").getAsInt()).isBetween(1, 4095);
         assertThat(response.get("dropped").getAsLong()).isPositive();
         DataInputStream in = read();

@@ -131,7 +131,7 @@ class SidecarTlsIT extends SidecarFixture {
     void shouldRejectClientCertificateFromUntrustedCa() throws Exception {
         startA();
         // The client trusts the sidecar's CA, so a handshake failure can only mean that the sidecar rejected the
-        // client.
+        // client's certificate.
         PeerTls untrusted = new TestCa("other").mutual(directory, "untrusted", "127.0.0.1");
         SSLContext context = TlsContexts.load(PeerTls.mutual(
                 untrusted.certFile(),

@@ -201,7 +201,8 @@ class SnapshotsIT extends SidecarFixture {
         b(Optional.empty());
         DataInputStream in = read();
         send(snapshot(5), snapshotData);
-        // Wait for the message: the 202 only means that the body was read, not that the peer has stored it.
+        // Wait for the message, because the 202 means only that the body was read, not that the peer has stored the
+        // snapshot.
         nextWithData(in);
 
         HttpResponse<byte[]> range = fetch("GET", "1-5", "Range", "bytes=1000000-1000099");
@@ -369,7 +370,8 @@ class SnapshotsIT extends SidecarFixture {
 
         HttpResponse<String> response = send(snapshot(3), snapshotData);
 
-        // The status depends on whether the body is read before the peer is found to be unreachable.
+        // The status code depends on timing: the sidecar may finish reading the body before or after it detects that
+        // the peer is unreachable.
         assertThat(response.statusCode()).isIn(202, 502);
         String line = events.readLine();
         while (!line.contains("\"state\":\"failed\"")) {

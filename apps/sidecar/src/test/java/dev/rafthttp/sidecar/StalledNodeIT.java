@@ -123,7 +123,7 @@ class StalledNodeIT extends SidecarFixture {
                 .count();
     }
 
-    /** Opens a stream and repeats a frame until the sidecar has to pause the stream. */
+    /** Opens a stream and sends the same frame repeatedly, so that the sidecar has to pause the stream. */
     private Socket flood(int from, Lane lane, byte[] frame) throws IOException {
         ByteArrayOutputStream frames = new ByteArrayOutputStream();
         // Send one message more than the inbox can hold. Use a single write, because the stream may time out if the

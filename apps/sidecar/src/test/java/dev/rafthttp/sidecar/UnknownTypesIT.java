@@ -12,7 +12,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests message types that raft.proto does not define. In Java, Python and Rust, the getter returns MsgHup for them.
+ * Tests message types that raft.proto does not define. In Java, Python and Rust, the generated getter for the {@code
+ * type} field returns MsgHup for such types.
  */
 class UnknownTypesIT extends SidecarFixture {
     private static final Message UNKNOWN = Sidecars.message(1).toBuilder()

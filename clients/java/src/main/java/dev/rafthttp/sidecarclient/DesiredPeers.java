@@ -32,8 +32,8 @@ final class DesiredPeers {
     private static final Set<Integer> INVALID_SET_STATUSES = Set.of(400, 409, 413, 415);
 
     /**
-     * The retry delay is shorter than an election timeout, because messages to new peers are held until the update
-     * succeeds.
+     * The delay before a failed peer update is retried. It is shorter than an election timeout, because messages to new
+     * peers are held until the update succeeds.
      */
     private static final long RETRY_MILLIS = 250;
 

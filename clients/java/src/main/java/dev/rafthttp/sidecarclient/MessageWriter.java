@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class MessageWriter {
     static final String PATH = "/v1/messages";
 
-    /** The target batch size, chosen so that a batch usually fits in one 64 KiB write. */
+    /** The target batch size in bytes, chosen so that a batch usually fits in one 64 KiB write. */
     private static final int BATCH_BYTES = 60 << 10;
 
     private final RateLimitedLogger snapshotLog = new RateLimitedLogger(MessageWriter.class);

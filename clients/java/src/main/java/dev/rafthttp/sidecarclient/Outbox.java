@@ -53,7 +53,7 @@ final class Outbox {
     private Set<MemberId> heldMembers = Set.of();
     private boolean closed;
 
-    /** A notification to a member that this client dropped messages received from that member for a group. */
+    /** Notifies a member that this client dropped some of the messages that the member sent for a group. */
     record Overflow(long group, MemberId member) {}
 
     record Batch(List<Overflow> overflows, List<Envelope> messages) {}

@@ -63,7 +63,10 @@ final class Reports {
         report(raft -> raft.reportSnapshot(snapshot, status));
     }
 
-    /** Reports the member's removal only once, although the sidecar repeats the event in every session. */
+    /**
+     * Reports the member's removal to Raft. Only the first call has an effect, because the sidecar repeats the removal
+     * event in every session.
+     */
     void removed(RemovedMemberException cause) {
         if (isRemoved.compareAndSet(false, true)) {
             report(raft -> raft.reportRemoved(cause));

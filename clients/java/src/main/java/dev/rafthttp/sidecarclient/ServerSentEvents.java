@@ -28,7 +28,8 @@ final class ServerSentEvents {
     Optional<Event> next() throws IOException {
         @Nullable String id = null;
         String name = "";
-        // Null until the first data line, because an empty data line still produces an event.
+        // Null until the first data line is read. This distinguishes missing data from an empty data line, which still
+        // produces an event.
         @Nullable StringBuilder data = null;
         for (String line = lines.readLine(); line != null; line = lines.readLine()) {
             if (line.isEmpty()) {

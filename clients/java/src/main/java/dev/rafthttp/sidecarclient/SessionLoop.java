@@ -15,12 +15,12 @@ import org.slf4j.LoggerFactory;
 final class SessionLoop implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SessionLoop.class);
 
-    /** The initial reconnect delay. A sidecar restarts in about a second. */
+    /** The initial reconnect delay. It is short because a sidecar takes only about a second to restart. */
     private static final long MIN_BACKOFF_MILLIS = 100;
 
     private static final long MAX_BACKOFF_MILLIS = 1000;
 
-    /** How long to wait for the loop thread to exit. Exceeds the time needed to close a session. */
+    /** How long to wait for the loop thread to exit. This is longer than the time needed to close a session. */
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(3);
 
     private final Session.Context context;

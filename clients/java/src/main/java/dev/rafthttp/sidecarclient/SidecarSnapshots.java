@@ -92,7 +92,8 @@ final class SidecarSnapshots {
         permits.acquire();
         try {
             SidecarPost.Outcome response = post(path, snapshot, snapshotData);
-            // Only file uploads can be retried, because a stream cannot be replayed. The delay matches Retry-After.
+            // Only file uploads can be retried, because a stream cannot be replayed. The delay matches the sidecar's
+            // Retry-After header.
             while (response.status() == HttpStatus.SERVICE_UNAVAILABLE_503 && !path.equals(PATH)) {
                 TimeUnit.SECONDS.sleep(1);
                 response = post(path, snapshot, snapshotData);
@@ -110,7 +111,7 @@ final class SidecarSnapshots {
             if (post.tryWrite(snapshot) && write(snapshotData, post)) {
                 post.end();
             } else {
-                // Abort so that outcome() fails instead of blocking if there is no response.
+                // Abort the request. Otherwise, outcome() would block if the sidecar has not responded.
                 post.abort();
             }
             return post.outcome();

@@ -19,11 +19,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends MicroRaft's snapshot chunks. Large chunks are sent as snapshot data, so that the transport can resume them.
+ * Sends MicroRaft's snapshot chunks. Large chunks are sent as snapshot data, so that the transport can resume an
+ * interrupted transfer.
  *
- * <p>Only one large chunk per member is in flight, because all chunks share a term and index. The receiving member
- * repeats its requests while it waits and after failures. Duplicates of the in-flight chunk are therefore dropped, and
- * only the most recently requested chunk is queued.
+ * <p>Only one large chunk per member is in flight at a time, because all chunks of a snapshot share the same term and
+ * index. The receiving member repeats its chunk requests, both while it is waiting and after a failure. Duplicates of
+ * the in-flight chunk are therefore dropped, and only the most recently requested chunk is queued.
  *
  * <p>Thread-safe. The transport is called without holding the lock.
  */
@@ -55,8 +56,8 @@ final class ChunkUploads {
     private record Key(int term, long snapshotIndex, int chunkIndex) {}
 
     /**
-     * A chunk upload. The message describes the snapshot but does not contain the chunk itself, so it is harmless if
-     * the receiver ignores the accompanying data.
+     * A chunk upload. The message describes the snapshot but does not contain the chunk itself. A receiver that ignores
+     * the accompanying data can therefore still process the message safely.
      *
      * @param data the 4-byte chunk index followed by the chunk
      */

@@ -156,7 +156,10 @@ public final class MicroRaftGroups implements AutoCloseable {
                 : replica.node().terminate().thenAccept(terminated -> {});
     }
 
-    /** Returns the local node of a group, for replication, queries and membership changes. */
+    /**
+     * Returns a group's local Raft node, if any. Use the node to replicate operations, run queries and change the
+     * membership.
+     */
     public Optional<RaftNode> node(long group) {
         return Optional.ofNullable(replicas.get(group)).map(GroupReplica::node);
     }
@@ -203,8 +206,8 @@ public final class MicroRaftGroups implements AutoCloseable {
     }
 
     /**
-     * Dispatches received messages to replicas. Ignores unreachable and snapshot status notifications, because
-     * MicroRaft retries on its own.
+     * Dispatches received messages to replicas. Ignores notifications about unreachable members and snapshot results,
+     * because MicroRaft retries on its own.
      */
     private final class Receiver implements RaftCallback {
         @Override

@@ -150,7 +150,8 @@ public final class MicroRaftMember implements AutoCloseable {
 
         /**
          * Customizes the transport, for example to enable TLS. By default, the remote policy accepts unknown members
-         * only while no leader is known, because they may have joined while this member was offline.
+         * only while no leader is known. This allows the local member to hear from members that joined while it was
+         * offline.
          */
         public Builder transport(Consumer<JettyRaftTransport.Builder> options) {
             transportOptions = transportOptions.andThen(options);
@@ -158,8 +159,8 @@ public final class MicroRaftMember implements AutoCloseable {
         }
 
         /**
-         * Customizes the MicroRaft node, for example its configuration and store. This builder sets the group ID,
-         * endpoints, restored state, transport, state machine, model factory and report listener itself.
+         * Customizes the MicroRaft node, for example its configuration and store. The group ID, endpoints, restored
+         * state, transport, state machine, model factory and report listener are set automatically by this builder.
          */
         public Builder raft(Consumer<RaftNodeBuilder> options) {
             raftOptions = raftOptions.andThen(options);
@@ -167,8 +168,8 @@ public final class MicroRaftMember implements AutoCloseable {
         }
 
         /**
-         * Sets the directory for large incoming snapshot chunks, which must not be shared with other members. Defaults
-         * to a temporary directory that {@link MicroRaftMember#close} deletes.
+         * Sets the directory for large incoming snapshot chunks. The directory must not be shared with other members.
+         * Defaults to a temporary directory that {@link MicroRaftMember#close} deletes.
          */
         public Builder uploadDirectory(Path directory) {
             uploadDirectory = directory;

@@ -14,8 +14,8 @@ import java.util.concurrent.TimeUnit;
 record NodeExecutor(ScheduledExecutorService thread, Runnable terminated)
         implements RaftNodeExecutor, RaftNodeLifecycleAware {
     /**
-     * Returns an executor whose thread exits when the node terminates. MicroRaft's default executor first waits for all
-     * of its timers, such as the timeouts of completed queries, and keeps the JVM running meanwhile.
+     * Returns an executor whose thread exits as soon as the node terminates. MicroRaft's default executor would keep
+     * the JVM running until all of its timers have expired, including the timeouts of completed queries.
      */
     static NodeExecutor withOwnThread(String name) {
         ScheduledThreadPoolExecutor thread = new ScheduledThreadPoolExecutor(1, task -> new Thread(task, name));

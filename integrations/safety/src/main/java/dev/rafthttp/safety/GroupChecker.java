@@ -8,14 +8,15 @@ import dev.rafthttp.raftpb.SnapshotMetadata;
 final class GroupChecker {
     /** Limits on a group's history: the number of entries, entries per segment, distinct entry origins, and terms. */
     record Limits(int entries, int segment, int origins, int terms) {
-        /** Limits for multi-group clusters: typically 7 KB per group when the log is full. */
+        /** The limits for each group in a multi-group cluster. A group with a full log typically uses 7 KB of heap. */
         static final Limits SMALL = new Limits(256, 32, 128, 8);
 
         /** Returns the limits for a single-group cluster. */
         static Limits large(int entries, long heapBytes) {
-            // A term uses up to 9 KB, so the terms use at most 4% of the heap.
+            // Retain one term per 256 KiB of heap. A term uses up to 9 KB, so all terms use at most 4% of the heap.
             int terms = (int) Math.min(Terms.MAX, heapBytes >> 18);
-            // Origins add about 4 bytes per entry. With at least two segments, the newest is never evicted.
+            // With one origin per 32 entries, the origins add about 4 bytes per entry. Allow enough origins for at
+            // least two segments, so that the newest segment is never evicted.
             return new Limits(entries, 4096, Math.max(2 * 4096, entries / 32), terms);
         }
     }

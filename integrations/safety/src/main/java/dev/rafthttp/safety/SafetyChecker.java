@@ -24,8 +24,9 @@ public final class SafetyChecker {
 
     private final GroupChecker.Limits singleLimits;
 
-    // The least recently active groups are evicted beyond either limit. The size limit allows 8 KiB per group, which is
-    // enough for a full log and a few terms. A group with many voters and terms can use more than ten times that.
+    // When either limit is exceeded, the least recently active groups are evicted. The size limit allows 8 KiB per
+    // group, which is enough for a full log and a few terms. A group with many voters and terms can use more than ten
+    // times that.
     private final int maxGroups;
     private final long maxGroupBytes;
 
@@ -77,8 +78,10 @@ public final class SafetyChecker {
 
     /**
      * Checks a message that belongs to a Raft group. Each group is checked independently, and the {@code from} and
-     * {@code to} fields are treated as replica IDs. The checker retains the last 256 entries and 8 terms per group, for
-     * one group per 64 KiB of heap, up to 16,384 groups and an eighth of the heap.
+     * {@code to} fields are treated as replica IDs.
+     *
+     * <p>The checker retains the last 256 entries and 8 terms of each group. It tracks at most one group per 64 KiB of
+     * heap, and never more than 16,384 groups. The groups together use at most an eighth of the heap.
      *
      * @param group the unsigned group ID, or {@link Envelope#NO_GROUP}
      * @param timeMillis the observation time in epoch milliseconds, used only in reports

@@ -101,7 +101,10 @@ final class SharedLog {
 
     private int segmentCount;
 
-    /** @param entries the minimum number of recent entries to retain, unless their origins exceed the limit */
+    /**
+     * @param entries the minimum number of recent entries to retain, unless the number of distinct origins exceeds
+     *     {@code maxOrigins}
+     */
     SharedLog(Violations violations, int entries, int segmentSize, int maxOrigins) {
         this.violations = violations;
         this.segmentSize = segmentSize;
@@ -134,7 +137,10 @@ final class SharedLog {
         }
     }
 
-    /** Evicts down to half of the origin limit, which amortizes the cost over many entries. */
+    /**
+     * Evicts the oldest segments until the origin count falls to half of its limit. Evicting in bulk amortizes the cost
+     * over many entries.
+     */
     private void evictOldestSegments() {
         List<Segment> segments = new ArrayList<>();
         for (Segment segment : ring) {

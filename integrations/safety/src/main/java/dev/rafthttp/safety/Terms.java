@@ -14,7 +14,7 @@ final class Terms {
     private final int max;
     private final TreeMap<Long, Term> terms = new TreeMap<>();
 
-    /** Caches the last term used, which almost always matches the next message. */
+    /** Caches the last term used, because the next message almost always has the same term. */
     private @Nullable Term latest;
 
     Terms(int max) {

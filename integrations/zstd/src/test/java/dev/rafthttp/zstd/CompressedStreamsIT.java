@@ -292,7 +292,7 @@ class CompressedStreamsIT {
     }
 
     /**
-     * A compression that works normally until it receives a large input. It replaces that input with a zstd frame that
+     * A {@code Compression} that compresses small inputs normally, but replaces a large input with a zstd frame that
      * expands to {@code bytes} zeros.
      */
     private record Hostile(int windowLog, int bytes) implements Compression {

@@ -52,7 +52,7 @@ final class Member implements RaftCallback, AutoCloseable {
         return transport.urls().get(0);
     }
 
-    /** Adds the members as each other's peers and waits for all four streams. */
+    /** Adds this member and {@code peer} as peers of each other, and waits for all four streams to open. */
     void connect(Member peer) {
         transport.addPeer(peer.id, List.of(peer.url()));
         peer.transport.addPeer(id, List.of(url()));

@@ -66,8 +66,8 @@ final class HttpSnapshots implements SnapshotClient {
     @Override
     public SnapshotTransfer post(
             Message message, SourceReader data, SnapshotDelivery delivery, SnapshotScheduler.Share pacing) {
-        // WIRE: omit "Expect: 100-continue". If Go's server rejects such a request partway through the body, it does
-        // not drain the rest, and the resulting connection reset discards the response.
+        // WIRE: omit "Expect: 100-continue". If Go's server rejects a request with that header partway through the
+        // body, it does not drain the rest of the body. The connection is then reset, and the response is lost.
         Request request = headers.preparePost(http.newRequest(delivery.url()), peer)
                 .path(Protocol.SNAPSHOT_PATH)
                 .idleTimeout(environment.config().timers().snapshotTimeout().toMillis(), TimeUnit.MILLISECONDS);

@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 final class KeyLimit {
     private static final Pattern LIMIT = Pattern.compile("(?i)KeyUpdate\\s+(2\\^)?(\\d{1,18})");
 
-    /** The limit in this JVM: 2^37, unless overridden by the {@code jdk.tls.keyLimits} security property. */
+    /** The limit in this JVM: 2^37 bytes, unless overridden by the {@code jdk.tls.keyLimits} security property. */
     static final long BYTES = parse(Objects.requireNonNullElse(Security.getProperty("jdk.tls.keyLimits"), ""));
 
     private KeyLimit() {}

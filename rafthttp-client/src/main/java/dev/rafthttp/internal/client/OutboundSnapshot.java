@@ -51,7 +51,7 @@ final class OutboundSnapshot extends BufferingResponseListener implements Snapsh
     private final SnapshotScheduler.Share pacing;
     private final PeerEnvironment environment;
 
-    /** Shared by reads and writes. No lock is needed, because only one of them is in progress at a time. */
+    /** The buffer shared by reads and writes. No lock is needed, because a read and a write never overlap. */
     private final ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
 
     private final AbortableRequest request;

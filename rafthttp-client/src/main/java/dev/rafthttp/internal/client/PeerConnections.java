@@ -44,7 +44,7 @@ final class PeerConnections {
             Dialect dialect,
             boolean remote) {
         this.environment = environment;
-        // Use the read timeout for posts, as etcd does with its ConnReadTimeout.
+        // Posts use the read timeout, which corresponds to etcd's ConnReadTimeout.
         poster = new HttpPoster(
                 http, headers, this::peer, environment.config().timers().readTimeout());
 
@@ -61,8 +61,8 @@ final class PeerConnections {
 
     /**
      * Returns the peer to which the envelope should be sent. Group messages can only be sent on streams, so the first
-     * group message to a remote starts its dialers. Remotes are not dialed before then, because their URLs may have
-     * been received over the network.
+     * group message to a remote starts its dialers. Remotes are dialed only on demand, because their URLs may come from
+     * an untrusted request.
      */
     Peer peerFor(Envelope envelope) {
         if (peer.isRemote()
@@ -75,7 +75,7 @@ final class PeerConnections {
         return peer;
     }
 
-    /** Runs a task on the executor after each period in which the peer sent nothing and kept no stream open. */
+    /** Runs a task on the executor after each period in which the peer sent nothing and had no open streams. */
     void whenIdle(Duration period, Runnable task) {
         AtomicLong received = new AtomicLong();
         Runnable check = () -> {

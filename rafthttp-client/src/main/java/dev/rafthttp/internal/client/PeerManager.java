@@ -101,7 +101,7 @@ public class PeerManager implements RaftTransport, StreamControl {
 
     /**
      * Wraps a message in an envelope. ID 0 is not a valid {@link MemberId}, so a message to that ID is addressed to the
-     * local member instead, which causes it to be dropped and counted.
+     * local member instead. Such a message is then dropped and included in the drop count.
      */
     private Envelope address(Message message) {
         return message.getTo() == 0
@@ -265,7 +265,10 @@ public class PeerManager implements RaftTransport, StreamControl {
         return new TransportStatus(config.memberId(), config.clusterId(), statuses, memory, runtime.removal());
     }
 
-    /** Implements {@code JettyRaftTransport.threads} for the outbound half. */
+    /**
+     * Returns executors for the scheduler, thread pool, writer and client selector threads, keyed by description. See
+     * {@code JettyRaftTransport.threads}.
+     */
     public Map<String, Executor> threads() {
         Map<String, Executor> threads = new LinkedHashMap<>();
         threads.put("scheduler", task -> environment.scheduler().schedule(task, 0));

@@ -125,8 +125,9 @@ public final class PeerTable implements PeerRegistry {
     }
 
     /**
-     * Adds, updates and removes peers to match {@code members}. Remotes are kept even if they are not listed. An
-     * unlisted peer may return as a remote, because the membership may predate the addition of the current leader.
+     * Adds, updates and removes peers to match {@code members}. Remotes are kept even if they are not listed. A peer
+     * that is removed here may later reconnect as a remote, because {@code members} may be out of date and omit the
+     * current leader.
      */
     void set(Map<MemberId, List<URI>> members, Function<MemberId, Dialect> dialects) {
         if (state == State.CLOSED) {
@@ -342,7 +343,7 @@ public final class PeerTable implements PeerRegistry {
     }
 
     void renewStreams(PeerTls tls) {
-        // Spread the renewals over two steps, which is a quarter of the renewal period.
+        // Spread the stream renewals over two renewal steps, which is a quarter of the renewal period.
         Duration within = tls.renewalStep().multipliedBy(2);
         peers.values().forEach(PeerConnections::closeUntrusted);
         peers.values().forEach(each -> each.dialers().renew(within));

@@ -46,8 +46,8 @@ final class Prober {
 
     /**
      * The maximum number of consecutive probes to skip while open streams already provide liveness and round-trip
-     * times. The remaining probes only check the peer's clock. With the default settings, they run every 30 s, as in
-     * etcd.
+     * times. In that state, probes are needed only to check the peer's clock. With the default settings, one probe is
+     * still sent every 30 s, as in etcd.
      */
     private static final int MAX_SKIPPED = 9;
 

@@ -122,8 +122,9 @@ final class PullStream implements DialedStream, InboundStream, ContentReader.Sin
     }
 
     private void onHeaders(Response response) {
-        // Never reuse this connection. If the peer rejected the stream, the host name should be resolved again. If it
-        // accepted the stream, the connection may end up close to the TLS key usage limit.
+        // Never reuse this connection. If the peer rejected the stream, a new connection is needed to resolve the host
+        // name again. If the peer accepted the stream, the connection may be close to the TLS key usage limit by the
+        // time the stream ends.
         AnyHostClient.closeAfter(response);
         if (response.getStatus() != HttpStatus.OK_200 || closeCause.get() != null) {
             return;

@@ -72,7 +72,10 @@ final class PushStream implements DialedStream, StreamSink {
 
     private volatile boolean isProxied;
 
-    /** Null until the peer accepts the stream. Accessed only by the thread that reads the response. */
+    /**
+     * The acknowledgement reader, or null until the peer accepts the stream. Accessed only by the thread that reads the
+     * response.
+     */
     private @Nullable AcknowledgementReader acknowledgements;
 
     PushStream(

@@ -17,9 +17,9 @@ final class RequestBodies {
     static Request.Content of(String contentType, List<ByteBuffer> buffers) {
         List<ByteBuffer> pieces = new ArrayList<>();
         buffers.forEach(buffer -> Collections.addAll(pieces, Buffers.split(buffer)));
-        // An idle Jetty connection keeps a reference to the last buffer that it wrote. End with an empty buffer, or
-        // each
-        // pooled connection would retain a whole body that is no longer charged to the memory budget.
+        // An idle Jetty connection keeps a reference to the last buffer that it wrote, so end the body with an empty
+        // buffer. Otherwise, each pooled connection would retain a whole body that is no longer charged to the memory
+        // budget.
         pieces.add(BufferUtil.EMPTY_BUFFER);
         return new ByteBufferRequestContent(contentType, pieces);
     }

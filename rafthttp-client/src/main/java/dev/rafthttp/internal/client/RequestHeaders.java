@@ -61,7 +61,8 @@ final class RequestHeaders implements Consumer<HttpFields.Mutable> {
     }
 
     /**
-     * Prepares a POST request that is addressed to the peer's last known incarnation. Any other incarnation rejects it.
+     * Prepares a POST request that is addressed to the peer's last known incarnation. If the peer has since restarted,
+     * it rejects the request.
      */
     Request preparePost(Request request, Peer peer) {
         return prepare(request, peer)
@@ -71,8 +72,8 @@ final class RequestHeaders implements Consumer<HttpFields.Mutable> {
     }
 
     /**
-     * Prepares a request with a sequence number. The peer's known incarnation is updated from the outcome of the
-     * request.
+     * Prepares a request with a sequence number. When the request completes, its result is used to update the peer's
+     * last known incarnation.
      */
     Request prepare(Request request, Peer peer) {
         return request.tag(peer.id())

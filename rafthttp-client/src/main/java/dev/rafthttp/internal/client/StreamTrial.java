@@ -20,13 +20,14 @@ import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.util.Callback;
 
 /**
- * Tests whether streams can reach a peer by sending single bytes in a long-lived request, which the peer echoes.
+ * Tests whether streaming to a peer works. The trial sends single bytes in a long-lived request, and the peer echoes
+ * each byte.
  *
  * <p>A slow or missing echo alone is inconclusive, because either process or the network may be overloaded. A buffering
  * proxy is detected only if probes, which are ordinary requests sent later, overtake the echo. If the probes also fail,
  * the result is {@link Passage#UNKNOWN}.
  *
- * <p>Single-use. Called by Jetty's threads and the timer thread.
+ * <p>Each instance can be used only once. Its methods are called by Jetty's threads and the timer thread.
  */
 final class StreamTrial {
 

@@ -26,8 +26,8 @@ public final class ContentReader {
     public static final int TURN_BYTES = 128 << 10;
 
     /**
-     * The overhead in bytes that each chunk adds toward the turn limit. It bounds the time spent on a body that
-     * consists of tiny chunks.
+     * The fixed cost, in bytes, that is counted against {@code TURN_BYTES} for each chunk in addition to its size. This
+     * bounds the time spent on a body that consists of tiny chunks.
      */
     public static final int CHUNK_BYTES = 256;
 
@@ -165,7 +165,8 @@ public final class ContentReader {
                         return;
                     }
                     if (turnBytes == TURN_BYTES) {
-                        // resume() was called during bytes(). A resumed body always continues on the executor.
+                        // resume() was called while bytes() was running. Leave the loop, because reading always resumes
+                        // on the executor.
                         break;
                     }
                 } else {

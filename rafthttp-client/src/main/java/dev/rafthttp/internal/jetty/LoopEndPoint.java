@@ -28,15 +28,20 @@ import org.jspecify.annotations.Nullable;
  * byte varies by orders of magnitude.
  */
 public class LoopEndPoint extends SocketChannelEndPoint {
-    /** Read time per turn on the selector thread. Kept short because all other connections are waiting. */
+    /**
+     * Maximum time spent reading per turn on the selector thread. Kept short because all other connections are waiting.
+     */
     private static final long LOOP_TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
-    /** Read time per turn on other threads. Long enough to amortize the round trip through the selector. */
+    /**
+     * Maximum time spent reading per turn on a thread other than the selector thread. Long enough to amortize the cost
+     * of returning to the selector between turns.
+     */
     private static final long POOL_TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     /**
-     * The number of bytes that may always be read in a turn, regardless of the time limit. Jetty closes a connection if
-     * it cannot discard a small unread body immediately.
+     * The number of bytes that may always be read in a turn, regardless of the time limit. This minimum is needed
+     * because Jetty closes a connection if it cannot discard a small unread body immediately.
      */
     private static final int MIN_TURN_BYTES = 16 << 10;
 
@@ -56,7 +61,7 @@ public class LoopEndPoint extends SocketChannelEndPoint {
     private volatile long firstReadNanos;
     private volatile boolean readTimeExpired;
 
-    /** The selector thread that has emptied the socket in this turn, or null. */
+    /** The selector thread that has read all available data from the socket in this turn, or null. */
     private volatile @Nullable Thread drainedBy;
 
     /** @param executor runs blocking callbacks, and all callbacks after the connection has used up a turn */

@@ -8,7 +8,7 @@ import org.eclipse.jetty.io.SelectorManager;
 /** A selector pinned to one {@link EventLoopThread}. As an executor, it runs tasks on that thread between selects. */
 public final class LoopSelector extends ManagedSelector implements Executor {
 
-    /** @param manager must have an executor from {@link #pinning} */
+    /** @param manager the selector manager, whose executor must have been wrapped with {@link #pinning} */
     public LoopSelector(SelectorManager manager, int id) {
         super(manager, id);
     }
@@ -29,7 +29,8 @@ public final class LoopSelector extends ManagedSelector implements Executor {
 
     @Override
     protected void doStart() throws Exception {
-        // Queue this task first, so that the thread is marked before the selector is considered started.
+        // Queue this task first, so that the thread is marked as an event loop thread before the selector is considered
+        // started.
         execute(() -> EventLoopThread.enter(this));
         super.doStart();
     }

@@ -28,7 +28,7 @@ public final class MinDataRate {
         this.waitStartNanos = nanoTime.getAsLong();
     }
 
-    /** Restarts timing after a pause, which is excluded from the rate. */
+    /** Restarts the timer after reading was paused. The paused time does not count toward the data rate. */
     public void waits() {
         waitStartNanos = nanoTime.getAsLong();
     }

@@ -2,10 +2,10 @@ package dev.rafthttp.internal.jetty;
 
 /** Identifies the threads that run a transport's tasks. Closing the transport waits for these threads. Thread-safe. */
 final class OwnThreads {
-    @SuppressWarnings("ThreadLocalUsage") // Not static, because a callback of one transport may close another.
+    @SuppressWarnings("ThreadLocalUsage") // This field is not static, because one transport's callback may close a different transport.
     private final ThreadLocal<Boolean> marked = ThreadLocal.withInitial(() -> false);
 
-    /** Wraps a task so that its thread is marked while the task runs. */
+    /** Wraps a task so that its thread is marked as belonging to this transport while the task runs. */
     Runnable mark(Runnable task) {
         return () -> {
             boolean before = marked.get();

@@ -11,7 +11,10 @@ import org.eclipse.jetty.io.ByteBufferPool;
 public final class SharedBufferPool {
     private static final int MAX_BUFFER_BYTES = 64 << 10;
 
-    /** Retains idle heap buffers up to 1/32 of the heap size, and idle direct buffers up to 1/8 of the heap size. */
+    /**
+     * The shared pool. The idle heap buffers that it retains are limited to 1/32 of the heap size, and the idle direct
+     * buffers to 1/8 of the heap size.
+     */
     public static final ByteBufferPool INSTANCE = new ArrayByteBufferPool(
             0, -1, MAX_BUFFER_BYTES, Integer.MAX_VALUE, MemoryBudget.HEAP_BYTES / 32, MemoryBudget.HEAP_BYTES / 8);
 

@@ -54,7 +54,7 @@ final class TransportThreads implements Executor {
         }
     }
 
-    /** Returns whether the pool starts a task within the given time. */
+    /** Returns whether the pool starts running a newly submitted task within the timeout. */
     boolean hasFreeThread(Duration timeout) {
         CountDownLatch started = new CountDownLatch(1);
         pool.execute(started::countDown);
@@ -82,7 +82,10 @@ final class TransportThreads implements Executor {
         }
     }
 
-    /** A task that moves to the spare thread when it is closed. Jetty closes all queued tasks when its pool stops. */
+    /**
+     * Wraps a task so that closing the wrapper resubmits the task to the spare thread. Jetty closes all queued tasks
+     * when its pool stops.
+     */
     private final class PoolTask implements Runnable, Closeable {
         private final Runnable task;
 

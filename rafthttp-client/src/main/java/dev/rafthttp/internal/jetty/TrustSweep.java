@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Closes connections whose peer certificates are no longer trusted after a TLS reload, because the certificate was
- * revoked or its CA was removed. Called serially after each check of the files.
+ * revoked or its CA was removed. Called each time the TLS files are checked for changes, and never concurrently.
  */
 public final class TrustSweep implements Consumer<TlsMaterial> {
     private static final Logger LOG = LoggerFactory.getLogger(TrustSweep.class);

@@ -50,7 +50,9 @@ class HttpPosterIT {
         peer.close();
     }
 
-    /** Starts the transport and waits until both streams are rejected, so that messages use the pipeline. */
+    /**
+     * Starts the transport and waits until both streams are rejected, so that messages are sent through the pipeline.
+     */
     private void start(TestConfig config, URI... urls) {
         manager = Transports.started(config, reports, urls);
         await().until(() -> peer.requests(ScriptedPeer.STREAM_MSGAPP).size() >= 2

@@ -125,7 +125,8 @@ class PullRefusalIT extends DialFixture {
 
         await().until(() -> peer.requests(PULL_MESSAGE).size() >= 5
                 && peer.requests(PULL_MSGAPP).size() >= 5);
-        // Do not check the reason, because Jetty reports most of these malformed responses as status 400.
+        // Do not check the logged failure reason, because Jetty reports most of these malformed responses as status
+        // 400.
         assertThat(log.texts()).hasSize(1).allSatisfy(line -> assertThat(line).contains("peer b2 "));
     }
 
@@ -141,7 +142,7 @@ class PullRefusalIT extends DialFixture {
             peer.on(lane == Lane.MSGAPP ? PULL_MSGAPP : PULL_MESSAGE, (headers, in, out) -> {
                 out.write(ReceivedHeaders.ascii(
                         "HTTP/1.1 200 OK\r\nX-Etcd-Cluster-ID: c1\r\n" + field + "Transfer-Encoding: chunked\r\n\r\n"));
-                // Reports.process() throws if this message reaches Raft.
+                // This message must not reach Raft. If it does, Reports.process() throws.
                 new ScriptedResponse(in, out)
                         .send(ScriptedResponse.frames(lane, List.of(Transports.fromPeer(heartbeat(1)))));
                 in.transferTo(OutputStream.nullOutputStream());

@@ -41,8 +41,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Tests dialing and reading an accepted stream in etcd's dialect. */
 class PullStreamTest {
     /**
-     * Message types that Raft uses only locally and never sends to peers. They appear in the capture that covers all
-     * message types.
+     * Message types that Raft uses only locally and never sends to peers. They are listed here because the captured
+     * test data includes every message type.
      */
     private static final Set<MessageType> LOCAL_TYPES = EnumSet.of(
             MessageType.MsgHup,

@@ -44,7 +44,10 @@ record ReceivedHeaders(String requestLine, List<String> fields) {
         return line.isEmpty() ? null : line.toString();
     }
 
-    /** Returns the fields, with placeholders for the instance ID and sequence number, which vary. */
+    /**
+     * Returns the header lines. The instance ID and sequence number vary between runs, so they are replaced with
+     * placeholders.
+     */
     List<String> knownFields() {
         return fields.stream()
                 .map(field -> field.replaceFirst("(X-Rafthttp-Instance: )[0-9a-f-]{36}$", "$1(a UUID)"))

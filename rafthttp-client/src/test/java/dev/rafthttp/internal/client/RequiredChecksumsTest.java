@@ -16,7 +16,7 @@ import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests that a member with {@link Checksums#ON} never sends without checksums. */
+/** Tests that a member with {@link Checksums#ON} never sends data without checksums. */
 class RequiredChecksumsTest extends DialFixture {
     RequiredChecksumsTest() throws IOException {
         super(OUTAGE_LOG);

@@ -25,8 +25,8 @@ import javax.net.ssl.SSLSocket;
 import org.awaitility.Awaitility;
 
 /**
- * A loopback peer that sends scripted responses, using one thread per connection. Without a script, it responds with
- * 503 to push streams and 404 to all other requests.
+ * A loopback peer that sends scripted responses, using one thread per connection. If no script matches a request, the
+ * peer responds with 503 to push streams and 404 to all other requests.
  */
 final class ScriptedPeer implements AutoCloseable {
     static final String STREAM_MSGAPP = "POST /raft/stream/msgappv2";

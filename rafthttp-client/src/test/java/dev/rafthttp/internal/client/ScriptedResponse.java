@@ -19,7 +19,7 @@ import java.util.List;
  * the connection's thread waits in {@link #awaitEnd}.
  */
 final class ScriptedResponse {
-    /** Captured from etcd 3.4.23. */
+    /** The response headers of an accepted stream, as captured from etcd 3.4.23. */
     static final String ACCEPTED = "HTTP/1.1 200 OK\r\nX-Etcd-Cluster-Id: c1\r\nX-Server-Version: 3.4.23\r\n"
             + "Date: Wed, 25 Nov 2026 01:21:40 GMT\r\nTransfer-Encoding: chunked\r\n\r\n";
 

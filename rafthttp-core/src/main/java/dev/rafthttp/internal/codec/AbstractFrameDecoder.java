@@ -38,8 +38,8 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
     private static final VarHandle U64 = MethodHandles.byteBufferViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
     /**
-     * Messages up to this length skip the heap usage estimate, because they are always small enough to be decoded
-     * without reserving memory.
+     * Heap usage is not estimated for messages up to this length, because they are small enough to be decoded without
+     * reserving memory.
      */
     private static final int UNSCANNED_BYTES = 128;
 
@@ -52,10 +52,10 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
     /** Heap used by the decoded part of the current frame. */
     private long decodedBytes;
 
-    /** State of the current frame's group; null for an ungrouped frame. */
+    /** The append state of the group that the current frame belongs to, or null for an ungrouped frame. */
     private @Nullable AppendState group;
 
-    /** Bytes consumed in earlier calls. */
+    /** The number of bytes consumed by earlier calls to {@code decode}. */
     private long offset;
 
     // The partially read atom, carried over between calls.
@@ -65,7 +65,8 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
 
     private int largestBody = INITIAL_BODY_BYTES;
 
-    // The input of the current call. Empty between calls, so that the caller's buffer can be reused or collected.
+    // The input of the current decode() call. Reset to an empty buffer between calls, so that the caller's buffer can
+    // be reused or garbage collected.
     private ByteBuffer in = NO_INPUT;
     private int start;
     private int at;
@@ -136,7 +137,7 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
         return group == null ? own : group;
     }
 
-    /** Like {@link #nextByte}, but does not consume the byte. */
+    /** Returns the next unsigned byte without consuming it, or -1 at the end of the input. See {@link #nextByte}. */
     final int peekByte() {
         return at == end ? -1 : in.get(at) & 0xFF;
     }

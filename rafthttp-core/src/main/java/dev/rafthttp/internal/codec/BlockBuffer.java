@@ -20,7 +20,8 @@ final class BlockBuffer {
     private final MemoryBudget budget;
     private final ByteBuffer small = ByteBuffer.allocate(SMALL_BYTES);
 
-    // Modified only while holding the lock, but may be read without it.
+    // The array borrowed from the pool, or null if there is none. Modified only while holding the lock, but may be read
+    // without it.
     private volatile byte @Nullable [] borrowed;
     private boolean closed;
 

@@ -35,7 +35,8 @@ public final class BlockDecoder implements FrameDecoder {
     private final PauseTrackingSink sink = new PauseTrackingSink();
 
     /**
-     * Null if the stream is uncompressed. Guarded by this, so that the decompressor cannot be freed while it is in use.
+     * The decompressor, or null if the stream is uncompressed. Guarded by this, so that it cannot be freed while it is
+     * in use.
      */
     private final Compression.@Nullable Decompressor decompressor;
 
@@ -53,7 +54,7 @@ public final class BlockDecoder implements FrameDecoder {
     private long offset;
     private long blockOffset;
 
-    /** Bytes decompressed in the current call. */
+    /** The number of bytes decompressed during the current {@code decode} call. */
     private int decompressedBytes;
 
     /**

@@ -15,7 +15,10 @@ final class BlockHeader {
     /** Maximum uncompressed size of a block. */
     static final int MAX_FRAME_BYTES = FrameBuffer.PIECE_BYTES;
 
-    /** Blocks up to this size are compressed on the calling thread, which is faster than two thread handoffs. */
+    /**
+     * Blocks up to this size are compressed on the calling thread, which is faster than handing them to another thread
+     * and back.
+     */
     static final int SMALL_FRAME_BYTES = 16 << 10;
 
     private static final int LENGTH_BITS = 18;
@@ -59,7 +62,7 @@ final class BlockHeader {
         return (header >>> CHECK_BITS) % MODULUS == header % (1 << CHECK_BITS);
     }
 
-    /** Returns null if the kind is unknown. */
+    /** Returns the block kind encoded in the header, or null if the kind is unknown. */
     static @Nullable Kind kind(int header) {
         int ordinal = header >>> (CHECK_BITS + LENGTH_BITS);
         return ordinal < KINDS.length ? KINDS[ordinal] : null;

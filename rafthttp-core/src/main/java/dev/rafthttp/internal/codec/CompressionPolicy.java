@@ -22,7 +22,7 @@ public final class CompressionPolicy {
 
     private static final int MAX_SKIP_BYTES = 64 * SAMPLE_BYTES;
 
-    /** Maximum time between samples, regardless of traffic. */
+    /** Maximum time between compressibility samples, regardless of how many bytes have been sent. */
     private static final long MAX_SKIP_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private static final long PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -58,7 +58,7 @@ public final class CompressionPolicy {
     /** The throughput in the period before the trial, in bytes per nanosecond. */
     private double compressedRate;
 
-    /** Zero unless a trial is in progress. */
+    /** The number of periods left in the current trial, or 0 if no trial is in progress. */
     private int trialPeriodsLeft;
 
     private long nextTrialNanos;
@@ -82,7 +82,7 @@ public final class CompressionPolicy {
         return trialPeriodsLeft == 0;
     }
 
-    /** Records the sizes and the compression time of a piece. */
+    /** Records a piece's size before and after compression, and the time spent compressing it. */
     public void compressed(int before, int after, long startNanos, long endNanos) {
         busyNanos += Math.min(endNanos - startNanos, MAX_PIECE_NANOS);
         sampleIn += before;

@@ -22,11 +22,13 @@ final class EntryReader {
 
     private final Entry.Builder builder = Entry.newBuilder();
 
-    // Input of the current call.
+    // The buffer passed to the current {@code read} call.
     private ByteBuffer in = NO_INPUT;
     private int end;
 
-    /** Index of the next byte. Set past {@link #end} to mark unexpected input. */
+    /**
+     * The index of the next byte to read. A value greater than {@link #end} indicates that unexpected input was found.
+     */
     private int at;
 
     /**

@@ -54,7 +54,10 @@ public final class FrameBuffer {
 
     private static final byte[] NO_ARRAY = {};
 
-    /** Maximum cached views per array. A batch needs one view for the bytes that precede each referenced buffer. */
+    /**
+     * The maximum number of cached views per array. Each referenced buffer in a batch requires one view, which covers
+     * the bytes that precede that buffer.
+     */
     private static final int MAX_CACHED_VIEWS = 64;
 
     /**
@@ -163,7 +166,7 @@ public final class FrameBuffer {
      */
     void putEntry(Entry entry, int size) {
         ensureCapacity(size < REFERENCE_BYTES ? size : ENTRY_HEADER_BYTES);
-        // Local copies, which the JIT can keep in registers.
+        // Copy the fields to local variables, so that the JIT can keep them in registers.
         byte[] to = array;
         int at = position;
         if (entry.hasType()) {
@@ -187,8 +190,8 @@ public final class FrameBuffer {
     }
 
     /**
-     * Compares by identity, because nearly all entries share the empty set of unknown fields. Calling {@code isEmpty}
-     * on that set would cost more than encoding the other fields.
+     * Returns whether the entry may have unknown fields. Compares the field set by identity, because nearly all entries
+     * share the same empty set. Calling {@code isEmpty} on that set would cost more than encoding the other fields.
      */
     @SuppressWarnings("ReferenceEquality")
     private static boolean mayHaveUnknownFields(Entry entry) {
@@ -275,7 +278,7 @@ public final class FrameBuffer {
         clear();
     }
 
-    /** Empties the buffer and recycles its arrays. No piece may still be in use. */
+    /** Empties the buffer and recycles its arrays. Must not be called while any piece is still in use. */
     public void clear() {
         segments.clear();
         large = null;
@@ -339,7 +342,7 @@ public final class FrameBuffer {
 
         /**
          * Assigns this page to a buffer. If the owner changes, the cached views are discarded, because a failed write
-         * of the previous owner may still modify their positions.
+         * by the previous owner may still modify the views' positions.
          */
         void assignTo(FrameBuffer buffer) {
             if (!buffer.equals(owner)) {

@@ -45,7 +45,8 @@ public interface FrameDecoder extends AutoCloseable {
         boolean message(Message message, int encodedBytes);
 
         /**
-         * Like {@link #message}, for a group message. Called only by {@link GroupDecoder}.
+         * Receives a message that belongs to a group. Called only by {@link GroupDecoder}, in place of {@link
+         * #message}.
          *
          * @param encodedBytes the frame size without the group prefix; 0 for a repeated heartbeat
          */

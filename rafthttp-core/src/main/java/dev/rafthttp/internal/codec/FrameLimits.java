@@ -16,7 +16,7 @@ public record FrameLimits(int maxFrameBytes) {
 
     private static final int MAX_BYTES = 1 << 30;
 
-    /** Returns the heap limit for a decoded frame. */
+    /** Returns the maximum heap size of a decoded frame, in bytes. */
     public long maxDecodedBytes() {
         return MessageSize.maxHeapBytes(maxFrameBytes);
     }

@@ -38,7 +38,7 @@ public final class GroupDecoder implements FrameDecoder {
     private int runLeft;
 
     private enum Expected {
-        /** The first byte of any frame, or the rest of an ungrouped frame. */
+        /** Expecting the first byte of a frame, or the remainder of an ungrouped frame. */
         TYPE,
         SLOT,
         GROUP,
@@ -76,7 +76,7 @@ public final class GroupDecoder implements FrameDecoder {
         frames.decode(in, envelopeSink, this);
     }
 
-    /** See {@link AbstractFrameDecoder#step}. */
+    /** Performs one decoding step and returns whether decoding can continue. See {@link AbstractFrameDecoder#step}. */
     boolean step() {
         return switch (expected) {
             case TYPE -> type();

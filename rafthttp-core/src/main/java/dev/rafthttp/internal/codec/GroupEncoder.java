@@ -23,8 +23,8 @@ public final class GroupEncoder {
     private final BitSet repeated = new BitSet();
 
     /**
-     * Used to pick a random slot to evict. With LRU eviction, every lookup would miss when there are more groups than
-     * slots and the groups send in round-robin order.
+     * Used to pick a random slot to evict. LRU eviction is avoided because every lookup would miss if there were more
+     * groups than slots and the groups sent messages in round-robin order.
      */
     private final SplittableRandom victims = new SplittableRandom(0);
 

@@ -27,7 +27,7 @@ public final class GroupFrames {
     static final int KEEP = 0x12;
     static final int REPEAT = 0x13;
 
-    /** Maximum size of a cached heartbeat. */
+    /** Maximum size of a cached heartbeat, in bytes. */
     static final int MAX_KEPT_BYTES = 128;
 
     private GroupFrames() {}

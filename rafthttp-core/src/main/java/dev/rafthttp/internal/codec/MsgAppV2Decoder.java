@@ -33,7 +33,7 @@ public final class MsgAppV2Decoder extends AbstractFrameDecoder {
     private long entryCount;
     private long entryBytes;
 
-    /** The atom that the decoder expects next. */
+    /** The part of the frame that the decoder expects next. */
     private enum Expected {
         TYPE,
         ENTRY_COUNT,

@@ -16,7 +16,7 @@ public final class CompressionContexts {
     /** Approximate native memory of a zstd context with a 1 MiB window. */
     private static final int CONTEXT_BYTES = 2 << 20;
 
-    /** Enough for one peer: both lanes in both directions, plus a snapshot. */
+    /** The minimum context limit, which is enough for one peer: both lanes in both directions, plus a snapshot. */
     private static final int MIN_CONTEXTS = 5;
 
     private final RateLimitedLogger warnings = new RateLimitedLogger(CompressionContexts.class);

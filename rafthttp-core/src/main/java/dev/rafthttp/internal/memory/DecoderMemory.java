@@ -46,8 +46,8 @@ public final class DecoderMemory {
     private boolean grant(Reservation stream) {
         if (!stream.equals(privileged)) {
             long pooled = pooledBytes - stream.granted + stream.requested;
-            // Grant the request from the pool only if at least the same amount remains free afterward. This prevents
-            // large messages from starving small ones.
+            // Grant the request from the pool only if the space left in the pool afterward is at least as large as the
+            // request. This prevents large messages from starving small ones.
             if (pooled + stream.requested <= poolBytes) {
                 pooledBytes = pooled;
             } else if (privileged == null) {
@@ -107,9 +107,9 @@ public final class DecoderMemory {
                 }
                 missing = needed - charged;
             }
-            // The privileged streams of the two stream types may together need the whole budget. To keep them from
-            // being blocked by waiting streams, raise the limit by the memory that those streams can hold in the pools
-            // and in block buffers.
+            // The two privileged streams (one per stream type) may together need the whole budget. Waiting streams can
+            // still hold pool memory and block buffers, so raise the limit by that amount. Otherwise the waiting
+            // streams could block the privileged ones.
             long limit = budget.maxBytes() + 2 * (poolBytes + MessageSize.HEAP_ALLOWANCE) + budget.blockBufferBytes();
             return budget.reclaim(limit - missing, 0) && chargeGranted();
         }

@@ -35,14 +35,14 @@ public final class MemoryBudget {
     private static final int MAX_MESSAGE_BYTES = 512 << 20;
 
     /**
-     * Heap required per peer. A peer's connections and small buffers use up to 350 KiB outside the budget; this is
-     * about twice that amount.
+     * Heap required per peer. A peer's connections and small buffers use up to 350 KiB outside the budget, and this
+     * value allows about twice that amount.
      */
     private static final long HEAP_BYTES_PER_PEER = 768 << 10;
 
     /**
-     * Heap required regardless of the number of peers. The servers, classes and metrics use 10 MiB; this is about twice
-     * that amount.
+     * Heap required regardless of the number of peers. The servers, classes and metrics use 10 MiB, and this value
+     * allows about twice that amount.
      */
     private static final long BASE_HEAP_BYTES = 24 << 20;
 
@@ -53,8 +53,9 @@ public final class MemoryBudget {
     private static final long RESERVED_HEAP_BYTES = 32 << 20;
 
     /**
-     * A healthy receiver may stop reading while it allocates and parses a large message. A write is therefore aborted
-     * only after a stall that is long enough to process the message at this rate, about 16 MiB per second.
+     * The assumed processing rate of a receiver, about 16 MiB per second. A healthy receiver may stop reading while it
+     * allocates and parses a large message. A write is therefore aborted only if it has stalled for long enough to
+     * process the message at this rate.
      */
     private static final long RECEIVER_BYTES_PER_MILLI = 16 << 10;
 
@@ -96,8 +97,8 @@ public final class MemoryBudget {
         public static final Usage NONE = new Usage(0, 0, 0);
 
         /**
-         * Ranks the writes to abort by size and stall duration. Ranking by size alone could abort a write to a receiver
-         * that has only paused briefly.
+         * Returns a score, based on size and stall duration, that determines which writes are aborted first. Using the
+         * size alone could abort a write to a receiver that has only paused briefly.
          */
         long stallCost() {
             return (inFlightBytes + 1023) / 1024 * stalledMillis;
@@ -203,8 +204,9 @@ public final class MemoryBudget {
     }
 
     /**
-     * Returns the number of groups for which bookkeeping may be kept on behalf of one peer: one for each KiB of its
-     * share of the budget, and at least 256. A peer can name any number of groups, and this state cannot be reclaimed.
+     * Returns the maximum number of groups to track per peer: one for each KiB of the peer's share of the budget, and
+     * at least 256. The limit is needed because a peer can send any number of group IDs, and the memory used to track
+     * them cannot be reclaimed.
      */
     public long maxTrackedGroups() {
         return Math.max(256, maxBytes / peers() / 1024);
@@ -267,7 +269,8 @@ public final class MemoryBudget {
      * @return whether the limit was exceeded
      */
     public boolean enforce(long messageBytes) {
-        // A large message must leave room for smaller ones, or a few slow receivers could lock out all others.
+        // A large message must leave room for smaller ones. Otherwise, a few slow receivers could use up the budget and
+        // starve all other receivers.
         long limit = maxBytes - Math.min(messageBytes / 2, maxBytes / 8);
         if (usedBytes.get() <= limit) {
             return false;
@@ -278,9 +281,9 @@ public final class MemoryBudget {
 
     /**
      * Reclaims memory until at most {@code limit} bytes are used. Messages for healthy receivers are dropped only if
-     * that is enough to reach the limit.
+     * dropping them would bring usage within the limit.
      *
-     * @param minQueueBytes the queue size below which a healthy receiver is spared
+     * @param minQueueBytes the minimum size that a healthy receiver's queue must have for its messages to be dropped
      * @return whether usage is now within the limit
      */
     boolean reclaim(long limit, long minQueueBytes) {

@@ -151,7 +151,7 @@ public final class MessageSize {
                 + objects(state.getUnknownFields());
     }
 
-    @SuppressWarnings("ReferenceEquality") // Identity is much faster, and most messages share the empty set.
+    @SuppressWarnings("ReferenceEquality") // Comparing references is much faster than equals(), and most messages share the same empty instance.
     private static long objects(UnknownFieldSet fields) {
         if (fields == UnknownFieldSet.getDefaultInstance()) {
             return 0;
@@ -222,7 +222,8 @@ public final class MessageSize {
                 nested(field.nested, depth);
             } else if (wireType == WireFormat.WIRETYPE_LENGTH_DELIMITED) {
                 int length = in.readRawVarint32();
-                // A packed number occupies at least one byte.
+                // Each element of a packed field occupies at least one byte, so the length is an upper bound on their
+                // count.
                 add(field.isNumbers ? (long) NUMBER_BYTES * Math.max(0, length) : DATA_BYTES);
                 in.skipRawBytes(length);
             } else {
@@ -299,10 +300,10 @@ public final class MessageSize {
     }
 
     /**
-     * A known field.
+     * Describes a field that is defined in the schema.
      *
-     * @param nested the type, if the field is a message
-     * @param values the values, if the field is an enum
+     * @param nested the field's message type, or null if the field is not a message
+     * @param values the field's enum type, or null if the field is not an enum
      */
     private record Field(
             int wireType,

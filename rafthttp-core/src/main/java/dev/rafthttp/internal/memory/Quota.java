@@ -55,7 +55,8 @@ public final class Quota {
     }
 
     /**
-     * Creates the request quota. It is sized so that the largest decoded message fits within a single sender's share.
+     * Creates the quota for request bodies. It is sized so that the largest decoded message fits within a single
+     * sender's share.
      */
     static Quota forRequests(MemoryBudget budget) {
         long perSender = budget.maxBytes() / 2 + MessageSize.HEAP_ALLOWANCE + FREE_BYTES;

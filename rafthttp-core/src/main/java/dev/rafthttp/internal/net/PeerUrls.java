@@ -12,7 +12,10 @@ import java.util.regex.Pattern;
  * http://host:port} or {@code https://host:port}. Thread-safe.
  */
 public final class PeerUrls {
-    /** Matches a colon and the rest of the word. Skips Unix socket paths, which may also contain an @. */
+    /**
+     * Matches a colon and the non-whitespace characters that follow it. Excludes the colon in {@code unix:}, because a
+     * socket path may contain an {@code @} without containing credentials.
+     */
     private static final Pattern COLON_TO_END_OF_WORD = Pattern.compile("(?<!unix):\\S*");
 
     private static final Pattern WILDCARD = Pattern.compile("[0.]+|\\[[0:.]+]");

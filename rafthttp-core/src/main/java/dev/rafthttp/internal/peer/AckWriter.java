@@ -56,7 +56,7 @@ public final class AckWriter {
     private boolean broken;
     private boolean timerDue;
 
-    /** Completes the response; null until {@link #finish} is called. */
+    /** The action that completes the response; null until {@link #finish} is called. */
     private @Nullable Runnable complete;
 
     private long writtenNanos;

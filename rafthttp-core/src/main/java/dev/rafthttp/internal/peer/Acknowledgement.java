@@ -42,7 +42,11 @@ public record Acknowledgement(long delivered, long rejected, long linkHeartbeats
         return LongStream.generate(in::getLong).limit(count).boxed().toList();
     }
 
-    /** @throws PeerUnreachableException if the count is out of range */
+    /**
+     * Validates and returns the number of groups in an acknowledgement.
+     *
+     * @throws PeerUnreachableException if the count is out of range
+     */
     static int checkedCount(int groups) {
         if (groups < 0 || groups > MAX_DROPPED_GROUPS) {
             throw new PeerUnreachableException("invalid acknowledgement: " + Integer.toUnsignedString(groups)

@@ -88,7 +88,7 @@ public final class BatchReceiver {
     }
 
     private void onBatch(Batch batch, Responder responder) {
-        // An earlier post may still be waiting for a response. Its sender has abandoned it, so complete it now.
+        // An earlier post may still be waiting for a response. The sender has abandoned that post, so complete it now.
         respond();
         long end = batch.offset() + batch.body().remaining();
         boolean isLast = batch.position() == Batch.Position.LAST;

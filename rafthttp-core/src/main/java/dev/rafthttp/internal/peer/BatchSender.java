@@ -48,8 +48,8 @@ public final class BatchSender implements DialedStream, StreamSink {
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     /**
-     * Maximum polling interval under backpressure. This adds no delay with a rafthttp receiver, which keeps each poll
-     * open for longer than this interval.
+     * Maximum polling interval under backpressure. The interval adds no latency if the receiver is a rafthttp member,
+     * because such a receiver keeps each poll request open for longer than the interval.
      */
     private static final long MAX_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 

@@ -17,7 +17,8 @@ public interface Connector {
     /**
      * Creates an unopened stream in the peer's dialect.
      *
-     * @param turn in etcd's dialect, completes when the previous stream has ended. Reading does not start until then
+     * @param turn a stage that completes when the previous stream has ended. In etcd's dialect, the new stream is not
+     *     read until then
      */
     DialedStream newStream(StreamType type, URI url, DialedStream.Listener listener, CompletionStage<Void> turn);
 

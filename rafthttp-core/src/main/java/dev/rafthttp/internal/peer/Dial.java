@@ -104,7 +104,10 @@ final class Dial {
         }
     }
 
-    /** Ends the dial in the mailbox, and then calls {@code event} with the dial's previous state. */
+    /**
+     * Marks the dial as ended and then calls {@code event} with the dial's previous state. Both steps run in the
+     * mailbox.
+     */
     void end(Consumer<State> event) {
         post(() -> {
             State last = state;

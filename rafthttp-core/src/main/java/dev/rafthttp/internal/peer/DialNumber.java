@@ -6,7 +6,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Orders the dials of one process. This is needed because an abandoned dial may reach the peer after a newer one.
+ * A sequence number that orders the dials made by one process. The peer cannot rely on arrival order, because an
+ * abandoned dial may arrive after a newer one.
  *
  * @param instance the process's instance ID; empty if unknown
  * @param number a number that increases with each dial; 0 if unknown

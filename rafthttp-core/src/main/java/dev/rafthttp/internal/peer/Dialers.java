@@ -28,12 +28,12 @@ public final class Dialers {
         mailbox.execute(() -> lanes.forEach(StreamDialer::start));
     }
 
-    /** Implements {@link StreamControl#dial}. The coupler is never called on this thread. */
+    /** Implements {@link StreamControl#dial}. Never invokes the coupler on the calling thread. */
     public void dial(StreamType type) {
         mailbox.executeLater(lanes.get(type.ordinal())::dial);
     }
 
-    /** Aborts a lane's current dial or stream, and cancels a requested dial. */
+    /** Aborts a lane's current dial or stream, and cancels any pending dial request. */
     public void abandon(StreamType type, Throwable cause) {
         mailbox.execute(() -> lanes.get(type.ordinal()).abandon(cause));
     }

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * others are called in the peer's mailbox, except where noted.
  */
 public final class InboundLane {
-    /** A stream that has missed this many link heartbeats may belong to a dead process. */
+    /** The number of missed link heartbeats after which a stream is no longer considered alive. */
     private static final int MAX_MISSED_HEARTBEATS = 2;
 
     private final StreamType type;

@@ -78,8 +78,8 @@ public final class Inbox {
      *     message was rejected and counted as dropped
      */
     @Nullable CompletionStage<Void> take(Lane lane, Envelope envelope) {
-        // Messages are also rejected once this peer has been closed. Its streams stay open until its mailbox runs, and
-        // a replacement peer may already have delivered newer messages in the meantime.
+        // Messages are also rejected once this peer has been closed. A closed peer's streams stay open until its
+        // mailbox processes the close, and a replacement peer may already have delivered newer messages by then.
         DropReason rejected = rejection(lane, envelope);
         if (rejected != null) {
             dropped(lane, envelope, rejected);
@@ -231,7 +231,10 @@ public final class Inbox {
         return countDrop(envelope, check(Lane.PIPELINE, envelope));
     }
 
-    /** Like {@link #checkPost}, for a message that arrives with snapshot data. */
+    /**
+     * Validates a message that arrives with snapshot data. If the message is invalid, counts it as dropped and returns
+     * the reason.
+     */
     public Optional<DropReason> checkSnapshot(long group, Message m) {
         Envelope envelope = new Envelope(peer, group, m);
         return countDrop(

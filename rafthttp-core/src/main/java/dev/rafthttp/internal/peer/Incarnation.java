@@ -32,8 +32,8 @@ public final class Incarnation {
     }
 
     /**
-     * Forgets the incarnation if the connection was refused. Otherwise the peer would reject the first posts after it
-     * restarts.
+     * Clears the stored incarnation if the connection was refused, because the peer may be restarting. A restarted peer
+     * would reject posts that include its old incarnation.
      */
     public void requestFailed(Throwable failure) {
         if (failure instanceof ConnectException || failure.getCause() instanceof ConnectException) {

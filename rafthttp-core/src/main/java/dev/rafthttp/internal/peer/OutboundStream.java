@@ -46,15 +46,15 @@ public final class OutboundStream {
     private static final int HEARTBEATS_PER_READ_TIMEOUT = 3;
 
     /**
-     * In etcd's dialect, a write may stall for up to this many timeout periods, provided that the peer is still
-     * sending.
+     * In etcd's dialect, a write may stall for up to this many timeout periods before the stream is closed, provided
+     * that data is still arriving from the peer.
      */
     private static final int STALLED_TIMEOUTS = 12;
 
     /** Implemented by the stream's lane. Called in the mailbox while the stream is attached. */
     interface Listener {
 
-        /** Called when a piece has been written to the socket. */
+        /** Called when a piece of the current batch has been written to the socket. */
         void written(long nowNanos);
 
         /** Called when there may be data to write, or the in-flight count has decreased. */
@@ -86,7 +86,7 @@ public final class OutboundStream {
     private final long piggybackNanos;
 
     private final long timeoutNanos;
-    /** Null if the stream carries no groups. */
+    /** The encoder for group messages, or null if the stream does not support groups. */
     private final @Nullable GroupEncoder groups;
 
     /** The unacknowledged MsgSnap messages of groups, oldest first. */
@@ -254,7 +254,7 @@ public final class OutboundStream {
                 encodeOrDrop(messages.get(next++));
             }
         } finally {
-            // Messages remain only if the encoder has thrown an exception.
+            // Unprocessed messages remain in the list only if the encoder has thrown an exception.
             messages.subList(next, messages.size()).forEach(lost -> drop(lost.envelope(), DropReason.STREAM_LOST));
         }
     }
@@ -270,7 +270,8 @@ public final class OutboundStream {
         } else if (message.size() > peerMaxBytes) {
             stats.tooLarge(type.lane(), envelope, peerMaxBytes, true);
         } else if (envelope.message().getType() == MessageType.MsgSnap && snapshots.size() >= maxSnapshots) {
-            // The peer keeps the stream alive without acknowledging its messages.
+            // Too many snapshots are unacknowledged. This can happen if the peer keeps the stream alive but does not
+            // acknowledge its messages.
             drop(envelope, DropReason.QUEUE_FULL);
         } else {
             encode(envelope);
@@ -343,7 +344,10 @@ public final class OutboundStream {
 
         private final Runnable written = OutboundStream.this::written;
 
-        /** Defers the work, because asynchronous completions run on a selector thread, which must not be delayed. */
+        /**
+         * Defers the completion to the mailbox, because this method may be called on a selector thread, which must not
+         * be delayed.
+         */
         @Override
         public void succeeded() {
             mailbox.executeLater(written);
@@ -375,7 +379,10 @@ public final class OutboundStream {
         return counters.inFlight();
     }
 
-    /** Returns the time of the peer's last sign of life. Meaningful only if the peer sends acknowledgements. */
+    /**
+     * Returns the time at which the peer was last known to be alive. Meaningful only if the peer sends
+     * acknowledgements.
+     */
     long lastProgressNanos() {
         return lastProgressNanos;
     }
@@ -399,9 +406,11 @@ public final class OutboundStream {
     }
 
     /**
-     * Records the start time of a confirmed post. Round trips are measured from this time at the earliest. Otherwise
-     * they would include the time that a link heartbeat spends waiting for the preceding post, and a high-latency link
-     * would appear slow. Thread-safe.
+     * Records the start time of a post that the peer has confirmed. Thread-safe.
+     *
+     * <p>Round-trip measurements start no earlier than this time. Otherwise, they would include the time that a link
+     * heartbeat spends waiting for the preceding post, and a peer on a high-latency link would wrongly be considered
+     * slow.
      */
     void posted(long nanos) {
         postedNanos = nanos;
@@ -491,7 +500,10 @@ public final class OutboundStream {
         return state != State.OPEN;
     }
 
-    /** Ends the body after the last write. Returns true if there is no response to wait for. */
+    /**
+     * Ends the body after the last write. Returns true if the peer sends no acknowledgements, in which case the caller
+     * does not need to wait for a response.
+     */
     boolean endBody() {
         if (state == State.FINISHING && acknowledged) {
             sink.end();

@@ -42,13 +42,13 @@ import org.jspecify.annotations.Nullable;
  * are no streams. This class also creates and closes the link's other components, which callers use directly. No
  * component performs I/O or owns a thread, so the same code runs on Jetty and in the simulation.
  *
- * <p>Thread-safe. Attach, close, timer, acknowledgement and write completion are events, which a {@link Mailbox} runs
- * one at a time:
+ * <p>Thread-safe. Stream attachments, closes, timer ticks, acknowledgements and write completions are posted as events
+ * to a {@link Mailbox}, which runs them one at a time. The state is owned as follows:
  *
  * <ul>
  *   <li>{@link #mailbox} owns the dialers, the watchdog, the inbound lanes and the outbound message lane.
- *   <li>A second mailbox owns the outbound msgapp lane and the pipeline. They copy megabytes, which must not delay a
- *       heartbeat.
+ *   <li>A second mailbox owns the outbound msgapp lane and the pipeline. These components may copy megabytes of
+ *       data, and that work must not delay heartbeats.
  *   <li>The thread that reads a connection owns its decoder ({@link StreamReceiver}).
  *   <li>Only the queues and the counters in {@link PeerStats} are shared.
  * </ul>
@@ -186,7 +186,7 @@ public final class Peer {
     }
 
     /**
-     * Like {@link #send}, but applies backpressure while the queue of a stream is full.
+     * Sends a message like {@link #send}, but applies backpressure if the stream's queue is full.
      *
      * @return a stage that completes when the caller may send the next message
      */
@@ -224,7 +224,7 @@ public final class Peer {
         return !prefersPipeline && message.isUsable() ? Lane.MESSAGE : Lane.PIPELINE;
     }
 
-    /** Returns why a message cannot be sent on a lane, or null if it can. */
+    /** Returns the reason why a message cannot be sent on a lane, or null if it can be sent. */
     @Nullable DropReason rejection(Envelope envelope, Lane lane, int bytes) {
         State current = state.get();
         if (current != State.RUNNING) {

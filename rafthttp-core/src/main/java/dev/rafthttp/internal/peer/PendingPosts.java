@@ -7,17 +7,23 @@ import dev.rafthttp.internal.queue.QueuedMessage;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Limits the posts from one peer that are waiting for Raft. Each one holds a 64 KiB input buffer until it is delivered,
- * even if its connection has been closed, so the connection limits do not bound them. Bulk and urgent messages are
- * counted separately, so that waiting entries do not block heartbeats. Thread-safe.
+ * Limits the number of posts from one peer that are waiting for Raft. Each post holds a 64 KiB input buffer until it is
+ * delivered, even if its connection has been closed, so the connection limits do not bound this memory. Bulk and urgent
+ * messages are counted separately, so that waiting entries do not block heartbeats. Thread-safe.
  */
 public final class PendingPosts {
-    /** A sender has at most four posts in flight, so it exceeds this number only after abandoning some of them. */
+    /**
+     * The minimum value of the per-peer limit on pending posts. A sender has at most four posts in flight, so more than
+     * four can be pending only if the sender has abandoned some of them.
+     */
     private static final int MIN_LIMIT = 4;
 
     private static final int MAX_LIMIT = 16;
 
-    /** Each MiB of a peer's share of the budget allows one post, which keeps the buffers at an eighth of the budget. */
+    /**
+     * A peer is allowed one pending post for each MiB in its share of the memory budget. This keeps the input buffers
+     * at about an eighth of the budget.
+     */
     private static final long BUDGET_BYTES_PER_POST = 1 << 20;
 
     private final MemoryBudget budget;

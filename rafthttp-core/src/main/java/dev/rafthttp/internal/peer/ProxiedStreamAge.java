@@ -13,7 +13,7 @@ final class ProxiedStreamAge {
 
     /**
      * How long a learned maximum age initially stays in effect. The period doubles each time the proxy timeout is
-     * detected again, because each detection requires losing a stream.
+     * detected again, because every detection means that a stream was lost.
      */
     private static final long FIRST_EXPIRY_NANOS = TimeUnit.MINUTES.toNanos(5);
 
@@ -21,7 +21,7 @@ final class ProxiedStreamAge {
 
     private final long configuredNanos;
 
-    /** Age of the last lost stream; 0 if a later stream has outlived it. */
+    /** The age at which the last stream was lost, or 0 if a later stream has stayed open longer than that. */
     private long lostAgeNanos;
 
     private long learnedAgeNanos;

@@ -95,7 +95,10 @@ final class ProxyDetector {
         }
     }
 
-    /** Returns whether a member rejected a dial for a reason other than an unknown path. */
+    /**
+     * Returns whether a dial was rejected by a cluster member, rather than by a proxy. Rejections for an unknown path
+     * or method are excluded.
+     */
     static boolean isRejectedByMember(RaftTransportException cause) {
         if (!(cause.getCause() instanceof RejectionResponse response)) {
             return false;

@@ -7,8 +7,8 @@ import dev.rafthttp.internal.stats.PeerStats;
 /** Counts the sent, written and acknowledged messages of one stream. Owned by the lane's mailbox. */
 final class StreamCounters {
     /**
-     * The number of link heartbeat send times to store. This is exceeded only under backpressure, in which case the
-     * round trips of the oldest heartbeats are not measured.
+     * The number of link heartbeat send times to store. The number of unacknowledged heartbeats exceeds this value only
+     * under backpressure. In that case, the round-trip times of the oldest heartbeats are not measured.
      */
     private static final int TIMED_HEARTBEATS = 16;
 

@@ -29,15 +29,15 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Keeps one stream of a peer open, redialing with backoff. The stream carries this member's messages in the push
- * dialect, and the peer's messages in etcd's dialect. The peer's mailbox owns the state.
+ * Keeps one stream to or from a peer open, redialing with backoff. The stream carries this member's messages in the
+ * push dialect, and the peer's messages in etcd's dialect. The peer's mailbox owns the state.
  */
 final class StreamDialer {
     private static final Logger LOG = LoggerFactory.getLogger(StreamDialer.class);
 
     /**
-     * Maximum value of the dial timeout multiplier. By default it limits a dial to 4 s, so that a peer that has moved
-     * is reached at its new address within 5 s.
+     * Maximum value of the dial timeout multiplier. With the default settings, the dial timeout is at most 4 s, so a
+     * peer that has moved is reached at its new address within 5 s.
      */
     private static final int MAX_TIMEOUT_MULTIPLIER = 4;
 
@@ -339,7 +339,7 @@ final class StreamDialer {
                 .orElse(List.of());
     }
 
-    /** Aborts the current dial or stream, and cancels a requested dial. */
+    /** Aborts the current dial or stream, and cancels any pending dial request. */
     void abandon(Throwable cause) {
         if (mode == Mode.REQUESTED) {
             mode = Mode.ON_REQUEST;

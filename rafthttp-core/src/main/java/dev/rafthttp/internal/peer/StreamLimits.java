@@ -22,8 +22,8 @@ public record StreamLimits(int maxMessageBytes, int groupSlots) {
     private static final int MIN_SLOTS = 16;
 
     /**
-     * The amount of memory budget needed to allow one slot per table. Each peer has four slot tables, a slot occupies
-     * about 256 bytes, and all tables together may use a quarter of the budget.
+     * The slot table size is a peer's share of the memory budget divided by this value. Each peer has four tables, a
+     * slot occupies about 256 bytes, and all tables together may use a quarter of the budget.
      */
     private static final int BUDGET_BYTES_PER_SLOT = 4 * 256 * 4;
 
@@ -44,7 +44,7 @@ public record StreamLimits(int maxMessageBytes, int groupSlots) {
         return value != null && POSITIVE.matcher(value).matches() ? (int) Math.min(max, Long.parseLong(value)) : max;
     }
 
-    /** Sets the headers of a request or response. */
+    /** Writes these limits to the headers of a request or response. */
     public void writeTo(BiConsumer<String, String> headers, Extensions extensions) {
         headers.accept(Protocol.MAX_MESSAGE_BYTES, Integer.toString(maxMessageBytes));
         if (extensions.hasGroups()) {

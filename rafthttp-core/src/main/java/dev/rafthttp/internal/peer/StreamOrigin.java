@@ -27,8 +27,8 @@ public record StreamOrigin(String host, int port, String urls, String instance) 
     }
 
     /**
-     * Returns whether both origins refer to the same process. Compares the instance IDs if this origin has one.
-     * Otherwise, for example for etcd members, compares the hosts and the advertised URLs.
+     * Returns whether both origins refer to the same process. Compares the instance IDs if this origin has one. If it
+     * does not (as with etcd members), compares the hosts and the advertised URLs.
      */
     boolean isSameProcessAs(@Nullable StreamOrigin other) {
         return other != null

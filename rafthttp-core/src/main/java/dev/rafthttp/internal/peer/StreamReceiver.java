@@ -53,13 +53,13 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     private static final int REPEATS_PER_STEP = 16_384;
 
     /**
-     * The minimum data rate, in bytes per second, that a stream must sustain while other streams are waiting for its
-     * memory.
+     * The minimum data rate, in bytes per second, that a stream must sustain while it holds memory that other streams
+     * are waiting for.
      */
     private static final int MIN_CONTENDED_BYTES = 64 << 10;
 
     /**
-     * While other streams are waiting for its memory, a stream must receive data fast enough to fill its reservation
+     * While other streams are waiting for memory, a stream that holds a reservation must receive enough data to fill it
      * within this time. The limit is shorter for message streams, because heartbeats may be waiting.
      */
     private static final int CONTENDED_SECONDS_MSGAPP = 32;
@@ -428,7 +428,10 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         }
     }
 
-    /** Returns the next acknowledgement. A group that has dropped messages is listed in only one acknowledgement. */
+    /**
+     * Returns the next acknowledgement. It lists the groups whose messages were dropped, and each drop is reported only
+     * once.
+     */
     Acknowledgement acknowledgement() {
         // Read the heartbeat count first, so that acknowledging a link heartbeat also acknowledges all earlier
         // messages.

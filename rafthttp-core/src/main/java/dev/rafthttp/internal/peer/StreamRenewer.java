@@ -130,15 +130,16 @@ final class StreamRenewer {
     }
 
     /**
-     * Closes the stream that the peer has dialed, once this member's own dial has shown that the new certificates work.
+     * Closes the stream that the peer has dialed, but only after a dial by this member has succeeded with the new
+     * certificates.
      */
     private void renewServed() {
         if (peer.dialect() != Dialect.ETCD || !peer.isAttached(type) || dialed == null || dialed.equals(served)) {
             return;
         }
         served = dialed;
-        // Close the stream from this side in two cases. If the reader is etcd, it never renews its streams. If this
-        // member is a relay, a renewal by the reader would close both halves of the coupled stream.
+        // Close the stream from this side if the reader is etcd, which never renews its streams. Also close it if this
+        // member is a relay, because a renewal by the reader would close both halves of the coupled stream.
         if (peer.duplicates().isDialedByEtcd(type) || !environment.coupler().isAutoDial(peer.id(), type)) {
             LOG.info("closing the {} stream to peer {} so that it redials using {}", type.label(), peer.id(), dialed);
             peer.writer(type).finish();

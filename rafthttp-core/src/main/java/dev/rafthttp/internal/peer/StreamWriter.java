@@ -55,9 +55,9 @@ final class StreamWriter {
         /** Messages are written to the stream. */
         ATTACHED,
         /**
-         * New messages are rejected and queued messages are dropped. If the streams are dialed by the peer, the lane is
-         * in this phase whenever no stream is attached, except that it waits for one dial timeout after a graceful
-         * close.
+         * New messages are rejected and queued messages are dropped. If the peer dials the streams, the lane is in this
+         * phase whenever no stream is attached. After a graceful close, however, the lane enters this phase only if the
+         * peer does not redial within one dial timeout.
          */
         DETACHED
     }
@@ -88,7 +88,7 @@ final class StreamWriter {
     private Phase unattached;
     private @Nullable OutboundStream current;
 
-    /** Null while the lane is open. */
+    /** The reason why the lane was closed, or null while it is open. */
     private @Nullable Throwable closeCause;
 
     private long endedNanos;
@@ -402,7 +402,7 @@ final class StreamWriter {
         return isAttached() ? nowNanos - lastAckNanos : Long.MAX_VALUE;
     }
 
-    /** Like {@link #silenceNanos}, but subtracts the extra time for which an idle stream may be silent. */
+    /** Returns {@link #silenceNanos} minus the additional time for which an idle stream is allowed to be silent. */
     long unusualSilenceNanos(long nowNanos) {
         return isAttached() ? nowNanos - lastAckNanos - idleAllowanceNanos : Long.MAX_VALUE;
     }

@@ -44,7 +44,7 @@ final class UrlFallback {
         reset();
     }
 
-    /** Records a dial to a configured URL that reached no server, or the wrong member. */
+    /** Records that a dial to a configured URL either reached no server or reached the wrong member. */
     synchronized void missed(List<URI> configured) {
         boolean hasMoved = !isConfigurationProven
                 && !advertised.isEmpty()

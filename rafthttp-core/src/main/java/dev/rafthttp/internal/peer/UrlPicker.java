@@ -30,7 +30,7 @@ public final class UrlPicker {
         return advertised == null ? choice.get().url() : advertised;
     }
 
-    /** Advances to the next URL, unless the failed one is no longer current. */
+    /** Advances to the next URL after a failure, unless the failed URL is no longer the current one. */
     public void unreachable(URI url) {
         if (url.equals(fallback.active())) {
             fallback.reset();
@@ -57,7 +57,7 @@ public final class UrlPicker {
         }
     }
 
-    /** Records a dial that reached no server, or the wrong member. */
+    /** Records that a dial either reached no server or reached the wrong member. */
     void missed(URI url) {
         if (urls().contains(url)) {
             fallback.missed(urls());

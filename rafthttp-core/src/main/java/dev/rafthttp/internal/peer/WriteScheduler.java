@@ -25,8 +25,8 @@ public final class WriteScheduler {
     static final long BUSY_WITHIN_NANOS = 50_000;
 
     /**
-     * Maximum number of consecutive writes on sender threads. This covers both lanes of every peer in a five-member
-     * cluster.
+     * Maximum number of consecutive writes on sender threads. The limit allows one write to each lane of every peer in
+     * a five-member cluster.
      */
     static final int MAX_SENDER_WRITES = 8;
 
@@ -73,12 +73,12 @@ public final class WriteScheduler {
         lastWriteNanos = nowNanos;
     }
 
-    /** Runs the turn of a mailbox that may have heartbeats to write. */
+    /** Schedules a high-priority task for a mailbox that may have heartbeats to write. */
     public void executeUrgent(Runnable turn) {
         add(urgent, turn);
     }
 
-    /** Runs the turn of a mailbox that writes entries. */
+    /** Schedules a low-priority task for a mailbox that writes log entries. */
     void executeBulk(Runnable turn) {
         add(bulk, turn);
     }

@@ -9,15 +9,15 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Validates the messages that members exchange. etcd checks only some of these rules; it has checked {@code to} since
- * 3.4.32, 3.5.14 and 3.6.0.
+ * Validates the messages that members exchange. etcd checks only some of these rules. It has checked {@code to} since
+ * versions 3.4.32, 3.5.14 and 3.6.0.
  *
  * <ul>
  *   <li>{@code to} must be the receiver.
- *   <li>{@code from} must be the sender, except in MsgProp, MsgReadIndex and MsgTransferLeader. Raft forwards the
- *       first two with the originator as {@code from}, and MsgTransferLeader with the transferee. These may be from
- *       any member that has not been removed, even an unknown one, because the sender may learn of a new member
- *       before the receiver does.
+ *   <li>{@code from} must be the sender, except in MsgProp, MsgReadIndex and MsgTransferLeader. When Raft
+ *       forwards these types, {@code from} is the originator or, in MsgTransferLeader, the transferee. In these
+ *       messages, {@code from} may be any member that has not been removed, even an unknown one, because the sender
+ *       may learn of a new member before the receiver does.
  *   <li>Raft's local message types are rejected.
  *   <li>A msgapp stream carries only MsgApp, and {@code POST /raft/snapshot} only MsgSnap.
  *   <li>An empty message is rejected.
@@ -63,7 +63,7 @@ public final class MessageRules {
         return checkMembers(m, sender);
     }
 
-    /** Like {@link #checkReceived}, for the message in a {@code POST /raft/snapshot}. */
+    /** Validates the message in a {@code POST /raft/snapshot} request. See {@link #checkReceived}. */
     public @Nullable DropReason checkReceivedSnapshot(Message m, MemberId sender) {
         DropReason wrongType = checkType(m);
         if (wrongType != null) {

@@ -12,8 +12,8 @@ public final class Protocol {
     /** Accepts a {@code POST} with a snapshot message followed by its data. */
     public static final String SNAPSHOT_PATH = "/raft/snapshot";
     /**
-     * Extension: a {@code POST} to this path offers a resumable upload. Each upload is then addressed by this path
-     * followed by a slash and the upload ID.
+     * Extension: a {@code POST} to this path starts or resumes a resumable upload. Later requests for the upload use
+     * this path followed by a slash and the upload ID.
      */
     public static final String UPLOADS_PATH = SNAPSHOT_PATH + "/uploads";
 
@@ -52,7 +52,7 @@ public final class Protocol {
     /** Push stream request header: a decimal number that increases with each dial of the same {@link #INSTANCE}. */
     public static final String DIAL = "X-Rafthttp-Dial";
 
-    /** Batch request header: the stream ID, 1 to 64 letters, digits and hyphens. */
+    /** Batch request header: the stream ID, which consists of 1 to 64 letters, digits or hyphens. */
     public static final String STREAM_ID = "X-Rafthttp-Stream";
 
     /** Batch request header: the stream offset of the first byte, in decimal. */
@@ -108,8 +108,8 @@ public final class Protocol {
     public static final String INCARNATION = "X-Rafthttp-Incarnation";
 
     /**
-     * Header of requests that carry messages: a decimal number that increases with each request of the same {@link
-     * #INSTANCE}. The receiver processes each number at most once.
+     * Request header of push streams, batches, posts and uploads: a decimal number that increases with each request
+     * from the same {@link #INSTANCE}. The receiver processes a request with a given number at most once.
      */
     public static final String SEQUENCE = "X-Rafthttp-Sequence";
 

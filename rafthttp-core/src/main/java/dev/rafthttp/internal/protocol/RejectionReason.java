@@ -13,13 +13,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reasons for which a member or relay rejects a request. Each reason defines an HTTP status, a response text and
- * its meaning to the sender. Reasons that also exist in etcd use etcd's text.
+ * The reasons for which a member or relay rejects a request. Each reason defines an HTTP status, a response text, and
+ * how the sender interprets the response. Reasons that also exist in etcd use etcd's text.
  *
- * <p>WIRE: a 403 response to a post means that the sender has been removed, and makes etcd stop. A {@link MessageRules}
- * violation therefore never yields 403, even if a forwarded message is {@code from} a removed member. etcd responds to
- * a wrong {@code to} with 500 and closes the connection, whereas this implementation keeps the connection open. In both
- * cases, the sender treats the post as failed.
+ * <p>WIRE: a 403 response to a post means that the sender has been removed, and causes an etcd sender to shut down. A
+ * {@link MessageRules} violation therefore never yields 403, even if the {@code from} field of a forwarded message
+ * names a removed member. If the {@code to} field is wrong, etcd responds with 500 and closes the connection, whereas
+ * this implementation keeps the connection open. In both cases, the sender treats the post as failed.
  */
 public enum RejectionReason {
     METHOD_NOT_ALLOWED(405, "Method Not Allowed"),
@@ -48,7 +48,7 @@ public enum RejectionReason {
     NOT_A_MEMBER(502, "the next hop is not a member of this cluster"),
     DUPLICATE_MEMBER(503, "two processes say that they are this member"),
     TOO_MANY_CONNECTIONS(503, "too many connections of this member"),
-    // WIRE: etcd never applies a content encoding to a body, and would misinterpret an encoded one.
+    // WIRE: etcd never sends a body with a content encoding, and would misinterpret an encoded body if it received one.
     BODY_ENCODED(415, "Unsupported Media Type"),
     // WIRE: this is the only rejection with status 403. etcd rejects posts from removed members in its server layer
     // rather than in its transport, and uses a different status and text.
@@ -96,11 +96,11 @@ public enum RejectionReason {
         REMOVED,
         /** The versions are incompatible; see {@link IncompatibleVersionException}. */
         INCOMPATIBLE_VERSION,
-        /** {@link ClusterMismatchException}: the peer belongs to another cluster. */
+        /** The peer belongs to another cluster; see {@link ClusterMismatchException}. */
         OTHER_CLUSTER,
-        /** {@link ClusterMismatchException}: the server is not the member that was dialed. */
+        /** The server is not the member that was dialed; see {@link ClusterMismatchException}. */
         OTHER_MEMBER,
-        /** {@link IncompatibleVersionException}: the peer uses the other dialect. */
+        /** The peer uses a different protocol dialect; see {@link IncompatibleVersionException}. */
         OTHER_DIALECT,
         /** The message is too large; see {@link dev.rafthttp.internal.error.FrameTooLargeException}. */
         TOO_LARGE,
@@ -229,7 +229,8 @@ public enum RejectionReason {
     }
 
     /**
-     * Returns the rejection with which to pass on another member's error response, or empty if there is no equivalent.
+     * Maps another member's error response to the equivalent rejection, so that it can be forwarded. Returns empty if
+     * there is no equivalent.
      */
     public static Optional<RejectionReason> of(RequestKind kind, Throwable cause) {
         if (cause instanceof RemovedMemberException) {

@@ -41,8 +41,8 @@ final class DropPolicy {
     }
 
     /**
-     * Returns the age of a flow's backlog divided by its average message size. Scheduling is based on bytes, so large
-     * messages wait longer even in a healthy flow.
+     * Returns the age of a flow's backlog divided by its average message size. The division compensates for byte-based
+     * scheduling, under which large messages wait longer even in a healthy flow.
      */
     private static double relativeAge(Flow flow, long sequence) {
         return (double) (sequence - flow.backlogStart) * flow.messages() / flow.bytes();

@@ -62,7 +62,8 @@ public final class FairQueue {
         private Deque<Flow> turns = new ArrayDeque<>(1);
 
         /**
-         * The number of weighted bytes by which this priority is ahead of the others. The lowest lead is served next.
+         * How much more this priority has been served than the others, measured in bytes multiplied by {@code weight}.
+         * The priority with the lowest value is served next.
          */
         private long lead;
 
@@ -152,8 +153,8 @@ public final class FairQueue {
     }
 
     /**
-     * Removes the next message. Returns null if that message exceeds {@code maxSize}, or is a bulk message while {@code
-     * bulk} is false.
+     * Removes and returns the next message. Returns null if that message exceeds {@code maxSize}, or if it is a bulk
+     * message and {@code bulk} is false.
      */
     @Nullable QueuedMessage poll(int maxSize, boolean bulk) {
         RoundRobin round = nextRound();

@@ -13,7 +13,10 @@ final class Flow {
     /** The half-life of the loss score. Raft retries several times within this period, so repeated drops accumulate. */
     private static final long HALF_LIFE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** Chosen so that the score of a single drop decays to zero after two half-lives. */
+    /**
+     * The amount that each dropped message adds to the loss score. The value is chosen so that the score of a single
+     * drop decays to zero after two half-lives.
+     */
     private static final int SCORE_PER_LOSS = 3;
 
     record Key(long peer, long group, boolean bulk) {

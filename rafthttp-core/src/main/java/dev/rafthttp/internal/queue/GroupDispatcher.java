@@ -96,8 +96,8 @@ public final class GroupDispatcher {
     }
 
     /**
-     * Resumes a flow when the stage completes. Keeps no reference to the message, so that a stalled group does not
-     * retain it.
+     * Resumes a flow when the stage completes. The callback keeps no reference to the message, so that the message can
+     * be garbage collected even if its group is stalled.
      */
     private void resumeAfter(CompletionStage<Void> processed, Flow flow) {
         processed.whenComplete((result, failure) -> {

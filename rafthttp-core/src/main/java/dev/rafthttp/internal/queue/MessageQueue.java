@@ -117,9 +117,9 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
     }
 
     /**
-     * Like {@link #put}, but the message is never dropped for lack of memory. Instead, backpressure is applied earlier
-     * when memory is low. If the message causes backpressure, the source rather than this queue must account for its
-     * memory.
+     * Adds a message like {@link #put}, but never drops it for lack of memory. Instead, backpressure is applied earlier
+     * when memory is low. A message that causes backpressure is not charged to this queue, so the source must account
+     * for its memory.
      */
     public CompletionStage<Void> putLossless(QueuedMessage message) {
         message.droppable = false;
@@ -152,7 +152,8 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
 
     private void added(QueuedMessage message) {
         if (!registered) {
-            // Register with the budget on first use, so that an unused queue does not have to be closed.
+            // Register with the budget only on first use, so that a queue that is never used does not have to be closed
+            // to unregister it.
             registered = true;
             budget.register(this);
         }

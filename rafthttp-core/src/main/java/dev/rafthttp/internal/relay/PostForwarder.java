@@ -24,10 +24,10 @@ public interface PostForwarder {
     CompletionStage<Void> forward(Envelope message);
 
     /**
-     * Like {@link #forward}, but streams the snapshot data as it arrives.
+     * Forwards a snapshot message and streams its data as the data arrives. See {@link #forward}.
      *
      * @param data the snapshot data. The sender is subject to backpressure until the data is read. The source is closed
-     *     no later than when the stage completes
+     *     by the time the returned stage completes
      */
     CompletionStage<Void> forwardSnapshot(Envelope snapshot, SnapshotSource data);
 }

@@ -174,7 +174,11 @@ final class InboundUpload {
         return phase == Phase.COMPLETING ? -1 : environment.scheduler().nanoTime() - lastRequestNanos;
     }
 
-    /** @param repeat dispatches the request again after it has waited for a phase to end */
+    /**
+     * Handles a request for this upload.
+     *
+     * @param repeat dispatches the request again if it had to wait for the current phase to end
+     */
     void handle(UploadRequest request, Consumer<UploadResponse> responder, Runnable repeat) {
         lastRequestNanos = environment.scheduler().nanoTime();
         try {
@@ -287,7 +291,9 @@ final class InboundUpload {
         receipt.meter().add(bytes);
     }
 
-    /** Syncs in the background while data arrives, to keep the final sync short. */
+    /**
+     * Syncs the file in the background while data is still arriving, so that the final sync has little left to write.
+     */
     private void syncIfDue() {
         if (!isSyncing && phase == Phase.OPEN && file.length() - syncedUpTo >= StagingDirectory.STRIDE_BYTES) {
             isSyncing = true;
@@ -323,7 +329,8 @@ final class InboundUpload {
 
     /** Delivers the snapshot. Runs on a background thread, which owns the file from now on. */
     private void handOver() {
-        // Charge the quota for unauthenticated clients, because without TLS any client can impersonate the sender.
+        // Charge the memory to the quota for unauthenticated clients, because without TLS any client can impersonate
+        // the sender.
         Quota.Charge charge =
                 environment.memory().requests().of(Optional.empty()).open();
         StagedSnapshot staged = staging.get();

@@ -18,7 +18,10 @@ final class Sha256 {
         }
     }
 
-    /** Returns the digest of the bytes hashed so far followed by {@code further}, without modifying either argument. */
+    /**
+     * Returns the digest that would result from adding {@code further} to {@code soFar}, without modifying either
+     * argument.
+     */
     static ByteString peek(MessageDigest soFar, List<ByteBuffer> further) {
         try {
             MessageDigest copy = (MessageDigest) soFar.clone();

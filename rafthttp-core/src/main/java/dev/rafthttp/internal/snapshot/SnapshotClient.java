@@ -21,7 +21,7 @@ public interface SnapshotClient {
      */
     Cancellable request(URI url, UploadRequest request, Outcome outcome);
 
-    /** Prepares etcd's single {@code POST /raft/snapshot}. */
+    /** Prepares a transfer that sends the snapshot in a single {@code POST /raft/snapshot} request, as etcd does. */
     SnapshotTransfer post(
             Message message, SourceReader data, SnapshotDelivery delivery, SnapshotScheduler.Share pacing);
 

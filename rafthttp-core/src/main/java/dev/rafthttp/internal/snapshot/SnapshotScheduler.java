@@ -22,20 +22,20 @@ public final class SnapshotScheduler {
     private static final long BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /**
-     * The default size of a piece, expressed as its send time at the rate limit. Pieces are small, because each one is
-     * sent at full link speed and delays heartbeats.
+     * The default size of a piece of snapshot data, expressed as the time needed to send it at the rate limit. Pieces
+     * are kept small, because each one is sent at full link speed and can delay heartbeats on the same link.
      */
     private static final long PIECE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     /**
-     * The maximum size of a piece, expressed as its send time at the rate limit. High-latency links need larger pieces,
-     * because only a few can be in flight at once.
+     * The maximum size of a piece of snapshot data, expressed as the time needed to send it at the rate limit.
+     * High-latency links need larger pieces, because only a few pieces can be in flight at once.
      */
     private static final long MAX_PIECE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     /**
-     * The maximum time for a round in which every running snapshot sends one piece. WIRE: etcd aborts a request if its
-     * body stalls for 5 s.
+     * The maximum time for a round in which every running snapshot sends one piece. WIRE: this must be less than 5 s,
+     * because etcd aborts a request whose body stalls for that long.
      */
     private static final long MAX_ROUND_NANOS = TimeUnit.SECONDS.toNanos(4);
 
@@ -78,7 +78,7 @@ public final class SnapshotScheduler {
         usedUntilNanos = clock.nanoTime();
     }
 
-    /** Creates the share for a new peer. */
+    /** Creates the snapshot queue and slots for a new peer. */
     Share newShare() {
         return new Share();
     }
@@ -97,8 +97,8 @@ public final class SnapshotScheduler {
     }
 
     /**
-     * Returns the time needed to send a piece at the rate limit. The result is capped, because a piece may have been
-     * sized before the rate was lowered, and would then delay all other pieces.
+     * Returns the time needed to send a piece at the rate limit. The result is capped, because a large piece created
+     * before the rate was lowered would otherwise delay all other pieces.
      */
     private long nanosOf(int bytes) {
         return Math.min(maxPieceNanos(), (long) (1e9 * bytes / bytesPerSecond));
@@ -203,7 +203,7 @@ public final class SnapshotScheduler {
             }
         }
 
-        /** Returns reserved bandwidth that was not needed because the piece was compressed. */
+        /** Releases reserved bandwidth that was not needed because the piece was compressed. */
         void refund(int bytes) {
             synchronized (SnapshotScheduler.this) {
                 if (bytesPerSecond > 0) {

@@ -27,8 +27,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends snapshots and their data to one peer; etcd's {@code snapshotSender}. Each snapshot is queued, then sent as a
- * resumable upload, or as a single post if the peer does not support uploads. Thread-safe.
+ * Sends snapshots and their data to one peer. Corresponds to etcd's {@code snapshotSender}. Each snapshot is queued,
+ * then sent as a resumable upload, or as a single post if the peer does not support uploads. Thread-safe.
  */
 public final class SnapshotSender {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotSender.class);
@@ -41,8 +41,9 @@ public final class SnapshotSender {
     private final Set<Job> inFlight = new CopyOnWriteArraySet<>();
 
     /**
-     * Contains one group ID for each snapshot that is in flight or being admitted. Guarded by the list's monitor. The
-     * entry is added before the limits are checked, because the check calls listeners and must run outside the lock.
+     * The group ID of each snapshot that is in flight or being admitted. Guarded by the list's monitor. A snapshot's
+     * entry is added before the limits are checked, because the check calls listeners and therefore cannot run while
+     * the lock is held.
      */
     private final List<Long> reserved = new ArrayList<>();
 
@@ -239,8 +240,8 @@ public final class SnapshotSender {
         }
 
         private void finish(Runnable completion) {
-            // Release the slot asynchronously, because a long queue of failing snapshots would otherwise overflow the
-            // stack.
+            // Release the slot asynchronously. Releasing it starts the next snapshot, so a long queue of failing
+            // snapshots would otherwise recurse until the stack overflows.
             environment.executor().execute(() -> share.release(this));
             data.close(() -> {
                 if (inFlight.remove(this)) {

@@ -25,7 +25,8 @@ public final class SourceReader {
     private final SnapshotSource source;
     private final Executor executor;
 
-    // The size, as read by the constructor. If the size cannot be read, the failure is reported by the first read.
+    // The source's size in bytes, read once by the constructor. If the size cannot be determined because of an error,
+    // the first read reports that error.
     private long size = SnapshotSource.UNKNOWN_SIZE;
     private @Nullable IOException sizeFailure;
 

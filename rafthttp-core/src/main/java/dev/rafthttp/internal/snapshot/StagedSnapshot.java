@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A temporary file that holds snapshot data until it is passed to the {@link SnapshotReceiver}. Used for both uploads
- * and etcd's single requests. Not thread-safe; all methods block.
+ * A temporary file that holds snapshot data until it is passed to the {@link SnapshotReceiver}. Used for both resumable
+ * uploads and etcd's single-request transfers. Not thread-safe; all methods block.
  */
 public final class StagedSnapshot {
     private static final Logger LOG = LoggerFactory.getLogger(StagedSnapshot.class);

@@ -135,7 +135,11 @@ final class StagingDirectory {
                 .skip(SnapshotDelivery.MAX_PER_GROUP));
     }
 
-    /** @throws SnapshotRejectedException if the receiver accepts no more data from the sender */
+    /**
+     * Checks that the receiver accepts more snapshot data from the sender.
+     *
+     * @throws SnapshotRejectedException if it does not
+     */
     void admit(MemberId sender, Path file) throws SnapshotRejectedException {
         try {
             receiver.admit(sender, Files.exists(file) ? Files.size(file) : 0);

@@ -21,7 +21,9 @@ final class UploadBuffer {
      */
     private static final int READ_BYTES = 128 << 10;
 
-    /** An upload that restarts more often than this is unlikely to finish. */
+    /**
+     * The maximum number of times that the source is rewound. An upload that restarts more often is unlikely to finish.
+     */
     private static final int MAX_REWINDS = 3;
 
     private final SourceReader data;
@@ -117,7 +119,10 @@ final class UploadBuffer {
         return beforeWrap == count ? List.of(head) : List.of(head, ByteBuffer.wrap(ring, 0, count - beforeWrap));
     }
 
-    /** Returns the digest of the content before an offset between {@link #start} and {@link #end}. */
+    /**
+     * Returns the digest of all content that precedes {@code offset}, which must be between {@link #start} and {@link
+     * #end}.
+     */
     ByteString digestBefore(long offset) {
         return Sha256.peek(digest, slice(start, offset));
     }

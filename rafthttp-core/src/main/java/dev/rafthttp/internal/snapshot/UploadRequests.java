@@ -22,8 +22,8 @@ import java.util.function.Supplier;
  */
 final class UploadRequests {
     /**
-     * The minimum interval between polls while the receiver is still working. This adds no delay with a rafthttp
-     * receiver, which already holds each request for the maximum polling interval before it responds.
+     * The minimum interval between polls while the receiver is still working. It has no effect with a rafthttp
+     * receiver, which already delays each response by the maximum polling interval.
      */
     private static final long MIN_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 

@@ -16,8 +16,8 @@ final class UploadWindow {
     private static final int INITIAL_BYTES = MAX_PARTS * MIN_PART_BYTES;
 
     /**
-     * The tolerated queueing delay. The window grows if a part completes within this time plus three round trips, which
-     * allow for opening a new connection.
+     * The tolerated queueing delay. The window grows if a part completes within this delay plus three round-trip times.
+     * The additional round trips are allowed because the part may need a new connection.
      */
     private static final long QUEUE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 

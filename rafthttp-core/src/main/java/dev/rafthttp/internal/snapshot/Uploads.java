@@ -32,8 +32,8 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Manages inbound resumable uploads. A finished upload is remembered for the snapshot timeout, in case the sender
- * missed the response.
+ * Manages inbound resumable uploads. The result of a finished upload is kept until the snapshot timeout elapses, in
+ * case the sender missed the response and retries.
  *
  * <p>Thread-safe. The {@link #owner} executor owns the state. Its tasks write to disk, so they never run on a caller's
  * thread.
@@ -155,7 +155,8 @@ public final class Uploads {
         if (closed) {
             throw new SnapshotRejectedException(RejectionReason.NOT_RUNNING, "closed");
         }
-        // Suspend uploads from removed peers first, because a peer with the same ID may have been added since.
+        // Suspend uploads from removed peers first, because the sender may be a newly added peer that has the same ID
+        // as a removed one.
         uploads.stream().filter(upload -> upload.sender().isClosed()).forEach(InboundUpload::suspend);
         uploads.forEach(InboundUpload::abortIfNodeDetached);
         if (request instanceof ToUpload named) {
@@ -200,7 +201,8 @@ public final class Uploads {
                     (smallOfGroup >= MAX_SMALL ? MAX_SMALL : MAX_SMALL_OF_GROUPS) + " small uploads from peer "
                             + sender.id() + " within " + TimeUnit.NANOSECONDS.toMillis(timeoutNanos()) + " ms");
         }
-        // A remembered upload occupies several times the memory of other per-group state.
+        // Limit each peer's remembered uploads to a quarter of the tracked group limit, because a remembered upload
+        // needs several times as much memory as other per-group state.
         long maxUploads = environment.memory().maxTrackedGroups() / 4;
         if (own.size() >= maxUploads) {
             throw new SnapshotRejectedException(

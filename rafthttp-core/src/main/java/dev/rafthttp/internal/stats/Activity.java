@@ -9,7 +9,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks when a peer became active; etcd's {@code peerStatus}. A peer is active while a stream is attached. If no
+ * Tracks when a peer became active, like etcd's {@code peerStatus}. A peer is active while a stream is attached. If no
  * stream is attached, a successful post makes the peer active and a failed post makes it inactive.
  *
  * <p>Thread-safe. Changes are reported in order and outside the lock. If another thread is already reporting, that

@@ -14,7 +14,7 @@ import java.util.Map;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs dropped messages to and from a peer, rate-limited per reason. Thread-safe. */
+/** Logs dropped inbound and outbound messages for one peer. Each drop reason has its own rate limit. Thread-safe. */
 final class DropLog {
     private static final Logger LOG = LoggerFactory.getLogger(DropLog.class);
 

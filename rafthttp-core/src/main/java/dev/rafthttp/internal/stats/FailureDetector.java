@@ -18,15 +18,17 @@ import java.util.concurrent.TimeUnit;
 public final class FailureDetector {
 
     /**
-     * Allows a TCP segment to be lost three times. With exponential backoff, it then arrives after 1 + 2 + 4
-     * retransmission timeouts.
+     * The number of retransmission timeouts to allow for. With exponential backoff, a TCP segment that is lost three
+     * times arrives after 1 + 2 + 4 timeouts.
      */
     private static final int RETRANSMISSION_TIMEOUTS = 7;
 
-    /** Round trips for the TCP handshake, the TLS 1.2 handshake and the request. */
+    /** The number of round trips in a dial: the TCP handshake, the TLS 1.2 handshake and the request. */
     private static final int ROUND_TRIPS_OF_A_DIAL = 4;
 
-    /** Caps the margin, so that one very slow response cannot inflate the timeouts indefinitely. */
+    /**
+     * The maximum margin added to a timeout, so that one very slow response cannot make the timeouts arbitrarily long.
+     */
     private static final long MAX_MARGIN_NANOS = TimeUnit.SECONDS.toNanos(15);
 
     private final TransportConfig config;

@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 import org.jspecify.annotations.Nullable;
 
-/** Counts the message outcomes of one lane, and keeps its last failure. Thread-safe. */
+/** Counts one lane's messages by outcome, and records the lane's most recent failure. Thread-safe. */
 final class LaneCounters {
     private static final DropReason[] REASONS = DropReason.values();
 
@@ -91,8 +91,8 @@ final class LaneCounters {
 
     /** Returns the lane's status, which combines these counters with the given stream and queue state. */
     LaneStatus status(boolean attached, int queuedMessages, long queuedBytes, long inFlight) {
-        // Read these counters before the sent counter, so that a message never appears as delivered before it appears
-        // as sent.
+        // Read these counters before the sent counter, so that the status never counts a message as delivered without
+        // also counting it as sent.
         long deliveredSoFar = delivered.get();
         long inDoubtSoFar = inDoubt.get();
         return new LaneStatus(

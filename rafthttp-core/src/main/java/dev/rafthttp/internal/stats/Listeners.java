@@ -73,7 +73,10 @@ public final class Listeners {
             }
         }
 
-        /** Dispatches a sent or received event without allocating a lambda, because it runs on the message path. */
+        /**
+         * Dispatches a sent or received event. This method is called on the message path, so it avoids allocating a
+         * lambda.
+         */
         void dispatchMessages(Direction direction, Lane lane, MessageType type, int messages, long bytes) {
             for (PeerListener each : listeners) {
                 try {

@@ -27,7 +27,10 @@ import org.slf4j.event.Level;
 final class OutageLog {
     private static final Logger LOG = LoggerFactory.getLogger(OutageLog.class);
 
-    /** Maximum outages logged per {@link LogLimiter} interval, in case a link flaps. */
+    /**
+     * The maximum number of outages logged per {@link LogLimiter} interval, so that a flapping link cannot flood the
+     * log.
+     */
     private static final int MAX_OUTAGES = 3;
 
     /**

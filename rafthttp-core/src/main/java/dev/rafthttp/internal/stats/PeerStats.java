@@ -71,7 +71,7 @@ public class PeerStats {
     private final LogLimiter brokenStreamLog;
     private final Set<SnapshotMeter> snapshots = new CopyOnWriteArraySet<>();
 
-    /** Accessed only by the caller of {@link #evaluate}. */
+    /** Accessed only by the thread that calls {@link #evaluate}. */
     private boolean isSlowLogged;
 
     private volatile boolean closed;
@@ -117,7 +117,7 @@ public class PeerStats {
         return lanes[lane.ordinal()];
     }
 
-    // Messages to the peer.
+    // Outbound messages.
 
     /**
      * Records messages that were encoded for a stream, or whose post has begun.
@@ -230,7 +230,7 @@ public class PeerStats {
         reports.snapshot(new Envelope(peer, group, m), SnapshotStatus.FAILURE);
     }
 
-    // Streams to the peer.
+    // Outbound streams.
 
     /** Records that an outbound stream was attached. */
     public void attached(StreamType type) {
@@ -252,8 +252,8 @@ public class PeerStats {
         activity.detached();
         if (!closed) {
             LOG.debug("closed the {} stream to peer {}: {}", type.label(), peer, cause.getMessage());
-            // In etcd's dialect, this failure may be detected long after the peer has recovered, so do not log it as an
-            // outage.
+            // In etcd's dialect, the loss of an outbound stream may be detected long after the peer has recovered, so
+            // log an outage only in the push dialect.
             if (dialect == Dialect.PUSH) {
                 dialedStreamLost(type, cause);
             }
@@ -321,14 +321,14 @@ public class PeerStats {
         delay.waited(type.lane(), nanos);
     }
 
-    // Posts and snapshots to the peer.
+    // Outbound posts and snapshots.
 
     /** Records a successful post. */
     public void posted(Message m) {
         posted(Envelope.NO_GROUP, m);
     }
 
-    /** Same as the overload without a group parameter, but for a post or upload in the given group. */
+    /** Records a successful post or upload in the given group. */
     public void posted(long group, Message m) {
         counters(Lane.PIPELINE).delivered(1);
         activity.posted();
@@ -344,7 +344,7 @@ public class PeerStats {
         postRejected(Envelope.NO_GROUP, m, cause);
     }
 
-    /** Same as the overload without a group parameter, but for a post or upload in the given group. */
+    /** Records an error response to a post or upload in the given group. */
     public void postRejected(long group, Message m, RaftTransportException cause) {
         if (cause.getCause() instanceof RejectionResponse response && !response.isDefinite()) {
             inDoubt(Lane.PIPELINE, 1);
@@ -368,7 +368,7 @@ public class PeerStats {
         postFailed(Envelope.NO_GROUP, m, begun, cause);
     }
 
-    /** Same as the overload without a group parameter, but for a post or upload in the given group. */
+    /** Records that a post or upload in the given group received no response. */
     public void postFailed(long group, Message m, boolean begun, Throwable cause) {
         if (!closed && !activity.hasStreams()) {
             outageLog.failed("cannot post to peer " + peer + ": " + Failures.brief(cause));
@@ -422,7 +422,7 @@ public class PeerStats {
         listeners.dispatch(each -> each.snapshotRetried(direction, reason));
     }
 
-    // Messages and streams from the peer.
+    // Inbound messages and streams.
 
     /**
      * Records messages that were delivered to Raft or to a backlog.
@@ -435,7 +435,10 @@ public class PeerStats {
         listeners.dispatchMessages(Direction.INBOUND, lane, type, messages, bytes);
     }
 
-    /** Records a dropped inbound message. Rejected posts are logged where the response is sent. */
+    /**
+     * Records a dropped inbound message. A rejected post is not logged here, because the code that sends the response
+     * logs it.
+     */
     public void droppedReceived(Lane lane, long group, Message m, DropReason reason) {
         counters(lane).dropped(reason);
         listeners.dispatch(each -> each.dropped(Direction.INBOUND, lane, group, m.getType(), reason));
@@ -450,7 +453,10 @@ public class PeerStats {
         }
     }
 
-    /** Records a failure of the Raft callback. Failed posts are logged where the response is sent. */
+    /**
+     * Records a failure of the Raft callback. A failure for a posted message is not logged here, because the code that
+     * sends the response logs it.
+     */
     public void processFailed(Lane lane, MessageType type, Throwable failure) {
         listeners.dispatch(each -> each.processFailed(lane, type));
         long suppressed = lane == Lane.PIPELINE ? -1 : processLog.acquire();
@@ -589,7 +595,7 @@ public class PeerStats {
         probe = status;
         if (status.healthy()) {
             listeners.dispatch(each -> each.roundTrip(Lane.PIPELINE, status.roundTripNanos()));
-            if (!hasStreamRoundTrips) { // Use the probe only as a fallback.
+            if (!hasStreamRoundTrips) { // Use the probe's round-trip time only if link heartbeats do not provide one.
                 delay.roundTrip(Lane.PIPELINE, status.roundTripNanos());
                 detector.measured(status.roundTripNanos());
             }

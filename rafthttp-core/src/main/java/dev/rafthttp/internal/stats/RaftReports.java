@@ -36,7 +36,10 @@ import org.slf4j.LoggerFactory;
 public final class RaftReports {
     private static final Logger LOG = LoggerFactory.getLogger(RaftReports.class);
 
-    /** The limit for pending drop reports, one per 8 KiB of heap. A peer can claim drops in any number of groups. */
+    /**
+     * The maximum number of pending drop reports: one per 8 KiB of heap, up to 65,536. A limit is needed because a peer
+     * can report drops for any number of groups.
+     */
     static final int MAX_WAITING_DROPS = (int) Math.min(1 << 16, MemoryBudget.HEAP_BYTES >> 13);
 
     private final RaftCallback raft;
@@ -85,7 +88,8 @@ public final class RaftReports {
      */
     public boolean dropped(MemberId peer, long group, DropReason reason) {
         Drop drop = new Drop(peer, group, reason);
-        // Only the local Raft node causes drops for unknown peers, and such a peer is never reported as unreachable.
+        // Exempt drops for unknown peers from the limit. Only the local Raft node can cause them, and an unknown peer
+        // is never reported as unreachable.
         if (reason != DropReason.UNKNOWN_PEER && waitingDrops.size() >= MAX_WAITING_DROPS) {
             return waitingDrops.contains(drop);
         }

@@ -16,7 +16,7 @@ final class Certificates {
 
     private Certificates() {}
 
-    /** Describes why a certificate is outside its validity period. */
+    /** Returns an error message for a certificate that has expired or is not yet valid. */
     static String validity(X509Certificate certificate) {
         Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
         Instant begin = certificate.getNotBefore().toInstant();

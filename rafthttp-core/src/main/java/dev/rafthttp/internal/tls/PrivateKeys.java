@@ -24,7 +24,7 @@ final class PrivateKeys {
     private static final int OCTET_STRING = 0x04;
     private static final int SEQUENCE = 0x30;
 
-    /** In DER, a length above 127 starts with this value plus the number of length bytes. */
+    /** In DER, a length above 127 is preceded by a byte that holds this value plus the number of length bytes. */
     private static final int LONG_LENGTH = 0x80;
 
     private PrivateKeys() {}

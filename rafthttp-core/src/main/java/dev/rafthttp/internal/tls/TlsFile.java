@@ -21,12 +21,12 @@ public enum TlsFile {
         this.expected = expected;
     }
 
-    /** Returns the file's name for error messages. */
+    /** Returns the label that identifies this file in error messages. */
     public String label() {
         return label;
     }
 
-    /** Returns a description of the required content for error messages. */
+    /** Returns a description of the file's expected content, for use in error messages. */
     public String expected() {
         return expected;
     }

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Loads the TLS files once, collecting the errors for all of them. Not thread-safe. */
 final class TlsLoader {
-    /** About four times the size of an operating system's CA bundle. */
+    /** The maximum size of a TLS file, about four times the size of an operating system's CA bundle. */
     static final int MAX_FILE_BYTES = 1 << 20;
 
     private final PeerTls tls;

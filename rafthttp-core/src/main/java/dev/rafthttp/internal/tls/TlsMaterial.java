@@ -39,7 +39,10 @@ public final class TlsMaterial {
         return new TlsLoader(tls).load();
     }
 
-    /** Returns a new context. It cannot resume sessions of older contexts, so every peer is validated again. */
+    /**
+     * Returns a new context. Sessions from older contexts cannot be resumed in the new one, so every peer is validated
+     * again.
+     */
     public SSLContext newContext() {
         return trust.newContext(own);
     }
@@ -50,8 +53,9 @@ public final class TlsMaterial {
     }
 
     /**
-     * Revalidates the peer of an open connection. Returns the reason for rejection, or empty if it is still trusted.
-     * Expiry is ignored, because a cluster that missed a renewal would otherwise lose all its connections.
+     * Revalidates the peer's certificate chain for an open connection. Returns the reason for rejection, or empty if
+     * the chain is still trusted. Expiration is ignored, because a cluster that failed to renew its certificates in
+     * time would otherwise lose all its connections.
      *
      * @param chain the chain that the peer presented
      * @param isDialed whether this member dialed the connection

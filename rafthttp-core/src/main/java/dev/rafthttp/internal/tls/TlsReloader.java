@@ -28,8 +28,8 @@ public final class TlsReloader {
     private static final Logger LOG = LoggerFactory.getLogger(TlsReloader.class);
 
     /**
-     * Maximum polling interval. Certificates are renewed days before they expire, and reading a few cached files is
-     * cheap.
+     * The maximum polling interval. It is short enough because certificates are renewed days before they expire, and
+     * polling this often is cheap because it only reads a few cached files.
      */
     static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(2);
 

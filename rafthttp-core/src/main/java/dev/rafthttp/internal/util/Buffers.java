@@ -8,7 +8,7 @@ import java.nio.ByteBuffer;
  */
 public final class Buffers {
 
-    /** Large enough to amortize the system call. */
+    /** The maximum size of each part, large enough to amortize the cost of a system call. */
     private static final int PART_BYTES = 128 << 10;
 
     private Buffers() {}

@@ -29,7 +29,10 @@ public final class CloseDeadline {
         this.endNanos = nanoClock.getAsLong() + TimeUnit.MILLISECONDS.toNanos(millis);
     }
 
-    /** Returns the remaining time, but at least 1, because Jetty and {@link Thread#join} treat 0 as no timeout. */
+    /**
+     * Returns the remaining time in milliseconds. The result is at least 1, because Jetty and {@link Thread#join} treat
+     * 0 as no timeout.
+     */
     public long leftMillis() {
         return Math.max(1, TimeUnit.NANOSECONDS.toMillis(endNanos - nanoClock.getAsLong()));
     }

@@ -10,7 +10,7 @@ import org.slf4j.event.Level;
 import org.slf4j.helpers.FormattingTuple;
 import org.slf4j.helpers.MessageFormatter;
 
-/** Limits the log lines per interval, and counts the suppressed ones. Thread-safe. */
+/** Limits the number of lines logged per interval, and counts the suppressed lines. Thread-safe. */
 public final class LogLimiter {
     private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
 

@@ -5,14 +5,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs at most one warning every 5 s. Intended for callbacks and listeners, which a peer can trigger with every
- * message. Use one instance per kind of warning. Thread-safe and lock-free.
+ * Logs at most one warning every 5 s. Intended for warnings in callbacks and listeners, which a peer could otherwise
+ * trigger with every message. Use one instance per kind of warning. Thread-safe and lock-free.
  */
 public final class RateLimitedLogger {
     private final Logger log;
     private final LogLimiter limiter = new LogLimiter(System::nanoTime);
 
-    /** @param owner the class that names the SLF4J logger */
+    /** @param owner the class whose name is used as the SLF4J logger name */
     public RateLimitedLogger(Class<?> owner) {
         log = LoggerFactory.getLogger(owner);
     }

@@ -20,7 +20,7 @@ public final class SafeFiles {
 
     /** Reads a regular file, or returns empty if it is larger than {@code maxBytes}. */
     public static Optional<byte[]> read(Path file, int maxBytes) throws IOException {
-        // Opening a FIFO would block until it has a writer.
+        // Check the file type first, because opening a FIFO blocks until a writer opens it.
         if (!Files.readAttributes(file, BasicFileAttributes.class).isRegularFile()) {
             throw new IOException("not a regular file");
         }

@@ -24,7 +24,7 @@ public final class SelfConnection {
         if (connected
                 && socket.getLocalAddress() instanceof InetSocketAddress own
                 && own.equals(socket.getRemoteAddress())) {
-            // Without a reset, the port would remain in TIME_WAIT for a minute.
+            // Reset the connection on close. Otherwise, the port would remain in TIME_WAIT for a minute.
             socket.setOption(StandardSocketOptions.SO_LINGER, 0);
             throw new ConnectException("Connection refused");
         }

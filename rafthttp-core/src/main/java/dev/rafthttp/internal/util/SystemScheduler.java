@@ -11,7 +11,7 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A scheduler backed by the system clocks and a single thread for the whole transport. */
+/** A scheduler that uses the system clocks and runs all of a transport's scheduled tasks on a single thread. */
 public final class SystemScheduler implements Scheduler, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SystemScheduler.class);
 

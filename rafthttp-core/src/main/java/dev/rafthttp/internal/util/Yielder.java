@@ -8,12 +8,15 @@ package dev.rafthttp.internal.util;
  * <p>Confined to the thread that writes or reads the stream.
  */
 public final class Yielder {
-    /** In benchmarks, half this value slowed large messages by 8%, and twice this value doubled the heartbeat delay. */
+    /**
+     * The number of bytes transferred between yields. In benchmarks, halving this value slowed large messages by 8%,
+     * and doubling it doubled the heartbeat delay.
+     */
     static final int BYTES_BETWEEN_YIELDS = 1 << 20;
 
     /**
-     * Pieces below this size are not counted, because they indicate a lightly loaded stream whose thread will soon
-     * sleep anyway.
+     * Reads and writes below this size are not counted, because they indicate a lightly loaded stream whose thread will
+     * soon sleep anyway.
      */
     static final int SMALLEST_PIECE_BYTES = 16 << 10;
 
@@ -28,7 +31,7 @@ public final class Yielder {
         this.yielding = yielding;
     }
 
-    /** Called before reading or writing a piece. May yield. */
+    /** Counts the bytes that are about to be read or written, and yields if enough bytes have accumulated. */
     public void before(int pieceBytes) {
         if (pieceBytes < SMALLEST_PIECE_BYTES) {
             return;

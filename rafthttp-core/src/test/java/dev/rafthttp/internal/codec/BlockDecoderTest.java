@@ -205,7 +205,7 @@ class BlockDecoderTest {
         compression = compressed ? Optional.of(deflate) : Optional.empty();
     }
 
-    /** Flips one random bit per trial and returns the number of trials that delivered an altered message. */
+    /** Flips one random bit per trial and returns the number of trials in which an altered message was delivered. */
     private int countUndetectedFlips(List<Message> sent, byte[] stream) {
         int undetected = 0;
         for (int i = 0; i < FLIPS; i++) {

@@ -65,8 +65,8 @@ class CodecAllocationTest {
 
         long allocated = Allocation.of(() -> encode(messages, new MessageEncoder(), batch, buffer));
 
-        // protobuf-java 3.25 allocates an unknown-field iterator for each message and entry, even without unknown
-        // fields.
+        // Subtract the unknown-field iterators that protobuf-java 3.25 allocates for each message and entry, even when
+        // there are no unknown fields.
         assertNegligible(allocated - 64L * messages.size());
     }
 

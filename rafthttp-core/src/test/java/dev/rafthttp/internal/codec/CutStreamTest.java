@@ -91,7 +91,7 @@ class CutStreamTest {
             decoder.decode(ByteBuffer.wrap(capture.bytes(), fed - 1, 1), sink);
             boolean isEnd = ends.contains(fed);
             delivered += isEnd ? 1 : 0;
-            // AssertJ is too slow for three million assertions.
+            // Use a plain check, because three million AssertJ assertions would be too slow.
             if (sink.frames().size() != delivered || decoder.isAtFrameBoundary() != isEnd || decoder.offset() != fed) {
                 fail(
                         "after %d bytes: %d frames, not %d; at a boundary: %s; offset %d",

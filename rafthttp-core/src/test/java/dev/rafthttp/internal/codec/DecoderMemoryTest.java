@@ -162,7 +162,7 @@ class DecoderMemoryTest {
             int delivered = 0;
             for (int i = 0; i < MESSAGES; i++) {
                 decoder.decode(ByteBuffer.allocate(FRAME_HEADER).putLong(0, MESSAGE_BYTES), sink);
-                // One unknown field: tag and length, followed by zeros.
+                // The body is a single unknown field: a tag and a length, followed by zeros.
                 decoder.decode(ByteBuffer.wrap(HexFormat.of().parseHex("7a" + "fbffff02")), sink);
                 for (int left = MESSAGE_BYTES - 5; left > 0; left -= piece.length) {
                     decoder.decode(ByteBuffer.wrap(piece, 0, Math.min(piece.length, left)), sink);

@@ -44,7 +44,7 @@ class DecodingBudgetTest {
                 .hasMessageContaining("limit of " + LIMITS.maxDecodedBytes() + " bytes"));
 
         assertThat(sink.frames()).isEmpty();
-        // The bound is generous, because the total includes buffers, builders and discarded arrays.
+        // The limit is generous, because the measured allocation includes buffers, builders and discarded arrays.
         assertThat(allocated).isLessThan(100L * MIB);
     }
 

@@ -121,7 +121,7 @@ final class FuzzedStream {
             while (in.hasRemaining()) {
                 decoder.decode(in, holding);
             }
-            // Overwrite the input to expose messages that still alias it.
+            // Overwrite the input buffer, so that the test fails if a decoded message still references it.
             Arrays.fill(piece, (byte) 0xA5);
         }
     }

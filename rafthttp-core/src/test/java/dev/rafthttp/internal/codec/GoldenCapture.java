@@ -131,8 +131,8 @@ final class GoldenCapture {
     }
 
     /**
-     * Returns whether the captured link heartbeats are identical to the ones that our encoder writes. etcd versions
-     * after 3.4 write fewer fields.
+     * Returns whether the captured link heartbeats are identical to the ones that our encoder writes. They differ for
+     * etcd versions after 3.4, which write fewer fields.
      */
     boolean hasOurLinkHeartbeats() {
         return name.startsWith(GoldenStream.DIRECTORIES.get(0) + "/");

@@ -242,8 +242,8 @@ class MessageSizeTest {
     }
 
     /**
-     * Asserts that the estimator reads a valid message to the end. To check this, appends an entry and verifies that
-     * the estimate includes it.
+     * Asserts that the estimator reads a valid message to the end, by appending an entry and verifying that the
+     * estimate includes it.
      */
     private static void assertAllRead(ByteString bytes, long estimate) {
         try {

@@ -7,8 +7,8 @@ import java.util.Arrays;
 import java.util.SplittableRandom;
 
 /**
- * Feeds a decoder randomly sized slices in heap, direct and read-only buffers. Each buffer is overwritten after the
- * call, to expose messages that still alias it.
+ * Feeds randomly sized slices to a decoder, using heap, direct and read-only buffers. Each buffer is overwritten after
+ * it is decoded, to detect messages that still reference it.
  */
 final class SlicedInput {
     private static final int LARGEST_SLICE = 64 << 10;

@@ -29,7 +29,7 @@ class BatchSenderTest {
     private final Queue<Post> inFlight = new ArrayDeque<>();
     private final List<String> events = new ArrayList<>();
 
-    /** The concatenated bodies of all posts for which the test has sent a response. */
+    /** The concatenated bodies of all posts that the test has responded to. */
     private final ByteArrayOutputStream accepted = new ByteArrayOutputStream();
 
     private final BatchSender sender = new BatchSender(

@@ -88,7 +88,8 @@ class InterleavingsIT {
         Lincheck.runConcurrentTest(INTERLEAVINGS, () -> {
             Threads threads = new Threads();
             Mailbox mailbox = new Mailbox(threads);
-            // Deliberately not synchronized, so that a digit is lost if two events run concurrently.
+            // Each event appends a digit without synchronization, so the test detects concurrent events as a lost
+            // digit.
             int[] digits = {0};
 
             threads.runAll(

@@ -142,7 +142,7 @@ final class PeerBench {
         return raft.processed().stream().map(TestMessages::label).toList();
     }
 
-    /** Encodes messages as inbound message stream frames from the remote member. */
+    /** Encodes messages as the frames that the remote member would send on a message stream. */
     static ByteBuffer frames(Message... messages) {
         return framesAsGiven(Arrays.stream(messages).map(TestMessages::fromPeer).toArray(Message[]::new));
     }

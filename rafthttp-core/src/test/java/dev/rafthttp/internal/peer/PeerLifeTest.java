@@ -119,7 +119,7 @@ class PeerLifeTest {
         bench.settle();
         assertThat(message.closeCalls()).isZero();
 
-        // This acknowledgement was buffered in the socket during the pause.
+        // Simulate an acknowledgement that was buffered in the socket during the pause.
         stream.acknowledged(new Acknowledgement(0, 0, 0));
         bench.fixture.scheduler.advance(Duration.ofMillis(1000));
         bench.settle();

@@ -198,7 +198,7 @@ class StreamWriterAccountTest {
         bench.tick();
         bench.fixture.scheduler.advance(Duration.ofMillis(3));
 
-        // The peer sent this acknowledgement before it received the link heartbeat.
+        // Simulate an acknowledgement that the peer sent before it received the link heartbeat.
         stream.acknowledged(new Acknowledgement(1, 0, 0));
         assertThat(bench.fixture.metrics.roundTrips()).isEmpty();
         bench.fixture.scheduler.advance(Duration.ofMillis(4));

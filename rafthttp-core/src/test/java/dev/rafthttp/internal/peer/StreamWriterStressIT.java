@@ -158,7 +158,7 @@ class StreamWriterStressIT {
                 .setTerm(sender)
                 .setIndex(number);
         if (random.nextInt(5000) == 0) {
-            // Large enough to span several writes.
+            // Add an entry that is large enough to span several writes.
             message.addEntries(Entry.newBuilder().setData(ByteString.copyFrom(new byte[300_000])));
         }
         Message built = message.build();

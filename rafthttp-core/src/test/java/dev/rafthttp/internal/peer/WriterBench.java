@@ -47,7 +47,7 @@ public final class WriterBench {
         this(changes, dialed, env -> new RecordingStats(env.raft, env.metrics, env.scheduler, Runnable::run));
     }
 
-    /** Creates a harness with custom stats. */
+    /** Creates a harness that uses the given factory to create its {@code RecordingStats}. */
     public WriterBench(
             UnaryOperator<TestConfig> changes, boolean dialed, Function<PeerFixture, RecordingStats> statsFactory) {
         stats = statsFactory.apply(fixture);

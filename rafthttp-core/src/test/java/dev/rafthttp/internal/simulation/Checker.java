@@ -34,7 +34,7 @@ final class Checker {
     /** The sending threads. Ordering is guaranteed only within one thread. */
     enum Sender {
         RAFT,
-        /** A second thread that sends in the middle of a simulation step. */
+        /** A second thread that sends messages in the middle of a simulation step. */
         CONCURRENT,
         RELAY
     }
@@ -89,7 +89,10 @@ final class Checker {
         return newMessage(link, Envelope.NO_GROUP, sender, maxBytes);
     }
 
-    /** Creates the envelopes for one group message. Heartbeats are sometimes duplicated. */
+    /**
+     * Creates a message in the given group and returns its envelope. For a heartbeat, sometimes returns two copies of
+     * the envelope.
+     */
     List<Envelope> newEnvelopes(Link link, long group, int maxBytes) {
         Message message = newMessage(link, group, Sender.RAFT, maxBytes);
         int copies = message.getType() == MessageType.MsgHeartbeat ? 1 + world.random.nextInt(2) : 1;
@@ -159,7 +162,10 @@ final class Checker {
         }
     }
 
-    /** Sets default values explicitly, because compact frames do not preserve field presence. */
+    /**
+     * Returns a copy of the message with default values set explicitly, because compact frames do not preserve field
+     * presence.
+     */
     private static Message withDefaults(Message message) {
         return message.toBuilder()
                 .setLogTerm(message.getLogTerm())
@@ -175,7 +181,10 @@ final class Checker {
         requireArrived(from, group -> true);
     }
 
-    /** Like {@link #requireArrived(int)}, but only for the matching groups. */
+    /**
+     * Verifies that all messages numbered {@code from} or higher in the matching groups were delivered. See {@link
+     * #requireArrived(int)}.
+     */
     void requireArrived(int from, LongPredicate groups) {
         IntStream.range(from, sent.size())
                 .filter(number -> sent.get(number).missing.get() > 0 && groups.test(sent.get(number).group))

@@ -108,7 +108,8 @@ final class Link implements PeerListener {
     }
 
     /**
-     * Sends a message the way a relay does. Does nothing while the previous message is still waiting for queue space.
+     * Sends a message with backpressure, as a relay does. Does nothing if the previous message is still waiting for
+     * queue space.
      */
     void sendWithBackpressure(Supplier<Message> next) {
         if (!waitsForSpace) {

@@ -65,10 +65,10 @@ final class Member implements RaftCallback {
 
     final SnapshotScheduler snapshotScheduler;
 
-    /** Null if this member does not support uploads. */
+    /** The upload receiver, or null if this member does not support uploads. */
     @Nullable Uploads uploads;
 
-    /** Raft accepts no snapshots until this future completes. */
+    /** The simulated Raft node does not accept snapshots until this future completes. */
     CompletableFuture<Void> snapshotStall = CompletableFuture.completedFuture(null);
 
     /** Number of upload requests awaiting a response. */

@@ -318,10 +318,7 @@ final class Network {
             this.listener = listener;
         }
 
-        /**
-         * Handles the request on the server. {@code sender} is the peer object that represents the client on that
-         * server.
-         */
+        /** Handles the request on the server. {@code sender} is the server's {@code Peer} for the client. */
         abstract void serve(Socket far, Peer sender);
 
         Socket near() {
@@ -392,7 +389,8 @@ final class Network {
                 peer.incarnation().set(far.owner.instance);
                 attach(agreed);
             });
-            // After a graceful end, the connection remains open for the final acknowledgement.
+            // After the stream ends gracefully, the connection remains open so that the final acknowledgement can be
+            // sent.
             boolean[] released = {false};
             InboundStream connection = new InboundStream() {
                 @Override

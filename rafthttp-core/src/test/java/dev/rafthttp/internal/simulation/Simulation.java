@@ -48,8 +48,8 @@ final class Simulation {
     private static final long FAULTS_NANOS = 3 * World.SECONDS;
 
     /**
-     * The time allowed for recovery. It is long enough for the longest fault to end, for a stream to time out, and for
-     * redials at the maximum dial timeout and backoff.
+     * The time allowed for recovery. It is long enough for the longest fault to end, a stream to time out, and redials
+     * to complete even with the maximum dial timeout and backoff.
      */
     private static final long RECOVERY_NANOS = 60 * World.SECONDS;
 
@@ -145,7 +145,7 @@ final class Simulation {
         hasDefaultTimeouts = true;
         hasCompression = world.chance(4);
         start(3);
-        // Fake a probe result, because the prober is in the client module.
+        // Supply a fake probe result, because the real prober is in the client module and is not available here.
         allLinks.forEach(link -> link.peer.stats().probed(new PeerStatus.ProbeStatus(true, roundTrip, 0)));
         // Allow time for the first round-trip measurements.
         pass(20 * World.SECONDS);
@@ -223,7 +223,7 @@ final class Simulation {
                 .concurrentSnapshots(1 + world.random.nextInt(3))
                 .proxiedStreamAge(Network.PROXY_MAX_AGE.minusSeconds(1));
         if (!hasDefaultTimeouts) {
-            // Use timeouts shorter than the longest faults.
+            // Use timeouts that are shorter than the longest faults, so that some streams time out.
             config.streamTimeout(Duration.ofSeconds(2)).pullStreams(Duration.ofSeconds(2), Duration.ofMillis(100));
         }
         if (hasQuietStreams && !world.chance(4)) {
@@ -353,7 +353,7 @@ final class Simulation {
             case 0 -> member.host.suspend(nanos);
             case 1, 2 -> {
                 member.slowDown(nanos);
-                // Send enough to overflow the receiver's proposal queue.
+                // Send enough messages to overflow the receiver's proposal queue.
                 near.links().stream()
                         .filter(link -> link.to.equals(member.id) && world.chance(4))
                         .forEach(link -> IntStream.range(0, 30)
@@ -370,7 +370,7 @@ final class Simulation {
         switch (world.random.nextInt(7)) {
             case 0 -> socket.stall(nanos);
             case 1 -> socket.silence();
-            // Half-open connection: the other end does not notice.
+            // Reset only this end, which leaves the connection half-open at the other end.
             case 2 -> socket.reset();
             case 3, 4 -> {
                 socket.flipBit();
@@ -586,8 +586,8 @@ final class Simulation {
     }
 
     /**
-     * Verifies that only partially uploaded snapshot files remain, and that a new process deletes those files once they
-     * expire.
+     * Verifies that the only remaining files are partial snapshot uploads, and that a new process deletes them once
+     * they expire.
      */
     private void expireFiles() {
         pass(3_600 * World.SECONDS);

@@ -110,7 +110,10 @@ final class SnapshotRequests implements SnapshotClient {
             }
         }
 
-        /** Copies the body as late as possible, to expose a sender that reuses its buffer too early. */
+        /**
+         * Copies a part's body. The copy is made as late as possible, to detect a sender that reuses its buffer too
+         * early.
+         */
         private Part copy(Part part) {
             ByteBuffer body = ByteBuffer.allocate(part.bytes());
             part.body().forEach(piece -> body.put(piece.duplicate()));

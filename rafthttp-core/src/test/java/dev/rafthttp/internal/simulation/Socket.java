@@ -104,14 +104,17 @@ final class Socket implements StreamSink, InboundStream {
         onClose = closed;
     }
 
-    /** Ignores a FIN until the next write, like a server that writes to a connection but never reads from it. */
+    /**
+     * Defers the handling of a FIN until the next write, like a server that writes to a connection but never reads from
+     * it.
+     */
     void ignoreFin() {
         onFin = () -> otherHasClosed = true;
     }
 
     /**
-     * Sends an event that is not part of the body, such as headers. The other end handles it after all previously sent
-     * bytes.
+     * Sends an event that is not part of the body, such as headers. The other end handles the event after it has
+     * received all previously sent bytes.
      */
     void send(Runnable event) {
         transmit(NO_BYTES, event);

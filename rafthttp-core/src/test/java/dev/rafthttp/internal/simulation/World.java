@@ -54,7 +54,7 @@ final class World {
         }
     }
 
-    /** Simulates the threads of one process. They can all be suspended at once. */
+    /** Simulates the threads of one process. Suspending the host suspends all of its threads. */
     final class Host implements Scheduler, Executor {
         private long suspendedUntil;
 

@@ -24,7 +24,7 @@ class SnapshotSchedulerTest {
     private final Share slow = scheduler.newShare();
     private final Share healthy = scheduler.newShare();
 
-    /** A simulated snapshot that sends as fast as the rate limit allows. */
+    /** A simulated snapshot transfer that sends data as fast as the rate limit allows. */
     private final class Snapshot implements SnapshotScheduler.Ticket {
         private final Share share;
         private final long group;

@@ -133,7 +133,7 @@ class SnapshotUploadTest {
         return peer.status().snapshots().get(0);
     }
 
-    /** Writes a partial snapshot file, as an interrupted upload would leave behind. */
+    /** Writes a partial snapshot file like the one that an interrupted upload would leave behind. */
     private Path writePartialFile(long index, ByteString data) throws IOException {
         Path file = new StagingDirectory(receiver.store)
                 .pathOf(receiver.sender.id(), new UploadRequest.Offer(0, 0, index, -1, false));

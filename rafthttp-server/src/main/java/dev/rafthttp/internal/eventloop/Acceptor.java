@@ -14,13 +14,13 @@ import org.eclipse.jetty.util.thread.Scheduler;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Accepts connections from a listening socket on a selector. Accepts only one per selection, so that a flood of new
- * connections does not delay the open ones.
+ * Accepts connections from a listening socket that is registered with a selector. Only one connection is accepted per
+ * select, so that a flood of new connections does not delay the existing ones.
  */
 final class Acceptor implements ManagedSelector.Selectable, ManagedSelector.SelectorUpdate {
     /**
-     * How long to pause after a failed accept. Without a pause, the pending connection would cause a busy loop. Netty
-     * uses the same value.
+     * How long to pause after a failed accept. Without a pause, the selector would report the same pending connection
+     * again immediately, causing a busy loop. Netty uses the same value.
      */
     private static final Duration PAUSE = Duration.ofSeconds(1);
 
@@ -69,7 +69,7 @@ final class Acceptor implements ManagedSelector.Selectable, ManagedSelector.Sele
         try {
             Objects.requireNonNull(key).interestOps(operations).selector().wakeup();
         } catch (CancelledKeyException ignored) {
-            // The connector was unbound in the meantime.
+            // Ignore the exception, which means that the listening socket has already been closed.
         }
     }
 

@@ -31,14 +31,16 @@ public final class EventLoop implements Executor {
         manager = new Manager(executor);
     }
 
-    /** Returns whether the current thread is an event loop or the selector of a transport's client. */
+    /**
+     * Returns whether the current thread is an event loop thread or the selector thread of a transport's HTTP client.
+     */
     public static boolean isCurrent() {
         return EventLoopThread.isCurrent();
     }
 
     /**
-     * Defers a task until the current thread has read from all ready connections. This allows the output that those
-     * reads produce to be combined into one write.
+     * Defers a task until the current thread has read from all ready connections, so that any output triggered by those
+     * reads can be combined into one write.
      *
      * @param task the task, which must not block
      * @throws IllegalStateException if {@link #isCurrent} returns false
@@ -82,8 +84,8 @@ public final class EventLoop implements Executor {
     /** Delegates the creation of each connection to the connector that accepted it. */
     private static final class Manager extends SelectorManager {
         Manager(Executor executor) {
-            // Jetty uses the scheduler only for connect timeouts. This selector never dials, so the scheduler is never
-            // started.
+            // Jetty uses the scheduler only for connect timeouts. This selector never opens outgoing connections, so
+            // the scheduler does not need to be started.
             super(LoopSelector.pinning(executor), new ScheduledExecutorScheduler(), 1);
         }
 

@@ -25,11 +25,12 @@ import org.eclipse.jetty.util.IO;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A Jetty connector for one TCP address or Unix socket, served by an {@link EventLoop}. Bind it, add it to its server,
- * and then start it once. Stopping closes its connections, releases the address and waits for the loop, so it must not
- * be done on the loop thread.
+ * A Jetty connector for one TCP address or Unix socket, served by an {@link EventLoop}. Bind the connector, add it to
+ * its server, and then start it once. Stopping the connector closes its connections, releases the address and waits for
+ * the loop, so it must not be stopped from the loop thread.
  *
- * <p>Set the server's error handler before starting the connector, which wraps it in a {@link MalformedRequestGuard}.
+ * <p>Set the server's error handler before starting the connector, because the connector wraps that handler in a {@link
+ * MalformedRequestGuard}.
  */
 public final class EventLoopConnector extends AbstractConnector {
     /**
@@ -174,7 +175,7 @@ public final class EventLoopConnector extends AbstractConnector {
         }
     }
 
-    /** An accepted socket that reports its opening and closing to this connector. */
+    /** An accepted socket that notifies this connector when it opens and closes. */
     private final class Accepted extends LoopEndPoint {
         Accepted(SocketChannel channel, ManagedSelector managed, SelectionKey key) {
             super(channel, managed, key, EventLoopConnector.this.getScheduler(), getExecutor());

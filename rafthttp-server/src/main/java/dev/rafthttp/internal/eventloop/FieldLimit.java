@@ -18,7 +18,7 @@ import org.eclipse.jetty.server.internal.HttpConnection;
  * applies only if that package is exported to this module.
  */
 public final class FieldLimit {
-    /** The same default as in Apache httpd and Tomcat. */
+    /** The maximum number of fields per request. Apache httpd and Tomcat use the same default. */
     static final int MAX_FIELDS = 100;
 
     private static final boolean IS_SUPPORTED = HttpConnectionFactory.class
@@ -27,7 +27,7 @@ public final class FieldLimit {
 
     private FieldLimit() {}
 
-    /** Returns an HTTP/1.1 connection factory that rejects requests with too many fields with status 431. */
+    /** Returns an HTTP/1.1 connection factory that responds with status 431 if a request has too many fields. */
     public static HttpConnectionFactory newConnectionFactory(HttpConfiguration http) {
         return IS_SUPPORTED ? new LimitedFactory(http) : new HttpConnectionFactory(http);
     }

@@ -37,7 +37,10 @@ final class MalformedRequestGuard implements Request.Handler {
         this.errors = errors;
     }
 
-    /** Installs the guard on a connector that is about to start. Connectors may share a server and a configuration. */
+    /**
+     * Installs the guard on a connector that is about to start. Safe to call for several connectors that share a server
+     * or an HTTP configuration.
+     */
     static synchronized void addTo(EventLoopConnector connector) {
         HttpConfiguration.ConnectionFactory factory =
                 connector.getConnectionFactory(HttpConfiguration.ConnectionFactory.class);

@@ -22,7 +22,7 @@ import org.eclipse.jetty.util.BufferUtil;
  * the body.
  */
 final class BodyBuffer {
-    /** The maximum size of each buffer. Larger buffers would be humongous allocations for G1 in a small heap. */
+    /** The maximum size of each buffer. With a small heap, G1 would treat larger buffers as humongous objects. */
     private static final int MAX_PIECE_BYTES = 128 << 10;
 
     private final int limit;

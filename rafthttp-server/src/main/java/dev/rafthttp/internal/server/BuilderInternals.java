@@ -3,7 +3,10 @@ package dev.rafthttp.internal.server;
 import dev.rafthttp.internal.eventloop.EventLoop;
 import dev.rafthttp.internal.relay.StreamCoupler;
 
-/** Settings for the relay and the sidecar. Every {@code JettyRaftTransport.Builder} can be cast to this type. */
+/**
+ * Internal builder settings that the relay and the sidecar use. Every {@code JettyRaftTransport.Builder} can be cast to
+ * this type.
+ */
 public interface BuilderInternals {
     /** Couples the transport's streams to those of another transport. */
     void coupler(StreamCoupler coupler);

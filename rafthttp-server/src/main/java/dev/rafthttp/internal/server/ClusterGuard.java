@@ -201,8 +201,8 @@ final class ClusterGuard {
     }
 
     /**
-     * Returns the claimed sender if the cluster ID matches and the certificate is consistent with the claim. The member
-     * may be unknown or removed.
+     * Returns the sender ID from the request headers, provided that the cluster ID matches and the client certificate
+     * is acceptable for that sender. The returned member may be unknown or removed.
      */
     Optional<MemberId> authenticate(HttpServletRequest request) {
         ConnectionMetaData connection = Exchanges.metaData(request);
@@ -225,7 +225,8 @@ final class ClusterGuard {
         Optional<String> reason = mismatch(id, urls, ClientTrust.chainOf(Exchanges.metaData(request)));
         if (reason.isPresent()) {
             registry.find(id).ifPresent(peer -> peer.stats().impersonated());
-            // Omit the expected names from the response, because in a relay they would reveal the next hops.
+            // Omit the expected names from the response, because on a relay they would reveal the next hops to the
+            // client.
             throw new RejectedException(
                     RejectionReason.CERTIFICATE_MISMATCH, reason.get(), "not valid for member " + id);
         }
@@ -277,7 +278,7 @@ final class ClusterGuard {
         }
     }
 
-    /** Rejects a request that carries messages while no Raft node is attached. */
+    /** Rejects a request that carries messages if no Raft node is attached to receive them. */
     static void checkReceiving(Peer peer) throws RejectedException {
         if (!peer.inbox().isReceiving()) {
             throw new RejectedException(RejectionReason.NO_NODE, "no Raft node is attached");
@@ -308,7 +309,7 @@ final class ClusterGuard {
     private static void rejectIfDuplicate(Peer peer, StreamOrigin origin, Optional<StreamOrigin> existing)
             throws RejectedException {
         if (existing.isPresent()) {
-            // Omit the ports from the response. They change with every dial, and the sender would log each changed
+            // Omit the port numbers from the response. They change with every connection, so the sender would log each
             // response as a new error.
             throw new RejectedException(
                     RejectionReason.DUPLICATE_MEMBER,
@@ -358,15 +359,18 @@ final class ClusterGuard {
     }
 
     /**
-     * Opens a memory charge for a post. The sender's own quota is used only if the sender is authenticated by a
-     * certificate.
+     * Opens a charge that tracks the memory used by a POST request. The memory counts toward the sender's own quota
+     * only if the sender is authenticated by a certificate.
      */
     Quota.Charge charge(Optional<Peer> sender) {
         Optional<MemberId> authenticated = binding.templates().isEmpty() ? Optional.empty() : sender.map(Peer::id);
         return environment.memory().requests().of(authenticated).open();
     }
 
-    /** Opens a memory charge for an upload part. The per-peer quota applies even without certificates. */
+    /**
+     * Opens a charge that accounts for the memory of an upload part. The per-peer quota applies even if the sender is
+     * not authenticated by a certificate.
+     */
     Quota.Charge uploadCharge(Peer sender) {
         Quota budget = binding.templates().isEmpty()
                 ? environment.memory().requests().of(Optional.empty())
@@ -402,7 +406,10 @@ final class ClusterGuard {
         return check(m, sender, sender.inbox().checkPost(m));
     }
 
-    /** Validates a message posted with snapshot data, like {@link #checkMessage}. */
+    /**
+     * Validates a message that was posted with snapshot data, and returns the peer that sent it. See {@link
+     * #checkMessage}.
+     */
     Peer checkSnapshot(Message m, Optional<Peer> headerSender, HttpServletRequest request) throws RejectedException {
         Peer sender = senderOf(m, headerSender, request);
         return check(m, sender, sender.inbox().checkSnapshot(Envelope.NO_GROUP, m));

@@ -12,7 +12,7 @@ import org.eclipse.jetty.util.thread.Invocable.InvocationType;
 
 /**
  * Echoes a small streaming request body as it arrives, which lets a peer test whether a proxy buffers streams. Only the
- * reader completes the request, and it pauses while a write is in flight.
+ * body reader completes the request. Reading is paused while a write is in flight.
  */
 final class Echo implements ContentReader.Sink {
 

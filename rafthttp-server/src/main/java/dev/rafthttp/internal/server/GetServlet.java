@@ -7,9 +7,9 @@ import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 
 /**
- * Serves a small response to {@code GET} and 405 to all other methods, including {@code TRACE}, which {@code
- * HttpServlet} would echo. Anonymous requests are allowed, but a sender that claims a peer's ID must present that
- * peer's certificate.
+ * Responds to {@code GET} with a small body. All other methods receive a 405 response, including {@code TRACE}, which
+ * {@code HttpServlet} would otherwise echo. Anonymous requests are allowed, but a sender that claims a peer's ID must
+ * present that peer's certificate.
  */
 final class GetServlet extends HttpServlet {
     private final transient ClusterGuard guard;

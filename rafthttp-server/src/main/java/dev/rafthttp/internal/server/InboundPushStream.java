@@ -72,7 +72,7 @@ final class InboundPushStream implements ContentReader.Sink {
         // WIRE: start reading first, because the first read sends the 100 Continue that a sender or proxy may be
         // waiting for. The stream is not accepted until the 200 response is sent.
         reader.start();
-        // If the commit fails, the reader also fails and completes the request.
+        // If flushing the headers fails, the reader also fails and then completes the request.
         Exchanges.commit(exchange, () -> {
             opened = true;
             acks.start();
@@ -94,7 +94,7 @@ final class InboundPushStream implements ContentReader.Sink {
             return;
         }
         connection.release();
-        // The peer ended the body normally, so it is reopening the stream or shutting down.
+        // A normal end of the request body means that the peer is reopening the stream or shutting down.
         finish(new Reopening());
     }
 

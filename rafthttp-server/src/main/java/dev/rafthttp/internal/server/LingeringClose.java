@@ -43,7 +43,8 @@ final class LingeringClose implements ContentReader.Sink {
     }
 
     /**
-     * Starts discarding the body at a limited rate, so that an endless sender cannot saturate a core.
+     * Starts discarding the body at a limited rate, so that a client that never stops sending cannot saturate a CPU
+     * core.
      *
      * @param timer schedules a task with a delay in nanoseconds
      */

@@ -41,7 +41,9 @@ final class MessagePost implements ContentReader.Sink {
     private final Quota.Charge charge;
     private final BodyBuffer body;
 
-    /** Discards the rest of the body after an early rejection; null until then. */
+    /**
+     * The sink that discards the rest of the body after an early rejection. Null unless the request was rejected early.
+     */
     private @Nullable LingeringClose drain;
 
     /**

@@ -56,7 +56,10 @@ final class OutboundPullStream implements StreamSink, Callback {
         write(false, buffer, completion);
     }
 
-    /** Writes the last chunk and closes the connection, so that the next stream uses the current certificates. */
+    /**
+     * Writes the last chunk and closes the connection, so that the next stream opens a new connection with the current
+     * TLS certificates.
+     */
     @Override
     public void end() {
         write(true, BufferUtil.EMPTY_BUFFER, new WriteCompletion() {
@@ -86,7 +89,10 @@ final class OutboundPullStream implements StreamSink, Callback {
         }
     }
 
-    /** Closes the connection so that the peer notices immediately, even mid-frame. See docs/adr/0002. */
+    /**
+     * Closes the connection, even in the middle of a frame, so that the peer detects the close immediately. See
+     * docs/adr/0002.
+     */
     @Override
     public void close(Throwable cause) {
         State before = state.getAndUpdate(now -> switch (now) {
@@ -126,7 +132,7 @@ final class OutboundPullStream implements StreamSink, Callback {
     /**
      * Marks the current write as finished.
      *
-     * @return its completion, or null if it had already finished
+     * @return the write's completion callback, or null if the write had already finished
      */
     private @Nullable WriteCompletion written() {
         WriteCompletion written = write.getAndSet(null);

@@ -17,7 +17,8 @@ public final class PlainErrors implements Request.Handler {
     public boolean handle(Request request, Response response, Callback callback) {
         int status = response.getStatus();
         String text = status + " " + HttpStatus.getMessage(status) + "\n";
-        // Jetty's default servlet returns 405 for a POST, whereas Go's server returns 404 for every method.
+        // For an unknown path, Jetty's default servlet responds to a POST with 405, whereas Go's server responds with
+        // 404 for every method.
         if (status == HttpStatus.NOT_FOUND_404 || status == HttpStatus.METHOD_NOT_ALLOWED_405) {
             RejectionReason unknown = RejectionReason.ofUnknownPath(
                     String.valueOf(request.getHttpURI().getPath()));

@@ -38,7 +38,10 @@ import org.slf4j.LoggerFactory;
 public final class RaftHttpServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RaftHttpServer.class);
 
-    /** A small buffer suffices, because a response is one line and an acknowledgement is eight bytes. */
+    /**
+     * The size of the response buffer. A small buffer suffices, because a response is one line and an acknowledgement
+     * is eight bytes.
+     */
     private static final int OUTPUT_BUFFER_BYTES = 4 << 10;
 
     /** Minimum idle timeout of a connection. */

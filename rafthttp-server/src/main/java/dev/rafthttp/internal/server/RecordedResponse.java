@@ -24,7 +24,7 @@ record RecordedResponse(int status, HttpFields headers, ByteString body) {
 
     private record Recording(CompletableFuture<Optional<RecordedResponse>> result) {}
 
-    /** @param result completed with the response, or with empty if there was none or it was too large */
+    /** @param result completed with the response, or with an empty value if no response was sent or it was too large */
     static void startRecording(HttpServletRequest request, CompletableFuture<Optional<RecordedResponse>> result) {
         request.setAttribute(ATTRIBUTE, new Recording(result));
         Request.addCompletionListener(

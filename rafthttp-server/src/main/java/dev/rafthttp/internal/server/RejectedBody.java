@@ -40,7 +40,10 @@ final class RejectedBody {
         respond(request, responder, drain -> new ContentReader(body, environment.executor(), drain).start());
     }
 
-    /** Like {@link #rejectPost}, but throttles reads, because a stream body never ends. */
+    /**
+     * Rejects a stream request and then discards its body. Unlike {@link #rejectPost}, this method throttles reads,
+     * because a stream body never ends.
+     */
     void rejectStream(HttpServletRequest request, RejectedException rejection) {
         Content.Source body = Exchanges.body(request);
         respond(

@@ -129,7 +129,8 @@ final class RejectedException extends Exception {
             response.setHeader("X-Content-Type-Options", "nosniff");
             Exchanges.respond(exchange, body + "\n", then);
         } else {
-            // Remove this header, which applies only to streams, so that the rejection is forwarded unchanged.
+            // Remove this header, which applies only to streams, so that the forwarded rejection matches the next hop's
+            // response.
             response.setHeader(Protocol.ACCEL_BUFFERING, null);
             if (forwarded.header(Protocol.CLUSTER_ID) == null && !response.containsHeader(Protocol.SERVER_VERSION)) {
                 // Omit the cluster ID, so that the sender does not mistake a proxy's response for the member's.

@@ -26,8 +26,8 @@ final class ReplayGuard extends HttpServlet {
     private static final Pattern INSTANCE = Pattern.compile("[A-Za-z0-9-]{1,64}");
 
     /**
-     * The maximum number of duplicates in this process that wait for the original response. Each one holds a 64 KiB
-     * input buffer, even after its client has disconnected.
+     * The process-wide limit on duplicate requests that are waiting for the original request's response. Each waiting
+     * request holds a 64 KiB input buffer, even after its client has disconnected.
      */
     static final int MAX_WAITING = 32;
 

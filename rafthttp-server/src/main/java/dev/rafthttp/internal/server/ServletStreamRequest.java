@@ -160,7 +160,8 @@ final class ServletStreamRequest implements StreamRequest {
 
     /** Accepts a stream whose response body carries the local member's messages. */
     private void acceptPull() {
-        // Set the header again, because a relay may have learned the member's version since the request arrived.
+        // Set the version header again, because a relay may have learned the member's version since the request
+        // arrived.
         response()
                 .setHeader(
                         Protocol.SERVER_VERSION, environment.announcedVersion().toString());

@@ -91,7 +91,8 @@ final class SnapshotServlet extends HttpServlet {
             throw new RejectedException(RejectionReason.SNAPSHOTS_TOO_MANY, noSlot.get());
         }
         Quota.Charge charge = guard.charge(sender);
-        // Hold the slot until delivery, because a request that waits for Raft still holds its input buffer.
+        // Hold the slot until the message is delivered, because a request that is waiting for Raft still holds its
+        // input buffer.
         Runnable release = () -> {
             charge.close();
             slots.release(peer);
@@ -152,7 +153,7 @@ final class SnapshotServlet extends HttpServlet {
         StagedSnapshot staged = uploads.orElseThrow().stage();
         try {
             write(body, snapshot.peer(), staged);
-            // Recheck, because the sender may have been removed or updated while the data was read.
+            // Validate the sender again, because it may have been removed or updated while the data was being read.
             guard.checkSnapshot(snapshot.message(), sender, request);
             if (peer.inbox().epoch() != epoch) {
                 throw new RejectedException(RejectionReason.NODE_DETACHED, "Raft node restarted during the transfer");

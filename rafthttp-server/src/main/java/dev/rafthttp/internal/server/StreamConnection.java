@@ -23,7 +23,10 @@ final class StreamConnection implements InboundStream {
     private final Peer peer;
     private final AtomicReference<State> state = new AtomicReference<>(State.OPEN);
 
-    /** Set by the closing thread or the reader, whichever finishes first. The other one then completes the request. */
+    /**
+     * Set by the closing thread or the reader, whichever finishes first. The one that finishes second completes the
+     * request.
+     */
     private final AtomicBoolean firstFinished = new AtomicBoolean();
 
     private volatile Runnable completion = () -> {};

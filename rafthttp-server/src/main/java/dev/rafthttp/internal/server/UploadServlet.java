@@ -140,7 +140,8 @@ final class UploadServlet extends HttpServlet {
             UploadRequest complete = withBody.apply(body.takePieces());
             try {
                 if (complete instanceof Part part && part.offset() > 0) {
-                    // A part that waits for an earlier one retains its input buffer, regardless of its size.
+                    // Reserve memory for the input buffer. Even a small part retains that buffer while waiting for an
+                    // earlier part.
                     charge.reserve(Quota.FREE_BYTES);
                 }
             } catch (MemoryLimitException e) {

@@ -200,8 +200,8 @@ class EventLoopTest {
                     .setTo(2)
                     .build();
 
-            // Retry, because the timer thread occasionally holds the lane, in which case it performs the write instead
-            // of the event loop.
+            // Retry, because the timer thread occasionally holds the lane. In that case, the write runs on the timer
+            // thread rather than on the event loop.
             await().untilAsserted(() -> {
                 writes.clear();
                 loop.execute(() -> {

@@ -107,7 +107,7 @@ class TurnLimitTest {
         client = SocketChannel.open(address);
     }
 
-    /** Returns the server's end of a connection that no protocol reads. */
+    /** Returns the server side of a raw connection, which has no protocol handler reading from it. */
     private EndPoint connectRaw() throws Exception {
         CompletableFuture<EndPoint> accepted = new CompletableFuture<>();
         connect(new AbstractConnectionFactory("raw") {

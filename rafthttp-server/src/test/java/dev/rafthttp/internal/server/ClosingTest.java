@@ -145,8 +145,8 @@ class ClosingTest {
             }
             await().atMost(Duration.ofSeconds(30)).until(() -> blocked.get() >= 150);
 
-            // Use a long timeout, because close() can take over ten seconds on a busy machine. It would hang if any
-            // component ignored the deadline.
+            // Use a long timeout, because close() can take over ten seconds on a busy machine. If any component ignored
+            // the deadline, close() would never return.
             assertThat(CompletableFuture.runAsync(transport::close)).succeedsWithin(Duration.ofSeconds(60));
 
             released.countDown();

@@ -19,8 +19,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Verifies that a connection flood from unauthenticated clients neither blocks nor disconnects members at the same
- * address.
+ * Verifies that a connection flood from unauthenticated clients neither blocks nor disconnects members that share their
+ * IP address.
  */
 class ConnectionFloodIT {
     private static final AccessLimits LOW_LIMITS = new AccessLimits(64, 8, Duration.ofMinutes(1), 0, 0);

@@ -58,7 +58,7 @@ class OutboundLeakIT {
                 .build();
         try (ScriptedPeer peer = ScriptedPeer.onPull(member, type)) {
             Peer reader = Objects.requireNonNull(member.peers.get(ReceivingMember.PEER));
-            // The response headers arrive just before the stream is attached.
+            // Wait for the stream to be attached, because the response headers arrive slightly earlier.
             await().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(1)).until(() -> reader.isAttached(type));
             reader.send(Envelope.of(message));
             switch (cycle % 3) {

@@ -204,7 +204,7 @@ class PipelineServletTest {
         assertThat(member.processed).isEmpty();
     }
 
-    /** Blocking the selector thread would stall all streams. */
+    /** Decoding a large post on the selector thread would stall all streams. */
     @Test
     void shouldDecodeLargePostOffSelectorThread() throws Exception {
         byte[] body = VOTE.toBuilder()
@@ -340,7 +340,7 @@ class PipelineServletTest {
         member.backpressure.holdWhen(message -> true);
         List<ScriptedPeer> clients = new ArrayList<>();
         try {
-            // Send the original, the duplicates that may wait, and one more.
+            // Send the original request, the maximum number of waiting duplicates, and one more duplicate.
             for (int i = 0; i < ReplayGuard.MAX_WAITING + 2; i++) {
                 ScriptedPeer client = new ScriptedPeer(member.url());
                 clients.add(client);

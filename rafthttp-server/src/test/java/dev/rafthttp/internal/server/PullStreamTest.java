@@ -114,7 +114,7 @@ class PullStreamTest {
         return frames(List.of(messages));
     }
 
-    /** etcd 3.4.23 responds with these headers and {@code Date}. */
+    /** etcd 3.4.23 responds with the same headers, plus a {@code Date} header. */
     @ParameterizedTest
     @EnumSource
     void shouldSendEtcdHeadersImmediately(StreamType type) throws Exception {
@@ -168,7 +168,7 @@ class PullStreamTest {
         List<Message> golden = GoldenStream.all()
                 .filter(each -> each.name().endsWith("/message-all-types"))
                 .flatMap(each -> each.messages().stream())
-                // Exclude types that use another lane or that urgent messages can overtake.
+                // Exclude message types that use another lane or that can be overtaken by urgent messages.
                 .filter(each -> each.getType() != MessageType.MsgApp
                         && each.getType() != MessageType.MsgSnap
                         && each.getType() != MessageType.MsgProp)

@@ -128,7 +128,7 @@ class UnreadResponsesTest {
                 .bytes());
         await().until(() -> unread.isDone() && unread.join().isFillInterested());
 
-        // Use one write, so that the body ends before the drain timeout.
+        // Send the body in a single write, so that it is complete before the server's drain timeout expires.
         client.send(Integer.toHexString(bytes) + "\r\n" + "\017".repeat(bytes) + "\r\n0\r\n\r\n");
 
         assertThatNothingIsBlocked();

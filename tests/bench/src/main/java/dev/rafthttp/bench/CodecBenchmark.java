@@ -120,7 +120,7 @@ public class CodecBenchmark {
                 written += drop();
             }
         }
-        // Like the transport, never clear an empty buffer. Doing so would be recorded as a small batch.
+        // Like the transport, never clear an empty buffer, because that would be recorded as a small batch.
         return batch.size() > 0 ? written + drop() : written;
     }
 

@@ -293,7 +293,8 @@ class SidecarDashboardIT extends SidecarFixture {
 
         assertThat(visible(HEADLINE)).containsText("bert is unreachable");
         assertThat(page.evaluate("localStorage.length + document.cookie")).isEqualTo("0");
-        // Expect a single 401, for the wrong token. The dashboard prompts for a token before its first request.
+        // Expect only the 401 caused by the wrong token, because the dashboard prompts for a token before it sends its
+        // first request.
         assertThat(http.send(
                                 HttpRequest.newBuilder(nodeA.resolve("/metrics"))
                                         .header("Authorization", "Bearer s3cret")

@@ -14,7 +14,7 @@ import java.util.List;
  * images.
  */
 final class Compose implements AutoCloseable {
-    /** The first image build takes several minutes. */
+    /** The startup timeout. It is long because the first image build takes several minutes. */
     private static final Duration UP_TIMEOUT = Duration.ofMinutes(20);
 
     private static final Duration TIMEOUT = Duration.ofMinutes(2);

@@ -39,7 +39,10 @@ enum Fault {
             (cluster, member) -> cluster.docker().isolate(cluster.peers(), member.sidecar()),
             (cluster, member) -> cluster.docker().rejoin(cluster.peers(), member.sidecar())),
 
-    /** Restarts the sidecar and then the node, as in an upgrade. The member recovers without a call to heal. */
+    /**
+     * Restarts the sidecar and then the node, as in an upgrade. The member recovers on its own, so this fault does not
+     * need to be healed.
+     */
     RESTART(
             (cluster, member) -> {
                 cluster.docker().restart(member.sidecar());

@@ -35,7 +35,7 @@ final class Http {
         return send(HttpRequest.newBuilder(url).timeout(timeout));
     }
 
-    /** Like {@link #get}, but with a longer timeout for large responses. */
+    /** Sends a GET request like {@link #get}, but with a longer timeout for large responses. */
     HttpResponse<String> getAll(URI url) throws IOException, InterruptedException {
         return send(HttpRequest.newBuilder(url).timeout(LONG_TIMEOUT));
     }
@@ -53,7 +53,7 @@ final class Http {
         return json(send(HttpRequest.newBuilder(url).timeout(timeout).POST(BodyPublishers.ofString(body.toString()))));
     }
 
-    /** Like {@link #post}, but with a longer timeout for large responses. */
+    /** Posts a JSON object like {@link #post}, but with a longer timeout for large responses. */
     JsonObject postForAll(URI url, JsonObject body) throws IOException, InterruptedException {
         return json(
                 send(HttpRequest.newBuilder(url).timeout(LONG_TIMEOUT).POST(BodyPublishers.ofString(body.toString()))));

@@ -56,7 +56,7 @@ record Outage(String label, boolean targetsLeader, Fault fault, Activity activit
                 || activity == Activity.REMOVE_MEMBER;
     }
 
-    /** Returns whether a single cluster can saturate two cores in this scenario. */
+    /** Returns whether this scenario is CPU-intensive enough for a single cluster to saturate two cores. */
     boolean isHeavy() {
         return activity == Activity.LARGE_VALUES || activity == Activity.LARGE_STORE;
     }

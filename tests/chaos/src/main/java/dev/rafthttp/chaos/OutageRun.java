@@ -36,8 +36,8 @@ final class OutageRun {
     private static final Duration PAUSE = Duration.ofSeconds(1);
 
     /**
-     * Delay between a client's writes in CPU-intensive scenarios. The long delay keeps a cluster from reaching its
-     * snapshot threshold while it waits for the CPU lock. Taking a snapshot would stall the leader.
+     * Delay between a client's writes in CPU-intensive scenarios. The delay is long so that a cluster does not reach
+     * its snapshot threshold while it waits for the CPU lock, because taking a snapshot would stall the leader.
      */
     private static final Duration HEAVY_PAUSE = Duration.ofSeconds(3);
 
@@ -191,7 +191,7 @@ final class OutageRun {
         void run() throws InterruptedException;
     }
 
-    /** Runs a phase, holding the CPU lock if the scenario is heavy. */
+    /** Runs a phase, holding the CPU lock if the scenario is CPU-intensive. */
     private void exclusively(Phase phase) throws InterruptedException {
         if (!outage.isHeavy()) {
             phase.run();

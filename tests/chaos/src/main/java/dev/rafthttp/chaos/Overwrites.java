@@ -25,7 +25,8 @@ final class Overwrites implements AutoCloseable {
     private static final Duration BURST_INTERVAL = Duration.ofMillis(75);
 
     /**
-     * How long the burst of writes continues after the fault is injected. This exceeds the shortest election timeout.
+     * How long the burst of writes continues after the fault is injected. This is longer than the shortest election
+     * timeout.
      */
     private static final Duration BURST_AFTER_FAULT = Duration.ofMillis(1_500);
 

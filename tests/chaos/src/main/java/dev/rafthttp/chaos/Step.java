@@ -32,8 +32,8 @@ record Step(Fault fault, Member member) {
     private static final Duration MIN_FAULT_DURATION = Duration.ofSeconds(2);
 
     /**
-     * The time limit for recovery. A recovery within this limit that takes longer than {@link Outcome#HEALTHY_WITHIN}
-     * is reported as late, but does not fail the test.
+     * The time limit for recovery. A recovery that meets this limit but takes longer than {@link
+     * Outcome#HEALTHY_WITHIN} is reported as late without failing the test.
      */
     private static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(3);
 

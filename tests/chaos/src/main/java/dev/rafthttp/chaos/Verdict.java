@@ -10,8 +10,8 @@ import java.util.stream.Stream;
  * @param violations failures that cannot be explained by machine load
  * @param toleratedLateWrites the number of late writes that were tolerated because they occurred on the control cluster
  * @param suspicions failures that may have been caused by CPU starvation, such as an unexpected election
- * @param healthyAfter the time from the repair until all members accepted and replicated writes
- * @param fences the number of abandoned writes that were checked for taking effect late
+ * @param healthyAfter the time from healing the fault until all members accepted and replicated writes
+ * @param fences the number of fence writes, each of which checks that an abandoned write did not take effect late
  */
 record Verdict(
         List<String> violations, int toleratedLateWrites, List<String> suspicions, Duration healthyAfter, int fences) {

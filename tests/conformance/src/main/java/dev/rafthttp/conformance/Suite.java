@@ -60,7 +60,8 @@ final class Suite {
         subject.clearDeliveries();
         Optional<Exception> failure = attempt(test);
         if (failure.isPresent() && retry && subject.isAlive()) {
-            // Retry once. On a loaded machine, the suite itself can stall for 1.5 s and thereby violate the protocol.
+            // Retry once. On a loaded machine, the suite itself can stall for longer than the protocol's 1.5 s silence
+            // timeout, which would fail a correct implementation.
             subject.settle();
             failure = attempt(test);
         }

@@ -18,7 +18,8 @@ abstract class CoreInterop extends LargeInterop {
     @Test
     @Order(50)
     void shouldAddPromoteAndRemoveMember() {
-        // etcd rejects membership changes until all members have been connected for 5 s. The test retries them.
+        // etcd rejects membership changes until all members have been connected for 5 s, so the test retries rejected
+        // changes.
         audit.allow("rejecting member (add|promote|remove) request.*unhealthy cluster");
         List<EtcdMember> voters = List.copyOf(cluster.members());
         EtcdMember added = cluster.addLearner("d");

@@ -83,7 +83,7 @@ final class EtcdCluster implements AutoCloseable {
         List<String> bootstrap = List.of(
                 "--initial-cluster=" + MemberUrls.named(all, MemberUrls::frontend), "--initial-cluster-token=" + token);
         topology.start(all);
-        // Run in parallel because a restore takes several seconds per member.
+        // Prepare the members in parallel, because restoring a snapshot takes several seconds per member.
         all.parallelStream()
                 .forEach(
                         urls -> preparation.prepare(urls, memberDir(urls.name()).resolve("data"), bootstrap));

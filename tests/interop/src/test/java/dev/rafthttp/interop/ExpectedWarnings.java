@@ -10,14 +10,17 @@ import java.util.regex.Pattern;
 
 /** The suspicious etcd log lines that a scenario is expected to cause. */
 final class ExpectedWarnings {
-    /** Messages that etcd also logs without a relay when a member is killed, restored or removed. */
+    /**
+     * Matches the messages that etcd logs when a member is killed, restored or removed, even if no relay is involved.
+     */
     private static final Pattern DISRUPTION_MESSAGES =
             Pattern.compile("^(lost|closed|stopped|established) TCP streaming connection"
                     + "|^peer became inactive|^prober detected unhealthy status"
                     + "|^failed to reach the peer URL|^failed to get version"
                     // A member that starts on a busy machine is slow to accept connections, so dials time out.
                     + "|^dropped internal Raft message since sending buffer is full|^rejected connection"
-                    // A restarted member's first proposal may be included in the snapshot that it receives.
+                    // A restarted member's first proposal can time out if the proposal is already included in the
+                    // snapshot that the member receives.
                     + "|^failed to publish local member to cluster through raft"
                     // The member received a snapshot and has since created a newer one.
                     + "|^found orphaned .snap.db file"

@@ -88,7 +88,10 @@ final class FollowingTopology implements Topology {
         }
     }
 
-    /** Retries the request, because a relay rejects a removed member's URL until it has confirmed the removal. */
+    /**
+     * Registers a member with a relay. Retries if the URL is still in use, because a relay does not allow a removed
+     * member's URL to be reused until it has confirmed the removal.
+     */
     private void put(Relay relay, MemberUrls member, String id) {
         await("relay to accept member " + member.name())
                 .atMost(ClusterScenarios.TIMEOUT)

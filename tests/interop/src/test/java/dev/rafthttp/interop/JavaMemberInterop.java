@@ -241,7 +241,7 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
         return lines.toString();
     }
 
-    /** Puts {@code count} keys. Retries the whole batch if any put fails, for example after a spurious election. */
+    /** Writes {@code count} keys. Retries the whole batch if any put fails, for example after a spurious election. */
     void put(EtcdMember through, String prefix, int count, int bytes) {
         Map<String, String> pairs = new TreeMap<>();
         for (int i = 0; i < count; i++) {
@@ -264,7 +264,9 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
         }
     }
 
-    /** Proposes a put from the Java member, retrying until it commits because proposals may be dropped. */
+    /**
+     * Proposes a put from the Java member. Proposals may be dropped, so this method retries until the put is committed.
+     */
     void propose(String key, String value) {
         acknowledged.put(key, value);
         repeatUntil("proposed put to commit", () -> value.equals(java.puts().get(key)), () -> java.propose(key, value));
@@ -294,8 +296,8 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
     }
 
     /**
-     * Clears the expected puts. This is needed after a snapshot, because the Java member does not decode the puts in a
-     * snapshot.
+     * Clears the record of puts that the Java member is expected to have applied. This is needed after a snapshot,
+     * because the Java member does not decode snapshot data.
      */
     void clearExpectedPuts() {
         acknowledged.clear();

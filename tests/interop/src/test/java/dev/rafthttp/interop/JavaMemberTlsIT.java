@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 class JavaMemberTlsIT extends JavaMemberInterop<EmbeddedFollower> {
     /**
      * Matches log lines about rejected connections and aborted handshakes. Handshake timeouts are excluded because a
-     * busy machine can cause them. etcd has a 10 s handshake timeout since versions 3.5.33, 3.6.14 and 3.7.1.
+     * busy machine can cause them. etcd has enforced a 10 s handshake timeout since versions 3.5.33, 3.6.14 and 3.7.1.
      */
     private static final Pattern REJECTED = Pattern.compile("rejected connection(?!.*i/o timeout)");
 

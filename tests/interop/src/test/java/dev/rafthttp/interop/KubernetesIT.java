@@ -22,8 +22,8 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs a Kubernetes control plane on etcd with one relay per member, TLS and compression. Kills the leader's relay
- * while {@code kubernetes/workload.py} starts and rolls pods on simulated nodes.
+ * Runs a Kubernetes control plane on an etcd cluster that uses TLS, compression and one relay per member. Kills the
+ * leader's relay while {@code kubernetes/workload.py} starts pods and performs rolling updates on simulated nodes.
  */
 @Tag("kubernetes")
 class KubernetesIT {

@@ -53,7 +53,7 @@ final class LogScan {
     private static final Pattern NOISE = Pattern.compile("(took|taking) too long|overloaded likely from slow disk"
             + "|^slow fdatasync"
             + "|^established TCP streaming connection"
-            // etcd logs these warnings every 30 s, so they may have been caused by an earlier scenario.
+            // etcd logs these warnings only every 30 s, so they may have been caused by an earlier scenario.
             + "|^prober detected unhealthy status|^prober found high clock drift"
             + "|timed out waiting for read index response|ignored out-of-date read index response"
             + "|^timed out sending read state|^cannot fetch hash from slow remote peer"
@@ -68,8 +68,8 @@ final class LogScan {
             + "|^request stats$|^Running http and grpc server on single port");
 
     /**
-     * Matches the warning caused by the relay's identity check, which requests a stream from a member using that
-     * member's own ID as the sender.
+     * Matches the warning that the relay's identity check causes. The check sends a stream request to a member and
+     * specifies that member's own ID as the sender.
      */
     private static final Pattern IDENTITY_CHECK = Pattern.compile(
             "failed to find remote peer in cluster.*\"local-member-id\":\"(\\w+)\".*\"remote-peer-id-from\":\"\\1\"");

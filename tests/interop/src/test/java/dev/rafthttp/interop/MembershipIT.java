@@ -64,7 +64,8 @@ class MembershipIT {
                         .isTrue();
                 awaitRelays(cluster, load, Set.of());
 
-                // These changes are not in the relay's options, so the relay must rediscover them after a restart.
+                // The membership changes so far are not reflected in the relay's command-line options, so the relay
+                // must rediscover them after a restart.
                 Relay relay = cluster.topology().relays().get(0);
                 relay.process().kill();
                 relay.restart();

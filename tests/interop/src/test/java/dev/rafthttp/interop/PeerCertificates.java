@@ -51,7 +51,10 @@ final class PeerCertificates {
                 .orElse(List.of());
     }
 
-    /** Like {@link #options}, but also registers the relay for {@link #renewRelayCertificates}. */
+    /**
+     * Issues a certificate to a relay and returns its TLS options, as {@link #options} does. Also registers the relay
+     * so that {@link #renewRelayCertificates} renews its certificate.
+     */
     List<String> relayOptions(String process, String... hosts) {
         if (ca.isPresent()) {
             relayHosts.put(process, hosts);

@@ -124,7 +124,8 @@ class PrometheusIT {
             String stoppingId = cluster.idOf(stopping);
             try (Prometheus prometheus =
                     new Prometheus(List.of(relay, nodeA, nodeB), directory.resolve("prometheus"))) {
-                // Three relay proxies with two peers each, plus two sidecars with one peer each.
+                // Expect eight active peers: two for each of the relay's three member proxies, and one for each of the
+                // two sidecars.
                 await().atMost(TIMEOUT)
                         .until(() -> prometheus
                                         .query("etcd_network_active_peers == 1")

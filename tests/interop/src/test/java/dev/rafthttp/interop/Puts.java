@@ -29,10 +29,10 @@ final class Puts {
     /** Timeout for puts that must succeed. It is long because a put can take seconds on a busy machine. */
     private static final Duration BULK_TIMEOUT = Duration.ofMinutes(3);
 
-    /** Background writers per member. */
+    /** The number of background writers per member. */
     private static final int BACKGROUND_WRITERS = 16;
 
-    /** Writers per member for bulk loads. High concurrency lets etcd batch its disk writes. */
+    /** The number of writers per member for bulk loads. High concurrency lets etcd batch its disk writes. */
     private static final int BULK_WRITERS = 48;
 
     /** Limits the bytes in flight per member, because etcd fails a put that does not commit within 7 s. */

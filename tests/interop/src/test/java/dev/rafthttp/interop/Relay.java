@@ -49,7 +49,8 @@ final class Relay implements AutoCloseable {
         this.node = node;
         this.directory = TestDirectories.create(directory);
         List<String> all = new ArrayList<>(List.of("relay", "--listen-node=" + node, "--state-dir=" + directory));
-        // The relay logs stream and dial timeouts only at DEBUG level, and the tests count those lines.
+        // Enable debug logging, because the tests count stream and dial timeouts, which the relay logs only at that
+        // level.
         all.add("--log-level=debug");
         all.addAll(options);
         command = Jvm.rafthttp(CHACHA, all).words();

@@ -75,7 +75,8 @@ final class RelayEachTopology implements Topology {
         all.add(member);
         // The ID of a member added at run time cannot be derived from its URL, so pass the member and cluster IDs.
         startRelayFor(member, all, List.of("--member-ids=" + member.name() + "=" + id, "--cluster-id=" + clusterId));
-        // A joining member fetches the member list once at startup, and exits if no peer responds.
+        // Wait for the relay, because a joining member fetches the member list only once at startup and exits if no
+        // peer responds.
         relays.get(member.name()).awaitReady();
     }
 

@@ -42,7 +42,8 @@ abstract class RelayInterop extends EtcdInterop {
     void shouldForwardAllMessagesWhenClusterIsHealthy() {
         awaitRelayStatus(status -> assertThat(status.flows()).isNotEmpty().allSatisfy(LargeInterop::assertBalanced));
         Map<String, Long> dropped = dropped();
-        // CPU starvation can cause stream timeouts, which lose in-flight messages.
+        // Skip this check if a stream has timed out. CPU starvation can cause such timeouts, and in-flight messages are
+        // then lost.
         if (cluster.streamTimeouts() == startupStreamTimeouts) {
             assertThat(dropped).isEqualTo(startupDrops);
         }

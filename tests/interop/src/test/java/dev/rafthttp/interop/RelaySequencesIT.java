@@ -12,7 +12,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Runs seeded membership sequences on etcd behind relays. Seeds alternate between the oldest and the newest etcd. */
+/**
+ * Runs random sequences of membership changes against an etcd cluster behind relays. Consecutive seeds alternate
+ * between the oldest and the newest etcd version.
+ */
 @Tag("etcd")
 class RelaySequencesIT {
     @TempDir(factory = InMemoryTempDirFactory.class, cleanup = CleanupMode.ON_SUCCESS)

@@ -43,7 +43,7 @@ class ResumedSnapshotIT {
         }
         try (EtcdCluster direct = start(Topology.Form.DIRECT_ON_HOSTS)) {
             EtcdMember follower = createLaggingFollower(direct);
-            // After the first failed snapshot, wait for as long as the cluster with relays needed to catch up.
+            // Once a snapshot has failed, allow the follower as much time to catch up as it needed with relays.
             long[] end = {Long.MAX_VALUE};
             Duration waited = restartOnUnstableLink(direct, follower, () -> {
                 if (failed(direct) > 0) {

@@ -28,7 +28,10 @@ import org.junit.jupiter.api.Test;
 class SidecarMemberIT extends JavaMemberInterop<SidecarFollower> {
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
-    /** The number of batches to write. Together they exceed the 5,000 entries that a leader retains for followers. */
+    /**
+     * The number of batches to write. Their total number of entries exceeds the 5,000 that a leader retains for slow
+     * followers.
+     */
     private static final int BATCHES = 6;
 
     private static final int BATCH_SIZE = 1_000;

@@ -123,7 +123,7 @@ interface Topology extends AutoCloseable {
                 return new FollowingTopology(token, directory, true, PeerCertificates.NONE);
             }
         },
-        /** One relay per member, with TLS on every hop. */
+        /** One relay per member, with automatic membership discovery and TLS on every hop. */
         FOLLOWING_RELAY_EACH_TLS {
             @Override
             Topology open(String token, Path directory) {
@@ -131,7 +131,11 @@ interface Topology extends AutoCloseable {
             }
         };
 
-        /** @param token the initial cluster token, from which member IDs are derived */
+        /**
+         * Creates the topology.
+         *
+         * @param token the initial cluster token, from which member IDs are derived
+         */
         abstract Topology open(String token, Path directory);
     }
 

@@ -122,7 +122,7 @@ class VersionMatrixIT {
 
     private void replace(EtcdMember member, EtcdRelease release) {
         member.process().process().destroy();
-        // etcd may wait indefinitely for client streams to close.
+        // Kill the member if it does not exit in time, because etcd may wait indefinitely for client streams to close.
         if (!member.process().exitsWithin(Duration.ofSeconds(10))) {
             member.process().kill();
         }
@@ -283,7 +283,7 @@ class VersionMatrixIT {
                     .atMost(TIMEOUT)
                     .untilAsserted(() -> assertThatCode(() -> etcdctl.run("downgrade", "enable", target))
                             .doesNotThrowAnyException());
-            // The older version rejects the data directory until its schema has been downgraded.
+            // Wait for the schema downgrade, because the older version rejects the data directory until then.
             await("schema downgrade to " + target)
                     .atMost(TIMEOUT)
                     .until(() -> cluster.members().stream()

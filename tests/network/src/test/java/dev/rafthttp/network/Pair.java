@@ -61,7 +61,7 @@ final class Pair implements AutoCloseable {
      * The traffic that the leader sends in addition to 10 heartbeats per second.
      *
      * @param data the payload of a regular MsgApp
-     * @param largeData the payload of one MsgApp every 10 s
+     * @param largeData the payload of the large MsgApp that is sent every 10 s
      */
     record Load(int appsPerSecond, ByteString data, ByteString largeData) {
         Load(int appsPerSecond, int bytes, int largeBytes) {
@@ -262,7 +262,11 @@ final class Pair implements AutoCloseable {
                 Envelope.of(snapshot()), SnapshotSource.of(new ByteArrayInputStream(new byte[bytes]), bytes));
     }
 
-    /** @param bytesPerSecond the rate limit, or 0 for no limit */
+    /**
+     * Sends a snapshot from the leader to the follower.
+     *
+     * @param bytesPerSecond the rate limit, or 0 for no limit
+     */
     CompletionStage<Void> sendSnapshot(Path data, long bytesPerSecond) {
         leader.setSnapshotRate(bytesPerSecond);
         return leader.sendSnapshot(Envelope.of(snapshot()), SnapshotSource.of(data));

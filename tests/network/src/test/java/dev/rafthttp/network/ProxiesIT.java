@@ -139,7 +139,8 @@ class ProxiesIT {
     }
 
     /**
-     * Warms up the JIT compiler under light load, because it would be starved of CPU once all 26 members are running.
+     * Warms up the JVM under light load, because the JIT compiler would be starved of CPU once all 26 members are
+     * running.
      */
     private void warmUp() throws IOException {
         if (isWarm) {

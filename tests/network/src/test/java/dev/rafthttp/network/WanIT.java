@@ -68,7 +68,10 @@ class WanIT {
         }
     }
 
-    /** @param reportMillis the time to report the stopped peer as unreachable, for the push and etcd dialects */
+    /**
+     * @param reportMillis the time until the stopped peer was reported as unreachable, with one value each for the push
+     *     and etcd dialects
+     */
     private record Result(
             Link link, RoundTrip idle, RoundTrip loaded, Counts push, Counts etcd, List<Long> reportMillis) {}
 

@@ -49,7 +49,9 @@ class KubernetesCorpusIT extends SidecarFixture {
         assertThat(compressed).isBetween(1L, plain / 10);
     }
 
-    /** Replays the corpus and returns the total TCP payload between the sidecars, in both directions. */
+    /**
+     * Replays the corpus and returns the number of TCP payload bytes that the sidecars exchanged in both directions.
+     */
     private long replay(List<Message> corpus, PeerEncoding encoding) throws Exception {
         TunnelProxy proxy = new TunnelProxy();
         start(options(LEADER, peerA, FOLLOWER, peerB, nodeA, encoding, proxy));

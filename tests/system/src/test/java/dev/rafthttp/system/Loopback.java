@@ -28,7 +28,7 @@ public final class Loopback implements AutoCloseable {
                 .toList();
     }
 
-    /** Returns the total size of all IP packets in the namespace, as counted by the kernel. */
+    /** Returns the total size in bytes of all IP packets sent in the namespace so far, as counted by the kernel. */
     public long ipBytes() throws IOException {
         String interfaces = Files.readString(Path.of("/proc", String.valueOf(holder.pid()), "net", "dev"));
         return Long.parseLong(interfaces.split("lo:\\s*", 2)[1].split("\\s", 2)[0]);

@@ -51,7 +51,7 @@ public final class Command {
         return of(List.of(words));
     }
 
-    /** See {@link #of(Object...)}. */
+    /** Creates a command from a list containing the program and its arguments. See {@link #of(Object...)}. */
     public static Command of(List<?> words) {
         return new Command(words.stream().map(Object::toString).toList());
     }

@@ -25,7 +25,7 @@ public final class Jvm {
 
     /** Returns a command that runs the main method of a class. */
     public static Command main(List<String> options, Class<?> main, List<String> arguments) {
-        // Without a configuration, Logback prints DEBUG output to standard output.
+        // Pass a logging configuration, because Logback otherwise prints DEBUG messages to standard output.
         List<String> all =
                 Stream.concat(Stream.of(LOG_CONFIGURATION), options.stream()).toList();
         return java(all, CLASS_PATH, main.getName(), arguments);

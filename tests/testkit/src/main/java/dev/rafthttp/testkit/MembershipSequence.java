@@ -88,7 +88,10 @@ public final class MembershipSequence {
         }
     }
 
-    /** Returns {@code -Drafthttp.sequences} consecutive seeds (default 2), starting at {@link Seed}. */
+    /**
+     * Returns consecutive seeds, starting with the one that {@link Seed} supplies. {@code -Drafthttp.sequences} sets
+     * the number of seeds; the default is 2.
+     */
     public static LongStream seeds() {
         long first = Seed.or(1);
         return LongStream.range(first, first + Long.getLong("rafthttp.sequences", 2));

@@ -149,7 +149,7 @@ public final class ReverseProxy implements AutoCloseable {
     @Override
     public void close() {
         // Send SIGTERM first, because Apache httpd leaks semaphores if it is killed. Other proxies wait for open
-        // streams after SIGTERM, so kill them after a second.
+        // streams to close after SIGTERM, so kill the process if it is still running after a second.
         process.process().destroy();
         if (!process.exitsWithin(Duration.ofSeconds(1))) {
             process.kill();

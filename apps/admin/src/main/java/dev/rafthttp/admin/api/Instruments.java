@@ -29,7 +29,7 @@ public record Instruments(
     /**
      * Creates the instruments for a sidecar or relay.
      *
-     * @param self the local member, or empty if the process relays for all members
+     * @param self the local member, or empty if the process is a relay for all members
      */
     public static Instruments of(Experiment experiment, Optional<MemberId> self) {
         return of(experiment, self, any -> {});

@@ -2,7 +2,10 @@ package dev.rafthttp.admin.config;
 
 import java.time.Duration;
 
-/** The lifecycle of a sidecar or relay. Must be started once and closed by the same thread. */
+/**
+ * A sidecar or relay that can be started, drained and closed. Must be started only once, and closed by the thread that
+ * started it.
+ */
 public interface Service extends AutoCloseable {
     /**
      * Starts the service.

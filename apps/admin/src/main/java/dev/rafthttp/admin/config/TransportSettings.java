@@ -41,7 +41,7 @@ public record TransportSettings(
         return builder;
     }
 
-    /** Returns the message size limit that results from these settings. */
+    /** Returns the maximum message size, in bytes, of a transport built with these settings. */
     public int maxMessageBytes() {
         return ((BuilderInternals) builder(new MemberId(1), new ClusterId(1))).messageLimit();
     }

@@ -109,7 +109,10 @@ public final class Diagnosis {
         add(Kind.UNROUTED, (name.isEmpty() ? member : name) + " cannot be routed: " + reason);
     }
 
-    /** Adds Raft and link problems, and returns all problems, most urgent first. Must be called only once. */
+    /**
+     * Checks the Raft and link status for further problems, then returns all problems found, most urgent first. Must be
+     * called only once.
+     */
     public List<Problem> problems(RaftStatus raft, List<TransportStatus> transports) {
         checkLeader(raft);
         checkMembers(raft);
@@ -206,7 +209,8 @@ public final class Diagnosis {
         } else if (peer.link().filter(LinkStatus::slow).isPresent()) {
             add(Kind.SLOW_LINK, "The link " + link + " is slow");
         }
-        // Tolerate a 10% difference: the default limit depends on the heap size, which varies slightly.
+        // Tolerate a 10% difference, because the default limit depends on the heap size, which can vary slightly
+        // between members.
         peer.maxMessageBytes()
                 .filter(limits -> Math.abs(limits.local() - limits.peer()) > limits.local() / 10)
                 .ifPresent(limits -> add(

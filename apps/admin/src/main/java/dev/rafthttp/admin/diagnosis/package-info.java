@@ -1,4 +1,7 @@
-/** Computes the {@code problems} of {@code GET /v1/status}, which the command line and the dashboard display. */
+/**
+ * Computes the {@code problems} field of the {@code GET /v1/status} response, which is displayed by the CLI and the
+ * dashboard.
+ */
 @NullMarked
 package dev.rafthttp.admin.diagnosis;
 

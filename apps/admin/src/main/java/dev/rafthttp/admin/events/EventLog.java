@@ -27,7 +27,10 @@ public final class EventLog {
     /** Default buffer capacity, which is enough to hold several hours of peer connection events. */
     public static final int CAPACITY = 1024;
 
-    /** A page ends once its payloads reach this length, so that a slow reader holds little memory. */
+    /**
+     * Maximum total payload length of a page, in characters. The event that reaches this limit is the last one in its
+     * page. The limit bounds the memory retained for a slow reader.
+     */
     private static final int PAGE_CHARACTERS = 64 << 10;
 
     /** Matches the output of {@link #id}: a run ID followed by a position. */
@@ -206,8 +209,8 @@ public final class EventLog {
     }
 
     /**
-     * Returns the next page of retained events after a position, along with the number of events that the reader missed
-     * up to the end of that page.
+     * Returns the next page of retained events after the given position. The page also reports how many events in its
+     * range were evicted before they could be read.
      */
     public synchronized Page after(Position seen) {
         List<Event> unread = new ArrayList<>();

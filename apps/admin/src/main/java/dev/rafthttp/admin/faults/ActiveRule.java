@@ -11,11 +11,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 
-/** An installed fault rule with its counters and its state for each directed link. Thread-safe. */
+/** An installed fault rule, together with its counters and per-link state. Thread-safe. */
 final class ActiveRule {
     /**
-     * Maximum number of directions with their own state, divided equally among the rules of a plan. A forwarded
-     * proposal can name any sender. At about 125 bytes each, the directions use at most 3% of the heap.
+     * Maximum number of directed links that are tracked separately. The rules of a plan share this limit equally. A
+     * limit is needed because a forwarded proposal can contain any sender ID. At about 125 bytes per link, the tracked
+     * state uses at most 3% of the heap.
      */
     static final int MAX_DIRECTIONS = (int) Math.min(1 << 16, MemoryBudget.HEAP_BYTES >> 12);
 
@@ -25,7 +26,7 @@ final class ActiveRule {
     private final int maxDirections;
     private final Map<Direction, DirectionState> directions = new ConcurrentHashMap<>();
 
-    /** The state that all directions beyond the limit share. */
+    /** The state shared by all directed links that are first seen after the limit is reached. */
     private final DirectionState shared;
 
     private final LongAdder matched = new LongAdder();
@@ -74,7 +75,7 @@ final class ActiveRule {
 
     private DirectionState of(RoutedMessage message) {
         Direction direction = Direction.of(message);
-        // Concurrent callers can exceed the limit by one entry each.
+        // The size check is not atomic, so each concurrent caller may add one entry beyond the limit.
         if (directions.size() >= maxDirections) {
             return directions.getOrDefault(direction, shared);
         }

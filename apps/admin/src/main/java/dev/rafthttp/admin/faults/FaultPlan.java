@@ -29,7 +29,7 @@ import java.util.stream.Stream;
 record FaultPlan(long seed, List<FaultRule> rules) {
     static final FaultPlan NONE = new FaultPlan(0, List.of());
 
-    /** Maximum number of rules in a plan. Every message is checked against the rules, so their number must be small. */
+    /** Maximum number of rules in a plan. The limit is low because every message is checked against the rules. */
     private static final int MAX_RULES = 100;
 
     private static final Duration DEFAULT_DELAY = Duration.ofMillis(100);

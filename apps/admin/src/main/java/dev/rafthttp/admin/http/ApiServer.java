@@ -53,7 +53,7 @@ public final class ApiServer implements AutoCloseable {
 
     /**
      * Socket send buffer size, which limits how much data is buffered for a stalled client. By default, Linux grows the
-     * buffer to several megabytes per connection, which does not improve throughput on loopback.
+     * buffer to several megabytes per connection, but a buffer that large does not improve loopback throughput.
      */
     private static final int SEND_BUFFER_BYTES = 256 << 10;
 

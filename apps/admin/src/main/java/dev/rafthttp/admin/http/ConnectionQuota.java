@@ -28,7 +28,8 @@ final class ConnectionQuota extends Handler.Wrapper implements Connection.Listen
     private final RateLimitedLogger log = new RateLimitedLogger(ConnectionQuota.class);
     private final int max;
 
-    // Guarded by this. The keys are Jetty's HTTP connections, which are created before the TLS handshake.
+    // The unauthenticated connections, oldest first. Guarded by this. Both collections hold Jetty's HTTP connections,
+    // which are created before the TLS handshake.
     private final Set<Connection> unauthenticated = new LinkedHashSet<>();
     private final Map<Connection, Integer> requestsInProgress = new HashMap<>();
 
@@ -66,7 +67,7 @@ final class ConnectionQuota extends Handler.Wrapper implements Connection.Listen
 
     @Override
     public boolean handle(Request request, Response response, Callback callback) throws Exception {
-        // Requests to public paths do not authenticate the connection.
+        // A request to a public path does not mark the connection as authenticated.
         if (TokenGuard.isPublic(request) || admit(request)) {
             return super.handle(request, response, callback);
         }

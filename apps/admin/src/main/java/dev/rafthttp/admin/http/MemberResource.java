@@ -48,7 +48,8 @@ public abstract class MemberResource extends Handler.Abstract {
     protected abstract Object put(MemberId id, JsonObject body);
 
     /**
-     * Removes a member. Unknown IDs are accepted, because other members may still know them.
+     * Removes a member. An unknown ID is not an error, because other members may still list that member as part of the
+     * cluster.
      *
      * @throws IllegalArgumentException if the member cannot be removed
      * @throws CannotRunException if the change cannot be persisted

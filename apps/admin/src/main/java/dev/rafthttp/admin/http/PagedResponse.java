@@ -47,8 +47,8 @@ public final class PagedResponse extends IteratingCallback {
     /** Supplies the response content. */
     public interface Pages {
         /**
-         * Returns the next page, or an empty array if there is no new content. Must signal the response if more
-         * remains.
+         * Returns the next page, or an empty array if there is no new content. If more content remains after this page,
+         * the implementation must signal the response again.
          */
         byte[] next();
     }

@@ -67,7 +67,7 @@ public final class RejectionLog {
                 request.getConnectionMetaData().getConnector().getServer().getAttribute(RejectionLog.class.getName());
     }
 
-    /** Strips request-specific values from an error message to derive its rate limit key. */
+    /** Returns the rate-limiting key for an error, which is the error message with request-specific values removed. */
     private static String reason(String error) {
         int expected = error.indexOf(EXPECTED);
         return VALUE.matcher(expected < 0 ? error : error.substring(expected)).replaceAll("");

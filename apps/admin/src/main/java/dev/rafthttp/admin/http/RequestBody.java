@@ -11,8 +11,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reads a request body asynchronously into a {@link Sink}. Blocking sinks run on Jetty's thread pool. Non-blocking
- * sinks run on the selector thread for a bounded number of bytes, then continue on the pool. Only one thread reads at a
- * time.
+ * sinks run on the selector thread until a byte limit is reached, and then continue on the pool. Only one thread reads
+ * at a time.
  */
 public final class RequestBody implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(RequestBody.class);

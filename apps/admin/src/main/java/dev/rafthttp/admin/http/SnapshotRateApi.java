@@ -18,7 +18,10 @@ import org.jspecify.annotations.Nullable;
 public final class SnapshotRateApi {
     public static final String PATH = "/v1/snapshot-rate";
 
-    /** The maximum rate. It is below 2^53, so that every JSON parser can represent it exactly. */
+    /**
+     * The maximum configurable rate, in bytes per second. It is below 2^53, so that every JSON parser can represent it
+     * exactly.
+     */
     private static final long MAX_RATE = 1_000_000_000_000_000L;
 
     private static final String FORM = "{\"bytesPerSecond\": N}, with N from " + RaftTransport.MIN_SNAPSHOT_RATE

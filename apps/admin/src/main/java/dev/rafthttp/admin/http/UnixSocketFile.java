@@ -27,7 +27,7 @@ final class UnixSocketFile {
 
     private static final String DIRECTORY_PERMISSIONS = "rwx------";
 
-    /** The temporary socket name. It is short, so that the socket directory's path can be as long as possible. */
+    /** The temporary socket name. It is kept short because the length of a Unix socket path is limited. */
     private static final String TEMPORARY_NAME = "s";
 
     private static final int NAME_CHARACTERS = 3;

@@ -47,12 +47,15 @@ final class WebGuard extends Handler.Wrapper {
         this.ownHost = ownHost;
     }
 
-    /** Creates a guard for a loopback API, which accepts only its own host name and loopback names. */
+    /**
+     * Creates a guard for a loopback API. The guard accepts only loopback host names and the host name in the listen
+     * URL.
+     */
     static WebGuard onLoopback(URI listen, Handler api) {
         return new WebGuard(api, true, origins(listen), lower(UrlHost.of(listen).name()));
     }
 
-    /** Creates a guard for a token-protected API, which accepts any host name. */
+    /** Creates a guard for a token-protected API. The guard accepts any host name. */
     static WebGuard anywhere(URI listen, Handler api) {
         return new WebGuard(api, false, origins(listen), "");
     }

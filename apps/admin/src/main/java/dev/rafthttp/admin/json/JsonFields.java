@@ -110,7 +110,7 @@ public final class JsonFields {
         }
     }
 
-    /** Records an error for a field, including its value. */
+    /** Records that a field is missing or invalid. The error message includes the field's value, if present. */
     public void reject(String name, String expected) {
         String problem = json.has(name)
                 ? "invalid " + prefix + name + " " + redacted(json.get(name))

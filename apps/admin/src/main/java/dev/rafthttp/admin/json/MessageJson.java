@@ -36,7 +36,8 @@ public final class MessageJson {
     }
 
     /**
-     * Formats a received message for the node. A group message starts with the {@code group} and {@code member} fields.
+     * Formats a received message for delivery to the node. For a group message, the output starts with the {@code
+     * group} and {@code member} fields.
      */
     public static String print(Envelope envelope) {
         return new MessageJsonEncoder()
@@ -48,8 +49,8 @@ public final class MessageJson {
     }
 
     /**
-     * Formats the fields of a tap or trace line: {@code message}, preceded by {@code group}, {@code from} and {@code
-     * to} for a group message.
+     * Formats a message as the JSON fields of a tap or trace line. The output is the {@code message} field, preceded by
+     * the {@code group}, {@code from} and {@code to} fields if the message belongs to a group.
      */
     public static String fields(RoutedMessage routed) {
         return appendFields(routed, new MessageJsonEncoder()).remainingText();

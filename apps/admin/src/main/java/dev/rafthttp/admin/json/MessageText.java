@@ -3,7 +3,10 @@ package dev.rafthttp.admin.json;
 import dev.rafthttp.raftpb.Message;
 import java.util.List;
 
-/** Formats a message as one human-readable line in columns. See {@link MessageJson} for the machine-readable format. */
+/**
+ * Formats a message as a single human-readable line with aligned columns. See {@link MessageJson} for the
+ * machine-readable format.
+ */
 public final class MessageText {
     private MessageText() {}
 

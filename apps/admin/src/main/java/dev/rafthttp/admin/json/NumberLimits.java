@@ -12,7 +12,10 @@ import java.util.Map;
  * range, so {@code 1e500000000} would take minutes and hundreds of megabytes.
  */
 final class NumberLimits {
-    /** The limit for both the length and the exponent. A 64-bit number has at most 20 digits. */
+    /**
+     * The limit for both the length of a number's text and the magnitude of its exponent. A 64-bit number has at most
+     * 20 digits.
+     */
     private static final int MAX_DIGITS = 64;
 
     private NumberLimits() {}
@@ -54,7 +57,7 @@ final class NumberLimits {
         try {
             return number.length() > MAX_DIGITS || Math.abs((long) new BigDecimal(number).scale()) > MAX_DIGITS;
         } catch (NumberFormatException e) {
-            // Either an enum name, or an error that protobuf's parser will report.
+            // The value is not a number. It is either an enum name or invalid input that protobuf's parser will reject.
             return false;
         }
     }

@@ -11,7 +11,8 @@ import java.util.Optional;
  * @param direction {@code to} for an outgoing snapshot, or {@code from} for an incoming one
  * @param term the term as a decimal string, because JSON numbers cannot represent all 64-bit values
  * @param index the index as a decimal string
- * @param remainingSeconds the estimated remaining time. A duration is used because the client's clock may differ
+ * @param remainingSeconds the estimated remaining time. It is a duration rather than a timestamp, because the client's
+ *     clock may differ from the server's
  */
 public record SnapshotDocument(
         String direction,

@@ -17,7 +17,8 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * Parses JSON strictly according to RFC 8259. Replaces Gson's error messages, which mention its classes and website.
+ * Parses JSON strictly according to RFC 8259. Gson's error messages are rewritten, because they refer to Gson's own
+ * classes and website.
  */
 public final class StrictJson {
     private StrictJson() {}

@@ -57,7 +57,8 @@ final class UnnamedFields {
     /**
      * Removes the unknown fields from a JSON message, leaving standard protobuf JSON.
      *
-     * @param reserve receives the heap bytes that each set of fields needs, before the set is parsed
+     * @param reserve called before each set of unknown fields is parsed, with the number of heap bytes that the set
+     *     needs
      * @throws IllegalArgumentException if {@code "unknownFields"} is not base64-encoded protobuf data
      */
     static UnnamedFields extract(JsonObject json, Descriptor type, LongConsumer reserve) {
@@ -143,7 +144,7 @@ final class UnnamedFields {
     /**
      * Adds the extracted fields to a message.
      *
-     * @param json the object from which the fields were extracted and the message was parsed
+     * @param json the JSON object that the message was parsed from, after its unknown fields were extracted
      */
     void addTo(Message.Builder message, JsonObject json) {
         UnknownFieldSet unnamed = byObject.get(json);

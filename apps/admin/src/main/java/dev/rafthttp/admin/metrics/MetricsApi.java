@@ -28,8 +28,8 @@ public final class MetricsApi {
     private final PrometheusTextFormatWriter writer = PrometheusTextFormatWriter.create();
 
     /**
-     * The number of rejected requests by status code. Copied on each scrape, because looking up the counts requires a
-     * request object.
+     * The number of rejected requests by status code. The counts can only be looked up through a request object, so
+     * {@code handle} copies them here for the collector before each scrape.
      */
     private volatile Map<Integer, Long> rejected = Map.of();
 

@@ -21,8 +21,8 @@ final class GroupTable {
     static final int MAX_GROUPS = (int) Math.min(20_000, MemoryBudget.HEAP_BYTES >> 14);
 
     /**
-     * Maximum number of followers in all groups together, enough for a full table of five-member groups. At about 250
-     * bytes each, they use at most one sixteenth of the heap.
+     * Maximum total number of followers across all groups, which is enough for a full table of five-member groups. At
+     * about 250 bytes each, the followers use at most one sixteenth of the heap.
      */
     static final int MAX_FOLLOWERS = (int) Math.min(1 << 18, MemoryBudget.HEAP_BYTES >> 12);
 

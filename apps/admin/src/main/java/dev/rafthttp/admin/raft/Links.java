@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 final class Links {
 
     /**
-     * How long a member is considered running after its last stream request. Must exceed the interval at which a
+     * How long a member is assumed to be running after its last stream request. Must exceed the interval at which a
      * disconnected member redials its streams.
      */
     private static final long LIVENESS_TIMEOUT = TimeUnit.SECONDS.toNanos(3);

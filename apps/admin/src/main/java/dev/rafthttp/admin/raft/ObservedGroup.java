@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * The state of one Raft group, inferred from its messages. A member hosts at most one replica per group, so replicas
  * are identified by member ID. Timestamps are in nanoseconds since the observer started.
  *
- * <p>Thread-safe. Observing a message allocates only for a new follower, a follower's first lag, or an election.
+ * <p>Thread-safe. Observing a message allocates memory only when a new follower appears, a follower lags for the first
+ * time, or an election is in progress.
  */
 final class ObservedGroup {
 
@@ -27,8 +28,8 @@ final class ObservedGroup {
     static final int MAX_MEMBERS = 64;
 
     /**
-     * How long a leader is considered current after its last message, even if another member is campaigning. The value
-     * is a typical election timeout.
+     * How long a leader is still treated as the current leader after its last message, even if another member is
+     * campaigning. The value is a typical election timeout.
      */
     private static final long LEASE = TimeUnit.SECONDS.toNanos(1);
 
@@ -52,7 +53,10 @@ final class ObservedGroup {
     private final long id;
     private final Timeline timeline;
 
-    /** Limits the followers of all groups that share it. Each element of {@link #followers} holds one permit. */
+    /**
+     * Limits the total number of followers across the groups that share this semaphore. Each element of {@link
+     * #followers} holds one permit.
+     */
     private final Semaphore followerQuota;
 
     private long seenAt;
@@ -109,7 +113,10 @@ final class ObservedGroup {
         return id;
     }
 
-    /** Releases the followers and returns true if the last message predates the cutoff. */
+    /**
+     * Expires the group and releases its followers if the group's last message predates the cutoff. Returns whether the
+     * group has expired.
+     */
     synchronized boolean expireIfIdleSince(long cutoff) {
         if (seenAt < cutoff) {
             expired = true;
@@ -118,7 +125,10 @@ final class ObservedGroup {
         return expired;
     }
 
-    /** Returns whether a message reveals Raft state. Forwarded requests do not, because they carry no term. */
+    /**
+     * Returns whether Raft state can be inferred from a message. Forwarded requests are excluded, because they carry no
+     * term.
+     */
     static boolean isInformative(Message message) {
         // Ignore values of 2^63 and above, which are negative as Java longs. They never occur in practice.
         return message.getTerm() > 0
@@ -307,7 +317,7 @@ final class ObservedGroup {
         candidate = from;
         campaignedAt = now;
         steppedDown |= isLeader(from);
-        // WIRE: a pre-vote carries its sender's term plus one.
+        // WIRE: the term in a pre-vote request is the sender's current term plus one.
         long term = message.getType() == MessageType.MsgPreVote ? message.getTerm() - 1 : message.getTerm();
         electionTerm = term > leaderTerm ? Math.max(electionTerm, term) : electionTerm;
     }

@@ -21,8 +21,8 @@ final class Outages {
     private static final int MAX_OUTAGES = 32;
 
     /**
-     * Time allowed for all links to change state after a member starts or stops. A failure of only some links is not
-     * reported unless it lasts this long.
+     * Time allowed for all links to change state after a member starts or stops. If only some of a member's links fail,
+     * the failure is not reported until it has lasted this long.
      */
     private static final long SETTLING = TimeUnit.SECONDS.toNanos(3);
 

@@ -32,7 +32,8 @@ final class Progress {
     private long addressedAt = NONE;
     private long awaitingResponseSince = NONE;
 
-    // Samples of the commit index that the follower has not yet reached, and the time of each sample, oldest first.
+    // The sampled commit indexes that the follower has not yet reached, oldest first. {@code markTimes} holds the time
+    // of each sample.
     private long[] markIndexes = NO_MARKS;
     private long[] markTimes = NO_MARKS;
     private int marks;

@@ -29,7 +29,7 @@ import java.util.function.LongSupplier;
  */
 public final class RaftObserver {
 
-    /** Groups that are idle for this long are assumed to be deleted, moved or quiesced. */
+    /** Groups that are idle for this long are assumed to have been deleted, moved or quiesced. */
     private static final long IDLE_TIMEOUT = TimeUnit.MINUTES.toNanos(5);
 
     /** Maximum length of the group lists in the status. */

@@ -35,7 +35,9 @@ public final class SafetyWatch {
 
     private static final Logger LOG = LoggerFactory.getLogger(SafetyWatch.class);
 
-    /** The number of retained entries. At 16 bytes each, they use at most a sixteenth of the heap. */
+    /**
+     * The number of log entries that the checker retains. At 16 bytes each, they use at most one sixteenth of the heap.
+     */
     private static final int ENTRIES = (int) Math.min(SafetyChecker.DEFAULT_ENTRIES, MemoryBudget.HEAP_BYTES >> 8);
 
     /** Empty if safety checking is disabled. */

@@ -112,8 +112,8 @@ public final class ChangesFile<M> {
     }
 
     /**
-     * Logs a warning for each configured member that the file records as removed. This is normal after a member has
-     * been removed. After a restore from backup, it means that the file is stale.
+     * Logs a warning for each configured member that the file records as removed. Such a mismatch is expected after a
+     * member has been removed, but after a restore from backup it indicates that the file is stale.
      */
     public void warnAboutRemoved(Changes<M> changes, Collection<MemberId> configured) {
         for (MemberId id : configured) {

@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Locks a command's working directories while the command runs, and deletes the newly created ones if startup fails.
- * Not thread-safe.
+ * Locks a command's working directories while the command runs. If startup fails, any directories that were newly
+ * created are deleted. Not thread-safe.
  */
 public final class Directories implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Directories.class);

@@ -48,7 +48,7 @@ public final class Tap {
         this(any -> {});
     }
 
-    /** @param observer receives every message before the readers; must not block */
+    /** @param observer receives every message before it is published to the readers; must not block */
     public Tap(Consumer<RoutedMessage> observer) {
         this.observer = observer;
     }

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class TapQueue implements PagedResponse.Pages, MemoryBudget.Reclaimable {
     /**
-     * Maximum number of queued messages. This holds about 10 ms of traffic at peak throughput, which is enough to show
-     * the order of events.
+     * Maximum number of queued messages. A full queue holds about 10 ms of traffic at peak throughput, which is enough
+     * to show the order of events.
      */
     private static final int MAX_MESSAGES = 4096;
 
@@ -67,7 +67,10 @@ final class TapQueue implements PagedResponse.Pages, MemoryBudget.Reclaimable {
         reader = response;
     }
 
-    /** Enqueues a message if it matches the filter. Uses only free memory, so the tap never displaces Raft traffic. */
+    /**
+     * Enqueues a message if it matches the filter. Uses only unused capacity in the memory budget, so the tap never
+     * causes Raft messages to be dropped.
+     */
     void add(RoutedMessage message) {
         if (!filter.matches(message)) {
             return;

@@ -15,7 +15,7 @@ import { bytes, count, duration, hasEnded, plural, progress, rate, reasons, save
 const STATUS_MILLIS = 1000;
 const SAMPLE_MILLIS = 5000;
 
-/** An event ID from a nonexistent run, which makes the server replay all retained events. */
+/** An event ID that belongs to no server run. Resuming from this ID makes the server replay all retained events. */
 const ALL_EVENTS = "0000000000000000-0-0";
 
 /** Maximum number of snapshots to list. A recovering member may need snapshots for thousands of groups. */
@@ -108,7 +108,10 @@ function laneColumns(link) {
   ];
 }
 
-/** Returns the selected link. Except on narrow screens, defaults to the first unhealthy link or the busiest one. */
+/**
+ * Returns the selected link. If none is selected, defaults to the first unhealthy link or, failing that, the busiest
+ * link. There is no default on narrow screens.
+ */
 function selected() {
   const find = (key) => cluster.links.find((each) => each.key === key);
   if (narrow.matches) {
@@ -323,7 +326,7 @@ async function watch() {
         await refresh();
         show();
       }),
-      // A rate requires two samples, so collect the first few more quickly.
+      // Computing a rate requires two samples, so collect the first few samples at a shorter interval.
       new Poller().run(end.signal, () => (history.times.length < 5 ? STATUS_MILLIS : SAMPLE_MILLIS), async () => {
         history.add(await metrics());
       }),

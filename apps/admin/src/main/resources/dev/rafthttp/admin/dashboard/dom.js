@@ -1,4 +1,4 @@
-// DOM helpers. They write only changed values, so that screen readers do not repeat announcements.
+// DOM helpers that update the page only when a value changes, so that screen readers do not repeat announcements.
 
 export const $ = (id) => document.getElementById(id);
 

@@ -31,8 +31,8 @@ function withPosts(lanes, traffic) {
     inDoubt: traffic.inDoubt,
     dropped: types.reduce((all, type) => addTo(all, type.dropped), {}),
   };
-  // Limit each lane's counts to the totals. They can exceed the totals because the counters are not read atomically,
-  // and because a lane also counts drops in the opposite direction.
+  // Cap each lane's counts at the link's totals. A lane's counts can exceed the totals because the counters are not
+  // read atomically, and because a lane also counts drops in the opposite direction.
   const take = (counts, key, most) => {
     const taken = Math.min(most, counts[key] ?? 0);
     counts[key] = (counts[key] ?? 0) - taken;
@@ -115,7 +115,8 @@ export function clusterOf(status) {
   cluster.raft = status.raft;
   cluster.problems = status.problems;
   cluster.nameOf = (id) => cluster.names.get(id) || id;
-  // Replace only IDs of eight or more digits; shorter ones could be words or numbers.
+  // Replace member IDs with names only if they have at least eight hex digits. Shorter matches could be ordinary words
+  // or numbers.
   cluster.plain = (text) => withoutExceptions(text).replace(/\b[0-9a-f]{8,16}\b/g, cluster.nameOf);
   const byName = (a, b) => cluster.nameOf(a).localeCompare(cluster.nameOf(b), "en", { numeric: true });
   const members = [...cluster.names.keys()].sort((a, b) => (b === cluster.self) - (a === cluster.self) || byName(a, b));
@@ -164,7 +165,7 @@ export const WINDOW_SECONDS = 900;
 export class History {
   /** The sample times in seconds, as uPlot requires. */
   times = [];
-  /** Sample values by kind and link, then by message type ("" if the metric has none). */
+  /** Sample values, keyed first by series kind and link and then by message type ("" if the metric has no type). */
   #values = new Map();
 
   clear() {

@@ -13,7 +13,7 @@ export function plural(number, one, many) {
   return number === 1 ? one : many.replace("#", count(number));
 }
 
-/** Formats a rate, with a fraction if it is below 10. */
+/** Formats a rate. Rates below 10 include a fractional part. */
 export function rate(value) {
   return value === null || value === undefined ? "–" : value < 10 ? short.format(value) : whole.format(value);
 }

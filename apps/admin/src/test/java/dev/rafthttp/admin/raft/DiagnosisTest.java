@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests the problems derived from observed messages and links. */
+/** Tests the diagnosis of cluster problems from observed messages and link states. */
 class DiagnosisTest extends ObserverFixture {
     private final Diagnosis diagnosis = new Diagnosis(MemberId::toString);
 

@@ -94,7 +94,10 @@ abstract class ObserverFixture {
         observer.observe(group, from.value(), to.value(), message.build());
     }
 
-    /** Simulates the leader replicating and committing an entry that the given followers acknowledge. */
+    /**
+     * Simulates the leader replicating an entry, receiving acknowledgments from the given followers, and committing the
+     * entry.
+     */
     final void commit(long group, MemberId leader, long term, long index, MemberId... acknowledging) {
         List<MemberId> others =
                 ALL.stream().filter(each -> !each.equals(leader)).toList();

@@ -56,7 +56,7 @@ public final class DecodeCommand implements Callable<Integer> {
     private static final String ZSTD = "zstd";
     private static final String GROUPS = "groups";
 
-    /** The extensions that wrap the frames in blocks. */
+    /** The names of the protocol extensions that wrap frames in blocks. */
     private static final List<String> BLOCK_TOKENS = List.of("crc32c", "crc32c-optional", ZSTD);
 
     private static final List<String> TOKENS = Stream.concat(

@@ -189,7 +189,7 @@ public final class Commands {
                 .collect(Collectors.joining(": "));
     }
 
-    /** Describes an exception that has no message by its type and location. */
+    /** Returns an exception's type and the location where it was thrown. Used for exceptions that have no message. */
     private static String origin(Throwable failure) {
         StackTraceElement[] stack = failure.getStackTrace();
         return "unexpected " + failure.getClass().getSimpleName() + (stack.length == 0 ? "" : " at " + stack[0]);

@@ -145,7 +145,7 @@ public final class Converters {
         }
     }
 
-    /** Parses a URL without further validation, for settings that validate it themselves. */
+    /** Parses a URL without further validation. Used for options whose URLs are validated later. */
     static final class AnyUrl implements ITypeConverter<URI> {
         @Override
         public URI convert(String text) {

@@ -40,7 +40,10 @@ public final class Logs {
     /** Capacity of the async log queue. Lines are dropped when it is full, so that logging never blocks. */
     private static final int QUEUE_LINES = 4096;
 
-    /** Timeout for flushing the queue at exit. This is enough for a full queue unless standard error is blocked. */
+    /**
+     * Timeout for flushing the log queue at exit. It is long enough to write a full queue unless standard error is
+     * blocked.
+     */
     private static final int FLUSH_MILLIS = 2000;
 
     /** The values of {@code --log-format}. */
@@ -114,10 +117,11 @@ public final class Logs {
     }
 
     /**
-     * Logs only warnings and errors until the options are parsed. Logback loads this class as a service.
+     * The initial logging configuration, which logs only warnings and errors until the options are parsed. Logback
+     * loads this class as a service.
      *
-     * <p>A logback.xml would load 460 more classes at startup, and would conflict with the configuration of
-     * applications that have this module on their class path.
+     * <p>A logback.xml file is not used because it would cause 460 more classes to be loaded at startup, and would
+     * conflict with the configuration of applications that have this module on their class path.
      */
     public static final class Initial extends DefaultJoranConfigurator {
         @Override

@@ -56,8 +56,8 @@ final class Settings implements IDefaultValueProvider {
     }
 
     /**
-     * Rejects unknown config file keys. Unknown variables only cause a warning, as they may be meant for another
-     * command.
+     * Rejects unknown config file keys. Unknown environment variables only cause a warning, because they may be meant
+     * for another command.
      */
     void check(CommandSpec command, Consumer<String> warnings) {
         Set<String> keys = command.options().stream().map(Settings::key).collect(Collectors.toSet());

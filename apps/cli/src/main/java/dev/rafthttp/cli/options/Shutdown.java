@@ -17,7 +17,10 @@ import picocli.CommandLine;
 public final class Shutdown {
     private static final Logger LOG = LoggerFactory.getLogger(Shutdown.class);
 
-    /** Extra time for steps without their own grace period, such as finishing API responses and flushing the log. */
+    /**
+     * Time added to the shutdown deadline for steps that have no grace period of their own, such as finishing API
+     * responses and flushing the log.
+     */
     private static final Duration MARGIN = Duration.ofSeconds(5);
 
     private static volatile Duration deadline = MARGIN.multipliedBy(2);
@@ -30,8 +33,8 @@ public final class Shutdown {
     }
 
     /**
-     * Installs the signal handlers. On a signal, the process exits with the command's status instead of the JVM's
-     * signal status, or with 1 if the deadline expires.
+     * Installs the signal handlers. After a signal, the process exits with the command's exit status instead of the
+     * JVM's default of 128 plus the signal number. If the shutdown deadline expires first, it exits with status 1.
      *
      * @param stop requests that the command stop
      * @param status completes with the command's exit status

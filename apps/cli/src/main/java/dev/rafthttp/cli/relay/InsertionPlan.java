@@ -155,7 +155,8 @@ final class InsertionPlan {
     }
 
     /**
-     * Lists the old and the new URL of each member, so that the relay can reach it both before and after its restart.
+     * Returns the targets option. It lists both the old and the new URL of each member, so that the relay can reach the
+     * member before and after the member restarts.
      */
     private String targets(List<ListedMember> direct) {
         return RelayArguments.TARGETS + " "

@@ -356,8 +356,9 @@ final class RelayArguments {
     }
 
     /**
-     * Returns the TLS settings. Next hops must use the same scheme as the listeners, unless TLS is outbound only. The
-     * relay resolves member names later.
+     * Returns the TLS settings. Next hops must use the same scheme as the listeners, unless TLS is used only for
+     * outbound connections. The {@code {name}} placeholder resolves to the member ID until the relay substitutes the
+     * member name.
      */
     private Optional<PeerTls> tls(boolean listensPlain) {
         List<URI> nextHops = Stream.concat(routes.targets.all().stream(), routes.uplinks.all().stream())

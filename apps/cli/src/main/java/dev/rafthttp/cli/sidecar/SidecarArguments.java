@@ -248,7 +248,8 @@ public final class SidecarArguments {
     }
 
     /**
-     * Returns the peer URLs by ID. An ID may repeat, but a different spelling (0B and b) is rejected as a likely typo.
+     * Returns the peer URLs by member ID. An ID may be listed more than once, but two different spellings of the same
+     * ID (such as 0B and b) are rejected as a likely typo.
      */
     private Map<MemberId, List<URI>> peerUrls() {
         Map<MemberId, List<URI>> urls = new LinkedHashMap<>();

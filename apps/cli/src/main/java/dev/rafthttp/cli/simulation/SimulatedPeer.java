@@ -128,7 +128,8 @@ public final class SimulatedPeer {
     }
 
     /**
-     * Handles a follower's response. As leader, this peer stores only the log position that the follower acknowledged.
+     * Handles a follower's response. While this peer is the leader, it does not store log entries; it only records the
+     * last index that the follower acknowledged.
      */
     private void onResponse(Message m) {
         if (leader != id) {

@@ -114,7 +114,8 @@ public final class TapCommand implements Callable<Integer> {
     }
 
     /**
-     * Writes the trace to a file. The file is created only after the tap has attached, so that scripts can wait for it.
+     * Writes the trace to a file. The file is created only after the tap has attached, so a script can wait for the
+     * file to appear to know that recording has started.
      */
     private static void record(InputStream lines, File file) throws IOException {
         try (OutputStream trace = new FileOutputStream(file)) {

@@ -80,8 +80,8 @@ final class NodeFixture implements AutoCloseable {
     }
 
     /**
-     * Replaces the sidecar. The replacement is constructed in advance to keep the outage short, so that a leader is
-     * unlikely to step down.
+     * Replaces the sidecar. The replacement is constructed in advance to keep the outage short, so that the node is
+     * unlikely to step down if it is the leader.
      */
     private void replaceWith(Sidecar successor) {
         requests.abortAll();

@@ -190,8 +190,8 @@ final class NodeRequests extends Awaited {
     }
 
     /**
-     * Aborts the in-flight requests of the given kind and waits for the node to retry. Returns false if there were
-     * none, or on timeout.
+     * Aborts the in-flight requests of the given kind and waits for the node to retry. Returns false if no such request
+     * was in flight or if the wait times out.
      */
     boolean abortAndAwaitRetry(Kind kind, Duration timeout) throws InterruptedException {
         if (!isOpen(kind)) {

@@ -109,8 +109,8 @@ final class PeerTransport implements RaftCallback, AutoCloseable {
     }
 
     /**
-     * Returns the number of messages to the node that may have been lost or reordered: those that were dropped, are in
-     * doubt, or used the pipeline.
+     * Returns the number of messages to the node that may have been lost or reordered. This counts messages that were
+     * dropped, whose delivery is uncertain, or that were sent over the pipeline instead of a stream.
      */
     long lostOrReorderedMessages() {
         return transport.status().peers().stream()

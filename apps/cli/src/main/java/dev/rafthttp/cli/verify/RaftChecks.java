@@ -5,7 +5,7 @@ import dev.rafthttp.cli.verify.SimulatedCluster.Follower;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Checks for rules that are observable in the node's Raft messages. */
+/** Checks the rules that can be verified by observing the node's Raft messages. */
 final class RaftChecks {
     static final String NO_RESPONSE = "The node did not respond to the leader.";
     static final String NO_LEADER = "The node did not become leader although its peers voted for it.";
@@ -17,8 +17,8 @@ final class RaftChecks {
     private static final int APPENDS = 300;
 
     /**
-     * Number of heartbeats to wait for after injecting a loss. The wait gives messages on the old connection time to
-     * arrive.
+     * Number of heartbeats to wait for after injecting a message loss. This allows time for any messages still in
+     * flight on the old connection to arrive.
      */
     private static final int HEARTBEATS = 3;
 

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Checks for rules that are observable in the node's API requests. */
+/** Checks the rules that can be verified by observing the node's API requests. */
 final class RequestChecks {
     /**
      * How long the node must be silent before it is considered stopped. Must exceed both the client's reconnect backoff

@@ -54,8 +54,8 @@ final class SimulatedCluster extends Awaited implements PeerTransport.MessageHan
     private long term;
 
     /**
-     * True if the node did not respond to the previous leader. If so, the next call to {@link #lead} uses a shorter
-     * timeout.
+     * True if the node did not respond during the previous call to {@link #lead}. In that case, the next call uses a
+     * shorter timeout.
      */
     private boolean isUnresponsive;
 
@@ -77,7 +77,7 @@ final class SimulatedCluster extends Awaited implements PeerTransport.MessageHan
     /** The first peer's behavior as a follower. The other peers always behave correctly. */
     enum Follower {
         GOOD,
-        /** Has an empty log and accepts neither entries nor snapshots. */
+        /** Simulates a follower that has an empty log and accepts neither entries nor snapshots. */
         EMPTY,
         HEARTBEATS_ONLY,
         SILENT
@@ -295,7 +295,7 @@ final class SimulatedCluster extends Awaited implements PeerTransport.MessageHan
     public synchronized CompletionStage<Void> onMessage(PeerTransport receiver, Message message) {
         lastNanos = System.nanoTime();
         notifyAll();
-        // A MsgPreVote carries the sender's term plus one.
+        // The term in a MsgPreVote is the sender's current term plus one.
         long nodeTerm = message.getType() == MessageType.MsgPreVote ? message.getTerm() - 1 : message.getTerm();
         switch (message.getType()) {
             case MsgPreVote, MsgVote -> onCampaign(receiver, message, nodeTerm);

@@ -105,8 +105,8 @@ final class SnapshotChecks {
         }
         cluster.become(Follower.EMPTY);
         fixture.restart();
-        // Complete the pending snapshot transfer. Otherwise a retry with the same data would wait for that transfer,
-        // and the check would not see the retry.
+        // Complete the pending snapshot transfer. Otherwise, a retry with the same data would be blocked behind that
+        // transfer and would never reach the simulated peer.
         cluster.releaseSnapshots();
         return cluster.await(fixture.timeout(), () -> !cluster.toFirst().isEmpty())
                 ? Verdict.passed("The node resumed replication after both a delivered and a lost snapshot.")

@@ -47,7 +47,7 @@ public final class VerifyNodeCommand implements Callable<Integer> {
     static final String ENTRIES = "--entries";
     private static final int MAX_ENTRIES = 1_000_000;
 
-    /** The timeout is long because the user may start the node by hand. */
+    /** How long to wait for the node to start. The timeout is long because the user may start the node by hand. */
     private static final Duration NODE_START_TIMEOUT = Duration.ofMinutes(5);
 
     private static final int MIN_PEERS = 2;

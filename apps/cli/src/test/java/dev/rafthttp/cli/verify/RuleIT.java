@@ -36,7 +36,10 @@ class RuleIT {
     private static final Duration NODE_START_TIMEOUT = Duration.ofMinutes(3);
     private static final int ENTRIES = 1_200;
 
-    /** Number of nodes to check in parallel. The checks spend most of their time waiting, so two cores are enough. */
+    /**
+     * Number of nodes to check in parallel. The checks spend most of their time waiting, so this many can run even on a
+     * two-core machine.
+     */
     private static final int CONCURRENT_NODES = 7;
 
     /** Contains the node logs, which are kept if the test fails. */

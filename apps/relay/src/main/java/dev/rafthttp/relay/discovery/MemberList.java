@@ -20,13 +20,19 @@ import org.jspecify.annotations.Nullable;
 
 /** One member's view of the cluster membership, which may be arbitrarily stale. Immutable. */
 public record MemberList(ClusterId cluster, List<ListedMember> members) {
-    /** The response size limit, which allows 1 KiB for each member of the longest list. */
+    /** The response size limit, which allows 1 KiB per member in a list of the maximum length. */
     public static final int MAX_BYTES = 256 << 10;
 
-    /** Limits the size of the parsed JSON, which can be 40 times that of the text. A member has about ten values. */
+    /**
+     * The maximum number of JSON values in a response. It bounds the size of the parsed tree, which can be 40 times
+     * larger than the text. Each member needs about ten values.
+     */
     private static final int MAX_JSON_VALUES = 16 * ApiSettings.MAX_PEERS;
 
-    /** Limits the size of a list, because the lists of all members are held until a polling round ends. */
+    /**
+     * The maximum number of peer URLs in a list. It bounds memory use, because the lists from all members are retained
+     * until a polling round ends.
+     */
     private static final int MAX_URLS = 2 * ApiSettings.MAX_PEERS;
 
     /**
@@ -77,7 +83,8 @@ public record MemberList(ClusterId cluster, List<ListedMember> members) {
     private static List<ListedMember> members(@Nullable JsonElement array, String idField) {
         Map<MemberId, ListedMember> members = new LinkedHashMap<>();
         List<JsonElement> listed = elements("the member list", array);
-        // The relay may send a request for each listed member, and cannot route more members than this anyway.
+        // Limit the number of members, because the relay may send a request for each one. This is also the maximum
+        // number of members that the relay can route.
         if (listed.size() > ApiSettings.MAX_PEERS) {
             throw new IllegalArgumentException(
                     "too many members in the list: " + listed.size() + " (limit " + ApiSettings.MAX_PEERS + ")");

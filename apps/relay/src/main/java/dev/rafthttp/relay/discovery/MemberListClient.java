@@ -53,7 +53,10 @@ public final class MemberListClient implements AutoCloseable {
     /** A placeholder member ID for requests to an unknown member. It is never checked against a certificate. */
     private static final MemberId UNKNOWN_MEMBER = new MemberId(1);
 
-    /** The body size limit for a rejected stream request. Many may be in flight, and etcd's body is one line. */
+    /**
+     * The size limit for the response body of a rejected stream request. It is small because many requests may be in
+     * flight, and etcd responds with a single line.
+     */
     private static final int MAX_REJECTION_BYTES = 16 << 10;
 
     private final Optional<PeerTls> tls;
@@ -98,7 +101,7 @@ public final class MemberListClient implements AutoCloseable {
     }
 
     /**
-     * @param isAlone whether targets are reached through the forward proxy, as uplinks always are
+     * @param isAlone whether the relay is standalone. If so, the forward proxy is used for targets as well as uplinks
      * @param threads the shared threads, whose lifecycle the caller manages
      */
     public MemberListClient(Optional<PeerTls> tls, Optional<URI> forwardProxy, boolean isAlone, RelayThreads threads) {
@@ -124,7 +127,8 @@ public final class MemberListClient implements AutoCloseable {
     }
 
     /**
-     * Like {@link #fetchViaUplink(URI)}, but also verifies the relay's identity.
+     * Fetches the member list through another relay's uplink, and verifies that relay's identity. Otherwise behaves
+     * like {@link #fetchViaUplink(URI)}.
      *
      * @param member the member that the relay's certificate must identify, if known
      */
@@ -155,7 +159,7 @@ public final class MemberListClient implements AutoCloseable {
                     .thenApply(respondsAs -> respondsAs ? Verdict.MATCH : Verdict.MISMATCH);
         }
         // A member is missing from its own list if it restarted before applying the change that added it. In that case,
-        // check that the target is none of the listed members.
+        // verify by elimination: the target must not respond as any of the listed members.
         return list.members().stream()
                 .map(other -> respondsAs(member, list.cluster(), other.id()))
                 .reduce(CompletableFuture.completedFuture(false), (a, b) -> a.thenCombine(b, Boolean::logicalOr))

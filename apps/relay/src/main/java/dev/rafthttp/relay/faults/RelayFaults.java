@@ -18,8 +18,8 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
- * Injects faults into the messages addressed to one member. If a posted message matches a rule that does not drop it,
- * the message is forwarded on a stream instead. Thread-safe.
+ * Injects faults into the messages addressed to one member. A posted message that matches a rule is either dropped or
+ * forwarded on a stream instead of being posted. Thread-safe.
  */
 public final class RelayFaults {
     private final FaultInjector faults;
@@ -50,7 +50,10 @@ public final class RelayFaults {
         return faults.pass(RoutedMessage.of(message), new FromSender(sender));
     }
 
-    /** Applies any matching fault to a posted message. If this returns true, the caller must acknowledge the post. */
+    /**
+     * Applies any matching fault to a posted message. Returns true if a fault was applied, in which case the caller
+     * must acknowledge the post.
+     */
     public boolean intercepts(Message message, MemberId sender) {
         return faults.fault(RoutedMessage.of(message), Lane.PIPELINE, new FromSender(sender))
                 .isPresent();
@@ -62,7 +65,7 @@ public final class RelayFaults {
     }
 
     /**
-     * A message path that routes by the member that sent the message, which can differ from the message's {@code from}
+     * A message path that routes each message by its actual sender, which can differ from the message's {@code from}
      * field.
      */
     private final class FromSender implements MessagePath {

@@ -65,19 +65,20 @@ public final class Forwarder extends ProxyHandler.Reverse {
     /** Connections are replaced regularly so that the next hop's host name is resolved again. */
     private static final Duration MAX_CONNECTION_AGE = Duration.ofSeconds(2);
 
-    // Keeps an uplink connection open between etcd's probes, which are 4 s apart. Reconnecting would double their cost.
+    // The idle timeout of pooled uplink connections. It keeps a connection open between etcd's probes, which are 4 s
+    // apart. Reconnecting would double the cost of each probe.
     private static final Duration UPLINK_KEEP_ALIVE_TIMEOUT = Duration.ofMillis(4500);
     private static final Duration MAX_UPLINK_CONNECTION_AGE = Duration.ofSeconds(30);
 
     /**
-     * The request body limit. WIRE: some etcd versions buffer bodies without a limit. Members send only a few bytes,
-     * always with a Content-Length.
+     * The request body limit. WIRE: some etcd versions buffer request bodies without a limit. Legitimate requests from
+     * members have bodies of only a few bytes and always include a Content-Length header.
      */
     private static final int MAX_BODY_BYTES = 4 << 10;
 
     /**
-     * The requests to all members. Each one holds a 64 KiB direct buffer, so this limit keeps them within a quarter of
-     * the heap size.
+     * The in-flight requests to all members. Each request holds a 64 KiB direct buffer, so the limit is chosen to keep
+     * the total buffer size within a quarter of the heap size.
      */
     private static final InFlightRequests ALL_IN_FLIGHT = new InFlightRequests(MemoryBudget.HEAP_BYTES / (256 << 10));
 

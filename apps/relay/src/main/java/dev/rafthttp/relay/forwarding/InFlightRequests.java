@@ -7,14 +7,14 @@ import java.util.concurrent.RejectedExecutionException;
 import org.eclipse.jetty.client.Request;
 
 /**
- * Limits forwarded requests by aborting the oldest one. Forwarded requests are not rate-limited, do not identify their
- * sender, and continue after their client disconnects. Rejecting the newest request instead would let any client block
- * lease renewals. Thread-safe.
+ * Limits the number of in-flight forwarded requests by aborting the oldest one when the limit is exceeded. Forwarded
+ * requests are not rate-limited, do not identify their sender, and continue after their client disconnects. Rejecting
+ * the newest request instead would therefore let any client block lease renewals. Thread-safe.
  */
 final class InFlightRequests {
     private final long limit;
 
-    /** Oldest first. Guarded by this. */
+    /** The in-flight requests, oldest first. Guarded by this. */
     private final Set<Request> requests = new LinkedHashSet<>();
 
     InFlightRequests(long limit) {

@@ -134,8 +134,8 @@ final class Coupling {
             if (cause instanceof Reopening && isAttached()) {
                 sink = Sink.REOPENING;
             } else if (sink != Sink.CLOSED) {
-                // This branch is skipped if the sink is already CLOSED, because the event then refers to an earlier
-                // sink.
+                // If the sink were already CLOSED, the event would refer to an earlier sink and would have to be
+                // ignored.
                 sink = Sink.CLOSED;
                 closeSource(asFailure(cause));
             }

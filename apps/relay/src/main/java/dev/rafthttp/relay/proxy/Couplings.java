@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
 final class Couplings {
     private static final Logger LOG = LoggerFactory.getLogger(Couplings.class);
 
-    /** How long a removal notice is retained. Covers several redial intervals of the other relay. */
+    /** How long a removal notice is retained. This is long enough for the other relay to redial several times. */
     private static final Duration REMOVAL_NOTICE_TTL = Duration.ofSeconds(5);
 
     private final Topology topology;
@@ -56,8 +56,8 @@ final class Couplings {
     private final Map<MemberId, ServerVersion> versions = new ConcurrentHashMap<>();
 
     /**
-     * Members whose requests another member is currently rejecting as coming from a removed member. Used only for
-     * status reporting.
+     * Members that are currently rejected by another member as removed from the cluster. Used only for status
+     * reporting.
      */
     private final Map<MemberId, Removal> removals = new ConcurrentHashMap<>();
 
@@ -188,7 +188,7 @@ final class Couplings {
 
     /**
      * Forwards a removal response from a link's writer to its reader, which is the removed member. If the reader is
-     * behind an uplink, the response is sent the next time its relay dials this relay.
+     * behind an uplink, the response is sent the next time the reader's relay dials this relay.
      */
     private void forwardRemoval(Link link, RemovedMemberException cause) {
         Removal removal = Removal.reported(link.to(), cause);

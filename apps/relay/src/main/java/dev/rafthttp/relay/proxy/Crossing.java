@@ -43,8 +43,9 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Forwards the messages that arrive at one member's proxy to that member, through the sender's proxy. Routing uses the
- * sending peer instead of the message's {@code from}, because members forward each other's proposals.
+ * Forwards the messages that arrive at a member's proxy to that member, using the transport of the sender's proxy.
+ * Messages are routed by the peer that sent them rather than by their {@code from} field, because members forward each
+ * other's proposals.
  *
  * <p>The inbound transport validates each message, and the outbound transport re-encodes it with new headers, so the
  * member receives exactly what was validated. Thread-safe.

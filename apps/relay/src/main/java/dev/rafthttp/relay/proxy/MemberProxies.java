@@ -174,7 +174,7 @@ public final class MemberProxies implements AutoCloseable {
         }
     }
 
-    /** Returns the streams of a member's proxy, or empty if it has no proxy. */
+    /** Returns the stream control of a member's proxy, or empty if the member has no proxy. */
     private Optional<StreamControl> streams(MemberId id) {
         return Optional.ofNullable(proxies.get(id)).map(MemberProxy::streams);
     }

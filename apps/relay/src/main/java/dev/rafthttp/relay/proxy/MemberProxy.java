@@ -170,8 +170,8 @@ public final class MemberProxy implements AutoCloseable {
                 .unknownTypes(true)
                 .closeTimeout(grace);
         if (!topology.isLocal(member.id())) {
-            // The snapshot options apply only to uplinks. This transport posts directly to a member, so it needs a long
-            // timeout in case the member's fsync is slow.
+            // The configured snapshot rate and timeout apply only to uplinks. This transport posts directly to a
+            // member, so it needs a long timeout in case the member's fsync is slow.
             config.snapshotRate(0).snapshotTimeout(Forwarder.IDLE_TIMEOUT);
         }
         topology.tls().ifPresent(topology.areListenersPlain() ? config::dialTls : config::tls);
@@ -215,8 +215,7 @@ public final class MemberProxy implements AutoCloseable {
             List<URI> urls = List.of(other.nextHop());
             if (peers.add(other.id())) {
                 transport.addPeer(other.id(), urls, topology.dialect(other.id()));
-                // The links are added by start() if the transport is not running yet, because dialing would fail until
-                // then.
+                // Dialing would fail before the transport is running, so in that case start() adds the links later.
                 if (started) {
                     couplings.addPeer(member.id(), other.id());
                 }

@@ -178,7 +178,7 @@ public final class RelayEvents implements Coupling.Listener {
         rejections.add(new Rejection(frontend, from, request, status, isDuplicateMember), reason, later);
     }
 
-    /** Discards the rejection totals that involve a member. */
+    /** Discards the counts of rejected requests that were sent to or from a member. */
     void forget(MemberId member) {
         rejections.forget(each -> each.frontend().equals(member) || each.from().equals(Optional.of(member)));
     }

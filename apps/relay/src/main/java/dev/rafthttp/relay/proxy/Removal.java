@@ -16,7 +16,10 @@ import java.util.Optional;
  */
 public record Removal(MemberId member, Optional<MemberId> reportedBy, Instant since, String reason) {
 
-    /** Creates a removal made through the API, in this or an earlier run. */
+    /**
+     * Creates a record of a removal that was requested through the API, either before or after the relay last
+     * restarted.
+     */
     public static Removal byApi(MemberId member) {
         return new Removal(member, Optional.empty(), Instant.now(), "DELETE /v1/members/" + member);
     }

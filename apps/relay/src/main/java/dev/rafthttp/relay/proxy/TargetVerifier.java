@@ -12,14 +12,14 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
- * Verifies that the process at a member's target is that member. Members move and URLs are reused, but etcd checks the
- * recipient only for streams, not for posts or snapshots. Unless a stream is open, the relay therefore probes the
- * target before posting. Thread-safe.
+ * Verifies that the expected member is listening at a target URL. Members can move and URLs can be reused, but etcd
+ * checks the recipient only for streams, not for posts or snapshots. The relay therefore probes the target before
+ * posting, unless a stream is open. Thread-safe.
  */
 public final class TargetVerifier {
     /**
-     * How long a verdict is cached. Caching avoids flooding etcd's log with probes. It is safe because restarting a
-     * member takes longer than this.
+     * How long a verdict is cached. Caching avoids flooding etcd's log with probes. The cache is safe because replacing
+     * the member at a target URL requires a restart, which takes longer than this.
      */
     private static final long VERDICT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
@@ -34,8 +34,8 @@ public final class TargetVerifier {
         /** The target is the expected member. */
         MATCH,
         /**
-         * The target responded but did not return this cluster's member list, so it is not a different member of this
-         * cluster.
+         * The target responded but did not return this cluster's member list. Its identity is unknown, but it cannot be
+         * another member of this cluster.
          */
         UNLISTED,
         /** The target is a different member of this cluster. */

@@ -50,7 +50,10 @@ public record Topology(
         this(cluster, local, listenUplink, tls, PeerPaths.ETCD);
     }
 
-    /** Returns a copy that resolves {@code {name}} in certificate templates with the given non-blocking function. */
+    /**
+     * Returns a copy that resolves {@code {name}} in certificate templates by calling the given function, which must
+     * not block.
+     */
     public Topology withMemberNames(Function<MemberId, String> names) {
         Optional<PeerTls> named = tls.map(files -> files.binding().templates().isEmpty()
                 ? files

@@ -7,8 +7,8 @@ import java.time.Duration;
 import java.util.Random;
 
 /**
- * Dials a stream to another relay and redials it with backoff. The other relay rejects the stream until its local
- * member requests it. Thread-safe.
+ * Dials a stream to another relay and redials it with backoff. The other relay rejects the dial until that relay's
+ * local member has requested the stream. Thread-safe.
  */
 final class UplinkDialer {
     /** WIRE: etcd redials at this interval. */

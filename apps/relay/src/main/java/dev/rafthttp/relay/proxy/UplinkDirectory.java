@@ -15,8 +15,9 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
 /**
- * Helps a relay discover members that were added while it was down. This handler reports unknown senders that the
- * uplink has rejected, and returns the known uplinks to other relays on request.
+ * Helps a relay discover members that were added while the relay was down. When a request to the uplink is rejected
+ * because its sender is unknown, this handler reports the sender's ID. It also returns the known uplink URLs to other
+ * relays that request them.
  */
 final class UplinkDirectory extends Handler.Wrapper {
     private static final Pattern MEMBER_ID = Pattern.compile("[1-9a-f][0-9a-f]{0,15}");

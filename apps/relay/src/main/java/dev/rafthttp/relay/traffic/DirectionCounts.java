@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.LongAdder;
  * Thread-safe.
  */
 public final class DirectionCounts {
-    /** The type numbers are contiguous from 0, so they can index arrays. */
+    /** All message types. Their numbers are contiguous from 0, so they can be used as array indexes. */
     private static final MessageType[] TYPES = MessageType.values();
 
     private final LongAdder[] in = adders();
@@ -56,7 +56,9 @@ public final class DirectionCounts {
         snapshots.incrementAndGet();
     }
 
-    /** Records that the receiver rejected an in-flight snapshot. The caller counts the drop. */
+    /**
+     * Records that the receiver rejected an in-flight snapshot. The caller is responsible for counting it as dropped.
+     */
     void snapshotRejected() {
         decrementSnapshots();
     }

@@ -44,12 +44,17 @@ public final class Traffic {
         return instruments.raft();
     }
 
-    /** Registers a member, so that its messages are counted separately from those of unknown members. */
+    /**
+     * Registers a member, so that its messages are counted individually instead of in the total for unknown members.
+     */
     public void register(MemberId member) {
         known.add(member);
     }
 
-    /** Discards a member's counters. Its later messages are counted with those of unknown members. */
+    /**
+     * Discards a member's counters. Any further messages from or to this member are counted in the total for unknown
+     * members.
+     */
     public void forget(MemberId member) {
         known.remove(member);
         directions
@@ -68,7 +73,7 @@ public final class Traffic {
                 : others;
     }
 
-    /** Returns the counters for each sender and receiver pair, ordered by member ID. */
+    /** Returns the counters for each sender-receiver pair, ordered by member ID. */
     public Map<MemberPair, DirectionCounts> directions() {
         Map<MemberPair, DirectionCounts> sorted = new TreeMap<>(BY_IDS);
         sorted.putAll(directions);

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 
-/** Tests a coupling against the possible orderings of source and sink events. */
+/** Tests how a coupling handles source and sink events that arrive in different orders. */
 class CouplingTest {
     private static final Link LINK = new Link(new MemberId(0xa), new MemberId(0xb), StreamType.MSGAPP);
     private static final PeerUnreachableException LOST = new PeerUnreachableException("connection reset");

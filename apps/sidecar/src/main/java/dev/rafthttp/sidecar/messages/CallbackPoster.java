@@ -90,7 +90,8 @@ public final class CallbackPoster implements NodeLink {
     /**
      * @param url the node's callback URL
      * @param token the bearer token sent with each post, if any; the node uses the same token for its requests
-     * @param trusted the CA that verifies an https URL; empty for the JVM's trust store
+     * @param trusted the CA used to verify the server certificate of an https URL, or empty to use the JVM's trust
+     *     store
      */
     public CallbackPoster(URI url, Optional<TokenFile> token, Optional<TrustedCa> trusted, NodeAttachment attachment) {
         this(url, token, trusted, attachment, TIMEOUT_MILLIS);
@@ -345,7 +346,8 @@ public final class CallbackPoster implements NodeLink {
     }
 
     /**
-     * Streams a snapshot as a request body. The client's threads serve only this node, so they may block on disk I/O.
+     * Streams a snapshot as a request body. Blocking on disk I/O is acceptable, because the HTTP client's threads serve
+     * only this node.
      */
     private record SnapshotContent(SnapshotEncoder encoder) implements org.eclipse.jetty.client.Request.Content {
         @Override

@@ -12,8 +12,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Notifies the node's Raft of dropped messages. Drops are coalesced into a small number of size-limited events.
- * Thread-safe.
+ * Notifies the node of dropped messages. Drops are coalesced into a small number of size-limited events. Thread-safe.
  */
 public final class DropReports {
     /**
@@ -26,8 +25,9 @@ public final class DropReports {
     static final int MAX_GROUPS = 256;
 
     /**
-     * Maximum number of pending drops per reason: one for each 8 KiB of heap. Further drops in the same interval are not
-     * reported, which is safe because Raft detects lost messages on its own.
+     * Maximum number of pending drop reports per drop reason. The limit scales with the heap size, at one report per 8
+     * KiB. Further drops in the same interval are not reported, which is safe because Raft detects lost messages on its
+     * own.
      */
     static final int MAX_PENDING = (int) Math.min(1 << 16, MemoryBudget.HEAP_BYTES >> 13);
 

@@ -12,7 +12,7 @@ import java.nio.ByteBuffer;
  * {@link #send} or {@link #close}.
  */
 public interface LargeSnapshot extends AutoCloseable {
-    /** Creates large snapshots. Does not block. */
+    /** A non-blocking factory for large snapshots. */
     @FunctionalInterface
     interface Factory {
         /** Creates a snapshot for an encoded message of the given size. */

@@ -123,7 +123,7 @@ public final class NodeAttachment {
         return snapshot.delivery();
     }
 
-    /** Notifies the sender's Raft that an acknowledged message will not reach the node. */
+    /** Notifies the sending node that an acknowledged message will not reach the local node. */
     private void dropped(Envelope envelope) {
         if (envelope.group() != Envelope.NO_GROUP) {
             transport.reportBacklogFull(envelope);

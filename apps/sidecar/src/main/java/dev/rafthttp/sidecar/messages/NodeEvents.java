@@ -20,8 +20,8 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Publishes events to the node. Events that Raft depends on have separate buffers, so that the repeated events of an
- * outage cannot evict them.
+ * Publishes events to the node. Events that Raft depends on are kept in separate buffers, so that they cannot be
+ * evicted by the many events that an outage generates.
  *
  * <p>Thread-safe. No method blocks.
  */
@@ -37,7 +37,10 @@ public final class NodeEvents {
      */
     private static final int SNAPSHOT_END_EVENTS = 4096;
 
-    /** Buffer capacity for dropped groups. At up to 6 KB per event, the buffer uses less than 3% of the heap. */
+    /**
+     * Buffer capacity for events that report dropped group messages. Each event needs up to 6 KB, so the buffer uses
+     * less than 3% of the heap.
+     */
     private static final int DROP_EVENTS = (int) Math.min(EventLog.CAPACITY, MemoryBudget.HEAP_BYTES >> 18);
 
     private final MemberId member;

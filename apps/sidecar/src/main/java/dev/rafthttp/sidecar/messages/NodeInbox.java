@@ -217,7 +217,7 @@ public final class NodeInbox {
         return closed;
     }
 
-    /** Returns the number of queued messages and snapshots, excluding messages under backpressure. */
+    /** Returns the number of queued messages and snapshots, excluding messages that are waiting for queue space. */
     int size() {
         return Math.max(0, messages.messages() - backpressured()) + snapshots.size();
     }

@@ -13,7 +13,7 @@ import java.io.IOException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
-/** The path of one message through the fault injector, between the node and a peer in either direction. */
+/** Lets the fault injector forward or drop one message between the node and a peer, or cut the message's stream. */
 public record NodePath(
         RaftTransport transport,
         Direction direction,

@@ -139,7 +139,8 @@ final class NodeReader extends IteratingCallback implements NodeInbox.Listener {
             if (closed) {
                 connection.close();
             }
-            // Do not hand off twice in a row. That could loop forever if the executor runs the task on this thread.
+            // Do not hand off to the executor twice in a row. That could loop forever if the executor runs the task on
+            // this thread.
             handedOver = !handedOver && turnBytes > TURN_BYTES && EventLoop.isCurrent();
             if (handedOver) {
                 executor.execute(this::succeeded);

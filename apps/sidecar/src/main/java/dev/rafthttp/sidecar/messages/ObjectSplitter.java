@@ -24,7 +24,10 @@ final class ObjectSplitter {
     /** Number of copies of the JSON text that exist in memory while Gson and protobuf parse it. */
     private static final int TEXT_COPIES = 6;
 
-    /** The maximum length of an object's top-level text, which is enough for the scalar fields of any message. */
+    /**
+     * The maximum number of characters retained from an object's top-level text. This is enough for the scalar fields
+     * of any message.
+     */
     private static final int OUTLINE_CHARS = 4 << 10;
 
     private final int maxBytes;

@@ -44,8 +44,8 @@ public final class Outgoing {
 
     /**
      * @param member the local member ID
-     * @param instruments observe outgoing messages. The tap sees only queued messages. The Raft observer also sees
-     *     dropped ones, so that it can detect a campaign that reaches no peer
+     * @param instruments the observers of outgoing messages. The tap receives only queued messages. The Raft observer
+     *     also receives dropped messages, so that it can detect a candidate whose vote requests reach no peer
      * @param maxMessageBytes the transport's message size limit
      */
     public Outgoing(
@@ -72,7 +72,10 @@ public final class Outgoing {
         return new NodeFrameDecoder(maxMessageBytes, newCharge());
     }
 
-    /** Returns a memory account for posted JSON, which the caller must close. It shares the decoders' quota. */
+    /**
+     * Returns an account that tracks the memory used to parse posted JSON. The account shares the decoders' quota, and
+     * the caller must close it.
+     */
     NodeFrameDecoder.Memory newCharge() {
         return new PostMemory(posts);
     }

@@ -17,7 +17,9 @@ import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.util.IO;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the frames of a {@code POST /v1/messages}. Each message is sent as soon as it is complete. */
+/**
+ * Reads the frames in the body of a {@code POST /v1/messages} request. Each message is sent as soon as it is complete.
+ */
 final class PostedFrames implements RequestBody.Sink, NodeFrameDecoder.Sink {
     private final PostedMessages posted;
     private final NodeFrameDecoder decoder;

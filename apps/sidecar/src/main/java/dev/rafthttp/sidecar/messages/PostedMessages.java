@@ -36,7 +36,10 @@ import org.jspecify.annotations.Nullable;
  * next message is then unknown.
  */
 final class PostedMessages {
-    /** Parser errors can quote the whole input, and are retained in events and in the status. */
+    /**
+     * The maximum length of an error message. Messages are truncated because a parser error can quote the whole input,
+     * and error messages are retained in events and in the status document.
+     */
     private static final int MAX_ERROR_CHARACTERS = 400;
 
     private final Outgoing outgoing;
@@ -189,7 +192,7 @@ final class PostedMessages {
         return outgoing.newDecoder();
     }
 
-    /** Returns a memory account for a JSON body, which the caller must close. */
+    /** Returns an account that tracks the memory used to parse a JSON body. The caller must close the account. */
     NodeFrameDecoder.Memory newCharge() {
         return outgoing.newCharge();
     }
@@ -199,7 +202,7 @@ final class PostedMessages {
         return outgoing.isClosing() || outgoing.suspensions() != suspensions;
     }
 
-    /** Responds before the end of the body, because the request is {@linkplain #isInterrupted interrupted}. */
+    /** Responds to an {@linkplain #isInterrupted interrupted} request before its body has been read completely. */
     void respondEarly() {
         if (outgoing.isClosing()) {
             Rejections.respond(request, response, callback, HttpStatus.OK_200, summary(Optional.empty()));

@@ -60,7 +60,10 @@ public final class Readers implements NodeLink {
                 .ifPresent(batch -> serve(inbox.get(), batch, true, request, response, callback));
     }
 
-    /** Negotiates the message format. Returns empty if a response has already been sent instead. */
+    /**
+     * Negotiates the message format and starts the streaming response. Returns empty if the request has already been
+     * answered and no messages should be streamed.
+     */
     private static Optional<MessageBatch> begin(Request request, Response response, Callback callback) {
         return AcceptHeader.negotiate(request, response, callback, FrameBatch.CONTENT_TYPE, MessageJson.CONTENT_TYPE)
                 .filter(type -> Json.startStream(request, response, callback, type))
@@ -119,7 +122,7 @@ public final class Readers implements NodeLink {
         return open.stream().allMatch(NodeReader::isDrained);
     }
 
-    /** Does nothing, because readers are closed with their attachment. */
+    /** Does nothing, because each reader is closed when its node is detached. */
     @Override
     public void close() {}
 }

@@ -26,18 +26,18 @@ public final class SendFailures implements TransportListener {
     /** Raft retries within seconds, so a failure that has not recurred for this long is considered resolved. */
     private static final long EXPIRY_NANOS = TimeUnit.SECONDS.toNanos(60);
 
-    /** Drops within this interval count as one overflow. */
+    /** Drops within this interval are counted as a single send queue overflow. */
     private static final long BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     private static final int MIN_OVERFLOWS = 3;
     private static final int MIN_SNAPSHOT_FAILURES = 2;
 
-    /** The limit for the snapshot failures of all peers together: one for each 16 KiB of heap. */
+    /** The maximum number of snapshot failures to track across all peers. One entry is allowed per 16 KiB of heap. */
     static final int MAX_SNAPSHOT_FAILURES = (int) Math.min(1 << 16, MemoryBudget.HEAP_BYTES >> 14);
 
     private final LongSupplier clock;
 
-    /** Contains an entry for each current peer. */
+    /** The failure history of each current peer. */
     private final Map<MemberId, History> peers = new ConcurrentHashMap<>();
 
     /** Consecutive failures of one kind. */
@@ -120,7 +120,10 @@ public final class SendFailures implements TransportListener {
             return clock.getAsLong() - streak.lastNanos > EXPIRY_NANOS;
         }
 
-        /** Removes the expired failures, and the oldest ones beyond this peer's share of the limit. */
+        /**
+         * Removes expired snapshot failures. If this peer has more than its share of {@code MAX_SNAPSHOT_FAILURES},
+         * also removes its oldest failures.
+         */
         private void prune() {
             int limit = MAX_SNAPSHOT_FAILURES / Math.max(1, peers.size());
             for (Iterator<Streak> oldest = snapshots.values().iterator();

@@ -17,8 +17,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Accounts for outgoing messages that are invalid or otherwise cannot be sent. Each is counted, logged, reported to the
- * node's Raft and explained in a {@code message-dropped} event. Thread-safe.
+ * Tracks outgoing messages that are invalid or otherwise cannot be sent. Each drop is counted, logged and reported to
+ * Raft, and its cause is published in a {@code message-dropped} event. Thread-safe.
  */
 public final class UnsentMessages {
     private static final long EVENT_INTERVAL_MILLIS = 1_000;

@@ -52,7 +52,9 @@ public record NodePeer(MemberId id, List<URI> urls, Dialect dialect) {
         return peer;
     }
 
-    /** Like {@link #parse}, but collects errors in {@code fields} instead of throwing. */
+    /**
+     * Parses a peer in the same format as {@link #parse}, but collects errors in {@code fields} instead of throwing.
+     */
     static NodePeer read(MemberId id, JsonFields fields, Dialect defaultDialect) {
         fields.only("id", "urls", "dialect");
         fields.optional("id", "\"" + id + "\" to match the path", checked(text -> text, id.toString()::equals));

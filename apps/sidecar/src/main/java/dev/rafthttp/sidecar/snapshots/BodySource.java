@@ -101,7 +101,10 @@ final class BodySource implements SnapshotSource {
         chunk = Content.Chunk.from(new ClosedChannelException());
     }
 
-    /** Runs a task after {@link #close}, once no demand is pending. Jetty allows only one demand at a time. */
+    /**
+     * Runs the task as soon as no demand is pending, because Jetty allows only one demand at a time. Call this after
+     * {@link #close}.
+     */
     void whenReleased(Runnable task) {
         synchronized (this) {
             if (demanded != null) {

@@ -77,7 +77,7 @@ public final class OutgoingSnapshots implements LargeSnapshot.Factory {
         this.loader = new LimitedExecutor(executor, 1);
     }
 
-    /** Handles a {@code POST /v1/snapshots}. */
+    /** Handles a {@code POST /v1/snapshots} request. */
     void post(Request request, Response response, Callback callback) {
 
         new SnapshotPost(request, response, callback, outgoing, (routed, post) -> {

@@ -43,7 +43,7 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
      */
     private static final Duration MIN_AGE = Duration.ofMinutes(5);
 
-    /** The limit on the number of files. Each needs about 500 bytes of heap while the directory is listed. */
+    /** The maximum number of stored files. Listing the directory uses about 500 bytes of heap per file. */
     private static final long MAX_FILES = MemoryBudget.HEAP_BYTES >> 13;
 
     private final FileSnapshotStore store;
@@ -139,8 +139,8 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
     }
 
     /**
-     * Rejects a new snapshot if the sender's stored snapshots are already larger than the remaining free space. This
-     * leaves room for a snapshot from the next leader. The same rule applies to the number of files.
+     * Rejects a new snapshot if the sender's stored snapshots already occupy more space than remains free. This leaves
+     * room for a snapshot from the next leader. The number of files per sender is limited in the same way.
      */
     @Override
     public synchronized void admit(MemberId sender, long partialBytes) throws IOException {

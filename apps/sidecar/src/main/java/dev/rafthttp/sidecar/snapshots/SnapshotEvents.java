@@ -122,13 +122,19 @@ public final class SnapshotEvents implements TransportListener {
         return started;
     }
 
-    /** Publishes the events of one outgoing snapshot. Synchronized, so that no progress event follows the final one. */
+    /**
+     * Publishes the events of one outgoing snapshot. The methods are synchronized, so that no progress event is
+     * published after the final event.
+     */
     final class Sending {
         private final String id;
         private final Envelope snapshot;
         private final MemberId peer;
 
-        /** The size of the snapshot data. Unlike the total that the transport reports, it excludes the message. */
+        /**
+         * The size of the snapshot data in bytes. Unlike the total that the transport reports, this excludes the size
+         * of the MsgSnap itself.
+         */
         private OptionalLong total;
 
         private SnapshotProgress last;

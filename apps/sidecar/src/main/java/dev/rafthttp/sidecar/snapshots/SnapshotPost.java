@@ -176,7 +176,7 @@ final class SnapshotPost implements RequestBody.Sink, NodeFrameDecoder.Sink {
         sender.accept(snapshot, this);
     }
 
-    /** Stops the decoder, because snapshot data follows the message. */
+    /** Stores the message and stops the decoder, because the rest of the body is raw snapshot data, not frames. */
     @Override
     public boolean message(Message first, int encodedBytes) {
         message = RoutedMessage.of(first);

@@ -16,12 +16,12 @@ import java.util.regex.Pattern;
  * Opens snapshot data files by name. Only regular files directly inside the source directory are allowed. Thread-safe.
  */
 public final class SourceDirectory {
-    /** The option that sets the directory, for error messages. */
+    /** The name of the command-line option that sets the directory. Used in error messages. */
     public static final String OPTION = "--snapshot-source-dir";
 
     /**
-     * The pattern for valid file names. Path separators are not allowed, because a path could leave the directory
-     * through a symbolic link.
+     * The pattern for valid file names. Path separators are not allowed, because a nested path could escape the
+     * directory through a symbolic link.
      */
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9_.-]{0,254}");
 

@@ -37,7 +37,7 @@ final class SpooledMessage implements AutoCloseable {
 
     /**
      * Bytes that arrived on an event loop and have not been written yet, because an event loop must not block on disk
-     * I/O. Contains the data of at most one read.
+     * I/O. Never holds more than the data from a single read.
      */
     private ByteString unwritten = ByteString.EMPTY;
 

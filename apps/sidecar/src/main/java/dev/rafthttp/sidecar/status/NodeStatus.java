@@ -94,8 +94,8 @@ public final class NodeStatus implements AdminApi.Subject {
     }
 
     /**
-     * Reports not ready while no node is attached. The peer port needs no check, because the sidecar binds it before
-     * starting the API.
+     * Reports that the sidecar is not ready while no node is attached. The peer port needs no check, because the
+     * sidecar binds it before starting the API.
      */
     @Override
     public Optional<String> notReady() {

@@ -9,7 +9,7 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Creates a span for each MsgApp with entries. The span ends when the follower acknowledges them. */
+/** Creates a span for each MsgApp that contains entries. The span ends when the follower acknowledges the entries. */
 public final class TapSpans {
     private final Tracer tracer;
     private final Map<String, Span> open = new HashMap<>();

@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests posting to a node that rejects some requests. */
 class CallbackLimitTest {
-    /** Pseudo status that closes the connection without a response. */
+    /** A sentinel status code that makes the node close the connection without responding. */
     private static final int CLOSE = 444;
 
     private static final MemberId PEER = new MemberId(1);

@@ -64,8 +64,8 @@ class ReadersTest {
     }
 
     /**
-     * Creates a stub of a Jetty interface with the methods that a reader calls. Interfaces returned by those methods
-     * are stubbed too.
+     * Creates a stub of a Jetty interface that implements only the methods used by a reader. Interfaces returned by
+     * those methods are stubbed too.
      */
     private <T> T part(Class<T> type, ByteArrayEndPoint connection) {
         HttpFields.Mutable headers = HttpFields.build();

@@ -39,8 +39,8 @@ public final class NodeFrameDecoder implements AutoCloseable {
     private static final int OUTLINE_BYTES = 64;
 
     /**
-     * The largest valid frame length. A larger value means that the body is not framed; for example, eight bytes of
-     * ASCII text always exceed this limit.
+     * The largest valid frame length. A larger value means that the body is not in the frame format; for example, any
+     * eight bytes of ASCII text exceed this limit when read as a length.
      */
     private static final long MAX_FRAME_BYTES = 1L << 40;
 
@@ -118,8 +118,8 @@ public final class NodeFrameDecoder implements AutoCloseable {
         void use(long bytes);
 
         /**
-         * Releases the reserved memory, including any memory that is reserved after this call. May be called from any
-         * thread.
+         * Releases the reserved memory. Any memory that is reserved after this call is released as well. May be called
+         * from any thread.
          */
         default void close() {}
     }

@@ -20,7 +20,10 @@ import java.util.Collection;
  * </pre>
  */
 public final class NodeFrames {
-    /** A MsgSnap larger than this is uploaded in a separate request, so that it does not delay heartbeats. */
+    /**
+     * The size threshold for large messages. A MsgSnap above this size is uploaded in a separate request, so that it
+     * does not delay heartbeats.
+     */
     public static final int LARGE_BYTES = 512 << 10;
 
     static final long ENVELOPE = marker("ENVELOPE");

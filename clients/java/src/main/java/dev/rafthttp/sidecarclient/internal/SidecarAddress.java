@@ -11,7 +11,10 @@ public final class SidecarAddress {
     /** The URI scheme for Unix sockets. */
     public static final String UNIX = "unix";
 
-    /** The longest Unix socket path that Java accepts on all platforms: two bytes below the macOS limit of 104. */
+    /**
+     * The maximum length of a Unix socket path that Java accepts on all platforms. It is two bytes less than the macOS
+     * limit of 104 bytes.
+     */
     public static final int MAX_UNIX_PATH_BYTES = 102;
 
     /** The Unix socket address syntax, for use in error messages. */

@@ -48,8 +48,8 @@ public final class SidecarHttp implements AutoCloseable {
     private static final int THREADS = 8;
 
     /**
-     * Caps the socket buffers, because heartbeats cannot overtake entries that are already buffered. Linux would
-     * otherwise grow the buffers to several megabytes.
+     * The socket buffer size. It is kept small because heartbeats cannot overtake entries that are already buffered. By
+     * default, Linux would grow the buffers to several megabytes.
      */
     private static final int SOCKET_BUFFER_BYTES = 128 << 10;
 
@@ -105,7 +105,8 @@ public final class SidecarHttp implements AutoCloseable {
     /** Creates a request without sending it. */
     public Request request(HttpMethod method, String path) {
         String scheme = "https".equalsIgnoreCase(sidecar.getScheme()) ? "https" : "http";
-        // Set the host separately, because Jetty rejects URLs with underscores, which are common in container names.
+        // Set the host separately, because Jetty rejects URLs whose host name contains an underscore. Underscores are
+        // common in container names.
         Request request =
                 address.apply(http.newRequest(scheme + "://localhost" + path)).method(method);
         token.ifPresent(supplier ->

@@ -10,7 +10,7 @@ import java.util.function.BooleanSupplier;
  * process or a member encounters a fatal error. Thread-safe.
  */
 public final class StopSignal {
-    /** The polling interval, which is negligible compared with the durations that the demo measures. */
+    /** The polling interval. It is short enough to have a negligible effect on the durations that the demo measures. */
     private static final long POLL_MILLIS = 5;
 
     private final CountDownLatch stopped = new CountDownLatch(1);

@@ -52,7 +52,7 @@ public final class DemoCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        // Read by kvstore-logback.xml when the first logger is created.
+        // kvstore-logback.xml reads this property when the first logger is created.
         System.setProperty("kvstore.log.level", "error");
         return new Demo(options(), out, stop, TIMEOUT).run();
     }

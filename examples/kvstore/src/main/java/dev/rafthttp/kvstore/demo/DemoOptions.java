@@ -8,8 +8,8 @@ import java.time.Duration;
  * @param members the cluster size, 3 to 9. A smaller cluster cannot survive the loss of its leader
  * @param duration the duration of the write load, 1 second to 1 hour. The run is extended until the killed member has
  *     recovered
- * @param writers the number of clients, 1 to 4,096, each with one outstanding write. The maximum fits in MicroRaft's
- *     queue
+ * @param writers the number of clients, 1 to 4,096, each with one outstanding write. The upper limit ensures that all
+ *     outstanding writes fit in MicroRaft's queue
  * @param keep whether to keep the members running and serve their keys over HTTP
  * @param seed the random seed for values, retry delays and election timeouts
  */

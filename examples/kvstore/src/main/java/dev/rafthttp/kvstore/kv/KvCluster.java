@@ -33,7 +33,7 @@ import java.util.stream.LongStream;
  * methods are thread-safe.
  */
 public final class KvCluster implements AutoCloseable {
-    /** An arbitrary nonzero ID. */
+    /** An arbitrary nonzero cluster ID. */
     private static final ClusterId CLUSTER = new ClusterId(0xdeb0);
 
     // Ports are chosen below the ephemeral range, so that no outgoing connection can occupy a stopped member's port.

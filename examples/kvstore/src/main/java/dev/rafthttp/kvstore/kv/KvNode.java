@@ -44,8 +44,8 @@ public final class KvNode implements KvStore, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(KvNode.class);
 
     /**
-     * The number of commits between snapshots. It is small enough that a member that is down for one second needs a
-     * snapshot to catch up, and large enough that a snapshot transfer completes before the next snapshot is taken.
+     * The number of commits between snapshots. The value is low enough that a member that is down for one second needs
+     * a snapshot to catch up, and high enough that a snapshot transfer completes before the next snapshot is taken.
      */
     public static final int SNAPSHOT_EVERY = 5_000;
 
@@ -164,10 +164,10 @@ public final class KvNode implements KvStore, AutoCloseable {
     }
 
     /**
-     * Transfers leadership to the most up-to-date reachable follower, so that the cluster avoids an election timeout
-     * when this member stops. Does nothing on a follower.
+     * Transfers leadership to the most up-to-date reachable follower, so that the cluster does not have to wait for an
+     * election timeout when this member stops. Does nothing on a follower.
      *
-     * @return a future that completes within {@value #LEADER_TIMEOUT_SECONDS} s, even if the transfer fails
+     * @return a future that completes within {@value #LEADER_TIMEOUT_SECONDS} seconds, even if the transfer fails
      */
     public synchronized CompletableFuture<Void> transferLeadership() {
         if (transfer.isDone() && isLeader()) {

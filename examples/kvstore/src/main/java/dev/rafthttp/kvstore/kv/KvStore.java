@@ -11,9 +11,9 @@ public interface KvStore {
     /**
      * Replicates a write. Succeeds only on the leader.
      *
-     * @return a future that completes with the previous value once the write is committed. It fails with a {@link
+     * @return a future that completes with the previous value once the write is committed. If it fails with a {@link
      *     io.microraft.exception.RaftException}, {@link java.util.concurrent.RejectedExecutionException} or {@link
-     *     IllegalStateException} if a retry, possibly on another member, may succeed
+     *     IllegalStateException}, a retry may succeed, possibly on another member
      */
     CompletableFuture<Optional<ByteString>> put(String key, ByteString value);
 }

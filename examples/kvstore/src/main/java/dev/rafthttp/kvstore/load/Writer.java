@@ -22,8 +22,9 @@ import org.slf4j.LoggerFactory;
  * A client that issues one write at a time and retries it on the leader until it is acknowledged. Retries are safe
  * because puts are idempotent, values are unique, and writers do not share keys.
  *
- * <p>The writer also verifies the store. Each put must replace the key's last acknowledged value, or its own value if
- * an earlier attempt succeeded without a response. At the end, every key must hold its last acknowledged value.
+ * <p>The writer also verifies the store. The previous value returned by a put must be the key's last acknowledged
+ * value. It may also be the value being written, if an earlier attempt succeeded but its response was lost. At the end
+ * of the run, every key must hold its last acknowledged value.
  *
  * <p>The state is confined to the thread that completed the previous write. {@link #stop} is thread-safe.
  */

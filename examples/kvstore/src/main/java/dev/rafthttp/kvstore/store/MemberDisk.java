@@ -16,7 +16,7 @@ import java.util.Optional;
  */
 public interface MemberDisk extends RaftStore {
 
-    /** Returns the flushed state for a starting node, or empty if nothing has been stored yet. */
+    /** Returns the flushed state from which to restore a node at startup, or empty if nothing has been stored yet. */
     Optional<RestoredRaftState> restore() throws IOException;
 
     /** Assembles a snapshot from its complete, ordered list of chunks. */

@@ -24,7 +24,7 @@ public final class MemoryDisk implements MemberDisk {
     private final Queue<Runnable> unflushed = new ArrayDeque<>();
 
     private final NavigableMap<Long, LogEntry> entries = new TreeMap<>();
-    /** Chunks by snapshot index and chunk index. */
+    /** The snapshot chunks, keyed by snapshot index and then by chunk index. */
     private final NavigableMap<Long, NavigableMap<Integer, SnapshotChunk>> snapshots = new TreeMap<>();
 
     private @Nullable RaftEndpointPersistentState endpoint;

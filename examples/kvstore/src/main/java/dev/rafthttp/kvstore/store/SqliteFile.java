@@ -38,7 +38,7 @@ final class SqliteFile implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(SqliteFile.class);
 
-    /** How long to wait for the database lock, which a previous process of this member may still hold. */
+    /** How long to wait for the database lock. A previous process that ran this member may still hold the lock. */
     private static final int BUSY_MILLIS = 1_000;
 
     private static final List<String> TABLES = List.of(

@@ -34,7 +34,7 @@ public final class MicrometerMetrics {
         return new TransportMeters(local, new SeriesTable(new Meters(registry)));
     }
 
-    /** Registers one meter per series. Guarded by the table's lock. */
+    /** Registers one meter per series. Its state is guarded by the {@code SeriesTable} lock. */
     private static final class Meters implements SeriesTable.Listener {
         private final MeterRegistry registry;
         private final Map<Series, Meter> meters = new HashMap<>();

@@ -53,7 +53,10 @@ final class PeerMeters implements PeerListener {
     private final LongAdder allSentBytes;
     private final LongAdder allReceivedBytes;
 
-    /** @param peerCount called with 1 when the series are published and with -1 when they are removed */
+    /**
+     * @param peerCount receives the change in the number of peers: 1 when this peer's series are published, and -1 when
+     *     they are removed
+     */
     PeerMeters(MemberId local, MemberId peer, SeriesTable table, IntConsumer peerCount) {
         this.local = local;
         this.peer = peer;
@@ -75,7 +78,10 @@ final class PeerMeters implements PeerListener {
         addZeroCounters();
     }
 
-    /** Initializes counters to 0. Otherwise the Prometheus {@code increase} function misses their first increment. */
+    /**
+     * Initializes the counters to 0. Otherwise, the Prometheus {@code increase} function would miss each counter's
+     * first increment.
+     */
     private void addZeroCounters() {
         Stream.of(
                         Metric.SEND_FAILURES,

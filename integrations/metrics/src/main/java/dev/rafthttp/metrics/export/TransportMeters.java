@@ -30,7 +30,10 @@ final class TransportMeters implements TransportListener {
         return new PeerMeters(local, id, table, this::countPeers);
     }
 
-    /** All unknown members share one series, to bound the cardinality. */
+    /**
+     * Returns a listener for an unknown member. All unknown members share one time series, which bounds the metric's
+     * cardinality.
+     */
     @Override
     public PeerListener forUnknown(MemberId id) {
         return new PeerListener() {

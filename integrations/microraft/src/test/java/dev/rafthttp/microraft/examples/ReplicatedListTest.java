@@ -25,7 +25,8 @@ class ReplicatedListTest {
             System.setOut(stdout);
         }
         assertThat(printed.toString(UTF_8)).contains("member 4 has [hello, world]");
-        // A remaining thread would prevent the JVM from exiting. The query's timeout would keep one alive for a minute.
+        // Check that no thread is left running, because it would prevent the JVM from exiting. A pending query timeout
+        // could keep a thread alive for a minute.
         await().pollInSameThread()
                 .atMost(Duration.ofSeconds(30))
                 .untilAsserted(() -> assertThat(Thread.getAllStackTraces().keySet())

@@ -17,14 +17,17 @@ import org.eclipse.jetty.util.Promise;
 import org.eclipse.jetty.util.component.LifeCycle;
 
 /**
- * An HTTP client that supports every host that {@link UrlHost} accepts, including names such as {@code a_b} that Jetty
- * rejects.
+ * An HTTP client that supports all host names accepted by {@link UrlHost}, including those that Jetty would reject,
+ * such as {@code a_b}.
  */
 public class AnyHostClient extends HttpClient {
     /** A placeholder host that passes Jetty's validation. It is replaced before the request is sent. */
     private static final String PLACEHOLDER_HOST = "host.invalid";
 
-    /** The response header limit, equal to the request header limit. Jetty's default is unbounded. */
+    /**
+     * The maximum size of the response headers, which matches the limit for request headers. By default, Jetty does not
+     * limit their size.
+     */
     private static final int MAX_HEADER_BYTES = 8 << 10;
 
     /** Creates a client with Jetty's default transport, which supports both HTTP and HTTPS. */

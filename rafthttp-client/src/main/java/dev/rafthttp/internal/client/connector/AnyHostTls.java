@@ -32,7 +32,7 @@ abstract class AnyHostTls extends SslContextFactory.Client implements SslClientC
         setSNIProvider(new ServerNames());
     }
 
-    /** Creates the context for one connection. Its handshake must apply the given check. */
+    /** Creates the TLS context for one connection. The context must apply {@code hostCheck} during the handshake. */
     abstract SSLContext newContext(Origin origin, CertificateCheck hostCheck);
 
     @Override

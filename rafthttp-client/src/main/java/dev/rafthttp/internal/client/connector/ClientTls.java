@@ -82,14 +82,14 @@ public final class ClientTls {
         });
     }
 
-    /** Creates a factory that reloads whenever the TLS files change. */
+    /** Creates a TLS context factory that is reloaded whenever the TLS files change. */
     private static SslContextFactory.Client reloadingFactory(TlsReloader files) {
         return ReloadingTls.follow(files, new MemberTls(files), "outbound connections");
     }
 
     /**
-     * A TLS factory that fails the handshake unless the server's certificate belongs to the member that the request is
-     * tagged with.
+     * A TLS factory that verifies the server's identity. The handshake fails unless the server's certificate belongs to
+     * the member identified by the request's tag.
      */
     private static final class MemberTls extends AnyHostTls {
         private final TlsReloader files;

@@ -46,14 +46,18 @@ public final class PeerAddresses implements SocketAddressResolver {
     private static final Logger LOG = LoggerFactory.getLogger(PeerAddresses.class);
 
     /**
-     * How long a dial waits before falling back to cached addresses. A healthy name server responds in milliseconds.
+     * How long a dial waits for a DNS lookup before falling back to cached addresses. A healthy name server responds in
+     * milliseconds.
      */
     static final Duration FALLBACK_DELAY = Duration.ofMillis(200);
 
     /** The glibc and musl messages for EAI_NONAME (the name does not exist). */
     private static final List<String> NO_SUCH_NAME = List.of(": Name or service not known", ": Name does not resolve");
 
-    /** The size of the cache. It is limited because remotes can advertise any number of names over time. */
+    /**
+     * The maximum number of cached host names. A limit is needed because remotes can advertise any number of names over
+     * time.
+     */
     static final int MAX_NAMES = 1024;
 
     private final Lookup lookup;

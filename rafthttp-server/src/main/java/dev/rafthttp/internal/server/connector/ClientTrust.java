@@ -42,7 +42,10 @@ public final class ClientTrust {
         return new ClientTrust(null, context);
     }
 
-    /** Returns an instance for a transport's settings. It accepts all clients if the transport listens without TLS. */
+    /**
+     * Creates an instance that enforces the transport's TLS settings. If the transport listens without TLS, the
+     * instance accepts all clients.
+     */
     public static ClientTrust of(TransportConfig config, Optional<TlsReloader> files) {
         return config.isListenerPlain()
                 ? new ClientTrust(null, null)

@@ -64,12 +64,16 @@ public final class ConnectionLimiter implements Connection.Listener {
     private static final long TICK_MILLIS = 500;
 
     /**
-     * The limit for all limiters together, such as those of a relay's frontends. A connection uses tens of kilobytes
-     * outside the memory budget. Above this limit, each member can still open the minimum number of connections.
+     * The process-wide connection limit, shared by all limiters (such as those of a relay's frontends). It is needed
+     * because each connection uses tens of kilobytes that the memory budget does not cover. When the limit is exceeded,
+     * each member can still open {@code AccessLimits.MIN_CONNECTIONS_PER_MEMBER} connections.
      */
     private static final long MAX_PROCESS_CONNECTIONS = MemoryBudget.HEAP_BYTES >> 17;
 
-    /** The number of unauthenticated connections that each limiter may keep anyway, so that members can connect. */
+    /**
+     * The number of unauthenticated connections that each limiter may keep even when the process-wide limit is
+     * exceeded, so that members can still connect.
+     */
     private static final int MIN_UNAUTHENTICATED = 32;
 
     private static final AtomicInteger PROCESS_CONNECTIONS = new AtomicInteger();
@@ -77,7 +81,10 @@ public final class ConnectionLimiter implements Connection.Listener {
     /** The limiters that have connections. */
     private static final Set<ConnectionLimiter> ACTIVE = ConcurrentHashMap.newKeySet();
 
-    /** Limits delayed requests. Each can hold a 64 KiB input buffer, even after its connection has been closed. */
+    /**
+     * Limits the number of delayed requests. Each request can hold a 64 KiB input buffer, even after its connection has
+     * been closed.
+     */
     private final Semaphore delayed = new Semaphore((int) Math.min(Integer.MAX_VALUE, MemoryBudget.HEAP_BYTES >> 21));
 
     private final AccessLimits limits;
@@ -193,7 +200,10 @@ public final class ConnectionLimiter implements Connection.Listener {
         }
     }
 
-    /** Makes room in the process, at the expense of the limiter with the most unauthenticated connections. */
+    /**
+     * Enforces the process-wide connection limit by evicting a connection from the limiter that has the most
+     * unauthenticated connections.
+     */
     private static void enforceProcessLimit() {
         if (PROCESS_CONNECTIONS.get() > MAX_PROCESS_CONNECTIONS) {
             ACTIVE.stream()

@@ -28,7 +28,10 @@ import org.eclipse.jetty.server.Server;
  * and stops the connectors with its server. Thread-safe.
  */
 public final class PeerConnectors {
-    /** The largest buffer size that Jetty pools. A larger buffer would be allocated and zeroed for every read. */
+    /**
+     * The input buffer size, which is the largest size that Jetty pools. A larger buffer would be allocated and zeroed
+     * for every read.
+     */
     private static final int INPUT_BUFFER_BYTES = 64 << 10;
 
     private final HttpConfiguration http;
@@ -82,7 +85,8 @@ public final class PeerConnectors {
     /**
      * Wraps the server's handler to enforce the limits and verify certificates.
      *
-     * @param mayBeMember tests whether a member could have sent a request. Other clients cannot delay such requests
+     * @param mayBeMember tests whether a member could have sent a request. Such requests are rate-limited per
+     *     connection, so other clients cannot delay them
      */
     public Handler before(Predicate<Request> mayBeMember, Handler handler) {
         return limiter.before(

@@ -25,7 +25,7 @@ final class TrackedConnection {
 
     private volatile boolean isInUse;
 
-    // The number of bytes received when the last request ended.
+    // The total number of bytes that had been received when the last request ended.
     private volatile long bytesBefore;
     private volatile long headersStartNanos;
     private volatile boolean readingHeaders = true;

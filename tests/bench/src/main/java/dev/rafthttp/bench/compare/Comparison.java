@@ -138,8 +138,8 @@ public final class Comparison {
     }
 
     /**
-     * Returns the values of a table cell, one per round. In sidecar rows, programs other than rafthttp use their
-     * regular results.
+     * Returns the values of a table cell, one per round. Only rafthttp runs with sidecars, so in a sidecar row the
+     * other programs' cells show their regular results.
      */
     private List<Double> values(String program, Row row) {
         Source source = new Source(program, program.equals(programs.get(0)) ? row.carrier() : Carrier.RAFTHTTP);

@@ -70,7 +70,8 @@ final class LogFile implements MemberDisk, Closeable {
 
     @Override
     public void persistSnapshotChunk(SnapshotChunk chunk) {
-        // Skip snapshots to keep the comparison fair. Other libraries do not take snapshots in such a short run.
+        // Do not write snapshots, to keep the comparison fair. The other libraries do not take snapshots in such a
+        // short run.
     }
 
     @Override

@@ -95,7 +95,8 @@ final class SidecarLink implements Link {
                 String size = Integer.toHexString(segment.remaining()) + "\r\n";
                 ByteBuffer end = ByteBuffer.wrap(END_OF_LINE);
                 ByteBuffer[] chunk = {ByteBuffer.wrap(size.getBytes(StandardCharsets.US_ASCII)), segment, end};
-                // Use one gathering write, as HTTP clients do. Separate writes could wake the sidecar three times.
+                // Use one gathering write, as HTTP clients do. Writing the parts of the chunk separately could wake the
+                // sidecar three times.
                 while (end.hasRemaining()) {
                     post.write(chunk);
                 }

@@ -68,7 +68,10 @@ final class TcpLink implements Link {
         others.close();
     }
 
-    /** The two sockets of one lane. Only the sending thread may use this class, except for the read loop. */
+    /**
+     * The two sockets of one lane. The read loop runs on the reader thread; all other methods must be called on the
+     * sending thread.
+     */
     private static final class Lane {
         /** The read buffer size. A smaller buffer needs more system calls, and a larger one exceeds the CPU cache. */
         private static final int READ_BYTES = 128 << 10;

@@ -10,7 +10,7 @@ import org.HdrHistogram.Histogram;
 
 /**
  * Sends messages at a fixed rate and records their latency. The sender does not wait for delivery, so a transport stall
- * increases the latency of every message that is sent while it lasts. To correct for coordinated omission, time spent
+ * increases the latency of every message that is sent during the stall. To correct for coordinated omission, time spent
  * blocked in a send is added to the latency of later messages.
  */
 public final class PacedLoad {

@@ -35,7 +35,7 @@ public final class RoundRobinLoad {
         received.get((int) (message.getTo() - Link.RECEIVER.value())).add();
     }
 
-    /** See {@link WindowedLoad#warmUp}. */
+    /** Sends messages to warm up the JIT compiler. See {@link WindowedLoad#warmUp}. */
     public void warmUp(Link link, long count, int seconds) {
         List<WindowedLoad> loads = loads(link);
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);

@@ -10,7 +10,10 @@ public final class WindowedLoad {
     /** Messages that do not arrive within this timeout are considered lost. */
     static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(100);
 
-    /** The sender waits until one eighth of a full window is free, so that it does not wake up for every message. */
+    /**
+     * When the window is full, the sender waits until one eighth of it is free, so that the sender does not wake up for
+     * every message.
+     */
     private static final int REFILL_DIVISOR = 8;
 
     private final Link link;
@@ -21,7 +24,7 @@ public final class WindowedLoad {
 
     /**
      * @param messages creates the next message from a timestamp
-     * @param received the receiver's counter; no messages may be in flight
+     * @param received the receiver's message counter. No messages may be in flight when this constructor is called
      * @param window the maximum number of in-flight messages
      */
     public WindowedLoad(Link link, LongFunction<Message> messages, Arrivals received, long window) {
@@ -74,8 +77,8 @@ public final class WindowedLoad {
     }
 
     /**
-     * Registers the calling thread to be unparked when the window has room for a refill. Returns true if there is
-     * already room.
+     * Registers the calling thread to be unparked when enough of the window is free to resume sending. Returns true if
+     * enough of it is already free.
      */
     boolean signalAtRefill() {
         return received.signalAt(refillAt());
@@ -100,8 +103,8 @@ public final class WindowedLoad {
     }
 
     /**
-     * Like {@link #awaitAll}, but returns the number of lost messages instead of throwing. Later calls do not wait for
-     * those messages.
+     * Waits until all sent messages have arrived. Unlike {@link #awaitAll}, this method returns the number of lost
+     * messages on timeout instead of throwing. Later calls do not wait for those messages.
      */
     public long awaitAllButLost() {
         long lost = missing(sent);

@@ -75,7 +75,10 @@ public final class LibraryProcess {
         return TimedWrites.run(load, seconds).sample(cpu.nanos() - cpuBefore);
     }
 
-    /** Writes a value, retrying while there is no leader. The election time is therefore included in the latency. */
+    /**
+     * Writes a value, retrying while there is no leader. The measured latency therefore includes any time spent waiting
+     * for an election.
+     */
     private static void write(BiConsumer<String, byte[]> puts, String key, byte[] value) {
         long end = System.nanoTime() + ELECTION_TIMEOUT_NANOS;
         while (true) {

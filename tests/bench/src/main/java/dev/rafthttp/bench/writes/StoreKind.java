@@ -12,8 +12,8 @@ public enum StoreKind {
     /** etcd's transport, embedded in the store. */
     GO_ETCD("etcd"),
     /**
-     * etcd's transport, routed through one HAProxy per member. Any sidecar adds two network hops, and this
-     * configuration measures their baseline cost.
+     * etcd's transport, routed through one HAProxy per member. Any sidecar design adds two network hops, and this
+     * configuration measures the cost of those hops alone.
      */
     GO_HAPROXY("HAProxy"),
     /** One sidecar per member, which is the store's normal configuration. */

@@ -107,8 +107,8 @@ public final class WriteTable {
     private String cell(Row row, Ratio ratio) {
         List<Double> ours = values(row, ratio.ours());
         List<Double> theirs = values(row, ratio.baseline());
-        // Skip rounds whose baseline is zero. CPU time has a resolution of 10 ms, and HAProxy can use less than that to
-        // start.
+        // Skip rounds whose baseline is zero. CPU time has a resolution of 10 ms, so HAProxy's startup time can be
+        // reported as zero.
         List<Double> quotients = IntStream.range(0, Math.min(ours.size(), theirs.size()))
                 .filter(round -> theirs.get(round) > 0)
                 .mapToObj(round -> ours.get(round) / theirs.get(round))

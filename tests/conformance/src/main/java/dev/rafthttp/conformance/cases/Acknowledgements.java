@@ -21,8 +21,8 @@ final class Acknowledgements {
     private static final int MESSAGE_COUNT = 100;
 
     /**
-     * The number of messages to send to trigger backpressure. It is more than a receiver can buffer while Raft is
-     * blocked.
+     * The number of messages that are sent to trigger backpressure. A receiver cannot buffer this many messages while
+     * Raft is blocked.
      */
     static final int BACKPRESSURE_MESSAGES = 20_000;
 

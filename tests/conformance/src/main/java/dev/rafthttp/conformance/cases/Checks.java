@@ -72,7 +72,10 @@ final class Checks {
         }
     }
 
-    /** Returns a script that verifies that the frames are discarded and the stream remains usable. */
+    /**
+     * Returns a script that sends the given frames and verifies that they are discarded and that the stream remains
+     * usable.
+     */
     static Script ignores(StreamKind kind, Bytes frames) {
         return subject -> {
             try (Feed feed = subject.feed(kind)) {
@@ -107,7 +110,10 @@ final class Checks {
         }
     }
 
-    /** Returns a script that verifies that corrupt frames close the stream and that a new stream works. */
+    /**
+     * Returns a script that sends corrupt frames, and verifies that the implementation closes the stream and that a new
+     * stream still works.
+     */
     static Script closesStream(StreamKind kind, Bytes frames) {
         return subject -> {
             try (Feed feed = subject.feed(kind)) {

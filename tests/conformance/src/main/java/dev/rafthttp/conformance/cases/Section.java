@@ -1,6 +1,6 @@
 package dev.rafthttp.conformance.cases;
 
-/** The sections of docs/reference/protocol.md that cases cite. */
+/** The sections of docs/reference/protocol.md that test cases refer to. */
 public enum Section {
     MESSAGES("2. Messages"),
     MESSAGE_FRAMES("3. Message frames"),

@@ -81,7 +81,7 @@ final class Sending {
             throws IOException, ProtocolViolationException, InterruptedException {
         subject.peer().overrideNextVersion("x");
         try (Feed current = subject.feed(StreamKind.MESSAGE)) {
-            // Closing this stream makes the implementation dial a new one.
+            // The stream is closed at the end of this block, which makes the implementation dial a new one.
             current.write(StreamKind.MESSAGE.linkHeartbeat());
         }
         long end = System.nanoTime() + subject.limit(TIMEOUT).toNanos();

@@ -156,7 +156,7 @@ final class Upload implements AutoCloseable {
         return pollUntilDone(subject.request("DELETE", location));
     }
 
-    /** Repeats a request that has no body until the response status is no longer 202. */
+    /** Sends a request with an empty body, and repeats it as long as the response status is 202. */
     Response pollUntilDone(Request request) throws IOException, ProtocolViolationException {
         long start = System.nanoTime();
         Response response = subject.exchange(request, Checks.EMPTY);

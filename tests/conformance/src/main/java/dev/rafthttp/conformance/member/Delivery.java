@@ -12,7 +12,7 @@ import java.util.Optional;
  * @param value the text form of the message, or empty if the message content is not observable
  */
 public record Delivery(long mark, String value) {
-    /** The first number that is used to identify test messages. It is larger than any real log index. */
+    /** The start of the range of numbers that identify test messages. It is larger than any real log index. */
     static final long FIRST_MARK = 1L << 40;
 
     /** Creates an instance from an encoded message. */

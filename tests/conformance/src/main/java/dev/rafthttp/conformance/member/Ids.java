@@ -11,7 +11,7 @@ import java.util.stream.LongStream;
  *
  * @param member the ID of the implementation under test
  * @param peer the ID of the simulated peer
- * @param other the ID of a second simulated member, which the removal test cases remove
+ * @param other the ID of a second simulated member, which is removed in the test cases for member removal
  * @param cluster the cluster ID
  */
 public record Ids(long member, long peer, long other, long cluster) {

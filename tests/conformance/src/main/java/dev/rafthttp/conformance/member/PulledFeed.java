@@ -37,7 +37,7 @@ final class PulledFeed extends Feed {
         return !endsWithin(Duration.ofMillis(1));
     }
 
-    /** Returns the request that opened the stream. */
+    /** Returns the headers of the request that opened the stream. */
     Headers request() {
         return request;
     }

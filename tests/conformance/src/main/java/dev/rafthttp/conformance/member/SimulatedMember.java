@@ -153,7 +153,7 @@ public final class SimulatedMember implements AutoCloseable {
         feed.awaitClaimed();
     }
 
-    /** Reads a push stream until it closes and acknowledges every frame, including link heartbeats. */
+    /** Reads a push stream until it closes. Acknowledges every frame, including link heartbeats. */
     private void pushed(HttpConnection connection, StreamKind kind, Headers request) throws IOException {
         if (kind == StreamKind.MSGAPP) {
             pushedMsgApps.add(connection);

@@ -96,7 +96,10 @@ public final class Subject implements AutoCloseable {
         return started;
     }
 
-    /** Stops the process. Sends SIGTERM first so that wrappers such as {@code docker run} stop the implementation. */
+    /**
+     * Stops the process. Sends SIGTERM first, so that a wrapper such as {@code docker run} has a chance to stop the
+     * implementation.
+     */
     private void stop() {
         try (ChildProcess stopped = run) {
             stopped.process().destroy();
@@ -148,7 +151,7 @@ public final class Subject implements AutoCloseable {
         return Optional.of(end);
     }
 
-    /** Returns a request from the peer with all required headers. */
+    /** Returns a request that identifies the simulated peer as its sender and includes all required headers. */
     public Request request(String method, String path) {
         Ids ids = fixture.ids();
         return new Request(method, path)
@@ -215,7 +218,7 @@ public final class Subject implements AutoCloseable {
         return new PushedFeed(connection(), kind, request);
     }
 
-    /** Returns the headers of the implementation's stream request in etcd's dialect. */
+    /** Returns the headers of the request with which the implementation opens a stream in etcd's dialect. */
     public Headers requestForStream(StreamKind kind) throws IOException, InterruptedException {
         try (PulledFeed feed = peer.claim(kind, limit(TIMEOUT))) {
             return feed.request();

@@ -15,7 +15,7 @@ public final class Hash {
         return Base64.getEncoder().encodeToString(of("SHA-256", bytes));
     }
 
-    /** Returns a {@code Content-Digest} header value. */
+    /** Returns the CRC32C checksum of the bytes, formatted as a {@code Content-Digest} header value. */
     public static String crc32c(byte[] bytes) {
         CRC32C checksum = new CRC32C();
         checksum.update(bytes);

@@ -96,7 +96,7 @@ public final class HttpConnection implements AutoCloseable {
         return new Headers(start, fields);
     }
 
-    /** Returns a stream over the body that follows the given headers. */
+    /** Returns an input stream for reading the body that follows the given headers. */
     public InputStream body(Headers headers) {
         if (headers.field("transfer-encoding").equalsIgnoreCase("chunked")) {
             return new ChunkedBody(this);

@@ -58,7 +58,7 @@ public final class RaftMessage {
         return this;
     }
 
-    /** Sets an 8-byte context, as etcd does. */
+    /** Sets the context field to the given number, encoded in 8 bytes as in etcd. */
     public RaftMessage context(long number) {
         return context(Frames.u64(number));
     }

@@ -33,7 +33,7 @@ class SpringBootTest {
                 SpringApplication.run(Application.class, "--server.address=127.0.0.1", "--server.port=0")) {
             String url = "http://127.0.0.1:" + context.getEnvironment().getProperty("local.server.port") + "/exchange";
 
-            // Avoid Spring's client, whose timeout is too short for a busy machine.
+            // Do not use Spring's HTTP client, because its timeout is too short for a busy machine.
             try (InputStream response = URI.create(url).toURL().openStream()) {
                 assertEquals("exchanged", new String(response.readAllBytes(), UTF_8));
             }

@@ -19,7 +19,10 @@ import org.eclipse.jetty.server.ServerConnector;
 import org.eclipse.jetty.util.component.LifeCycle;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
 
-/** A follower with an embedded transport that uses the etcd dialect and is mounted on a separate Jetty server. */
+/**
+ * A follower with an embedded transport. The transport uses the etcd dialect and is mounted on a Jetty server that it
+ * does not own.
+ */
 public final class EmbeddedFollower extends FollowerMember {
     /**
      * A long timeout, because on a busy machine etcd can take more than a second to respond after it starts listening.

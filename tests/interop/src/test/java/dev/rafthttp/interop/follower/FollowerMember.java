@@ -33,7 +33,7 @@ public abstract class FollowerMember implements RaftCallback, AutoCloseable {
     /** Starts receiving messages. Peers can reach the member once this method returns. */
     public abstract void start();
 
-    /** Sends a message to the member in its {@code to} field. The message may be dropped. */
+    /** Sends a message to the member identified by the message's {@code to} field. The message may be dropped. */
     abstract void send(Message message);
 
     /** Consumes a snapshot's data. Called before the follower processes the snapshot message. */

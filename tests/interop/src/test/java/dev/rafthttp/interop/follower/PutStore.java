@@ -50,8 +50,8 @@ final class PutStore {
                 puts.put(text(fields, KEY), text(fields, VALUE));
             }
         } catch (InvalidProtocolBufferException v2Request) {
-            // The entry is one of the v2 API requests that etcd 3.4 writes, which contain no puts. etcd also identifies
-            // these requests by their failure to parse.
+            // Ignore the entry. It is a v2 API request written by etcd 3.4 and contains no put. etcd also treats an
+            // entry that fails to parse as a v2 request.
         }
     }
 

@@ -178,7 +178,7 @@ class ExamplesIT extends SidecarFixture {
         ChildProcess killed = sidecar();
         ChildProcess sender = start("sender", example.command(nodeA, Optional.empty()));
         awaitResponses("sender", 1);
-        // The example can only detect a restart after it has seen the first run ID.
+        // Wait until the example has seen the sidecar's first run ID, because it cannot detect a restart before then.
         await().atMost(PROGRAM_TIMEOUT)
                 .until(() -> read(output("sender")).lines().anyMatch(line -> line.startsWith("run ")));
 

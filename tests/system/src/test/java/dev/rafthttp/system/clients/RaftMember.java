@@ -73,7 +73,10 @@ final class RaftMember implements AutoCloseable {
         startSidecar(rafthttp(sidecarArguments(peers, extraArgs)));
     }
 
-    /** Starts the sidecar with the C2 compiler, whose intrinsics speed up the checksums of large snapshots. */
+    /**
+     * Starts the sidecar with the C2 compiler enabled, because its intrinsics speed up computing checksums for large
+     * snapshots.
+     */
     void startOptimizedSidecar(String... extraArgs) {
         startSidecar(Jvm.rafthttp(List.of(HEAP, "-XX:TieredStopAtLevel=4"), sidecarArguments(peers, extraArgs)));
     }

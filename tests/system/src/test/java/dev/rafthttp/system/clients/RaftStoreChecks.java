@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Shared tests for the example stores, whose members communicate only through their sidecars. */
 @TestInstance(Lifecycle.PER_CLASS)
 abstract class RaftStoreChecks {
-    /** Enough writes to force a snapshot, which the stores take every 1,000 entries. */
+    /** Enough writes to force a snapshot. The stores create a snapshot every 1,000 entries. */
     private static final int WRITES_TO_FORCE_SNAPSHOT = 1_200;
 
     private static final int EXIT_REMOVED = 3;

@@ -83,7 +83,8 @@ class ShardedStoreIT {
     @Test
     void shouldKeepIdleGroupsStableWithLowTraffic() throws IOException {
         for (RaftMember member : members) {
-            // The election timeout exceeds any pause on a loaded machine, but is much shorter than the test.
+            // Use an election timeout that is longer than any pause on a loaded machine, but much shorter than the
+            // test.
             start(member, "30s");
         }
         awaitLeaders();

@@ -35,13 +35,13 @@ public final class Distribution {
     /** Creates the startup cache in the same way as the image build. */
     static void createCache(Path home) {
         command(home, Stream.of(home.resolve("bin/create-cache")))
-                // Use ports below the FreeUrls range that are unique to this test fork.
+                // Give each test fork its own ports, below the range that FreeUrls uses.
                 .env("PORT_BASE", String.valueOf(19_000 + 4 * Integer.getInteger("test.fork", 0)))
                 .timeout(Duration.ofMinutes(10))
                 .check();
     }
 
-    /** Returns an arbitrary command with the same directory and environment as {@link #rafthttp}. */
+    /** Returns a command that runs the given arguments in the same directory and environment as {@link #rafthttp}. */
     static Command command(Path home, Stream<?> words) {
         return Command.of(words.toList())
                 .in(home.getParent())

@@ -134,7 +134,7 @@ class DistributionIT {
 
     @Test
     void shouldDecodeCapturedMessage() throws Exception {
-        // {type MsgHeartbeat, to 2, from 1}
+        // A length-prefixed MsgHeartbeat from member 1 to member 2.
         byte[] frame = {0, 0, 0, 0, 0, 0, 0, 6, 0x08, 8, 0x10, 2, 0x18, 1};
         Path capture = Files.write(directory.resolve("capture"), frame);
 

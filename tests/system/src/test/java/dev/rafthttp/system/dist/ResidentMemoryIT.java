@@ -56,7 +56,10 @@ class ResidentMemoryIT {
     private static final ByteString DATA = ByteString.copyFrom(new byte[1_500]);
     private static final int MAX_MIB = 100;
 
-    /** Allowed growth between early and late samples. A leak of 200 bytes per message would exceed it. */
+    /**
+     * The maximum growth in resident memory between early and late samples. A leak of 200 bytes per message would
+     * exceed this limit.
+     */
     private static final int MAX_GROWTH_MIB = 10;
 
     private final List<URI> urls = Stream.generate(FreeUrls::next).limit(7).toList();
@@ -132,7 +135,8 @@ class ResidentMemoryIT {
             long peak = mib(name, "VmHWM");
             System.out.println(name + ": peak RSS " + peak + " MiB, samples " + samples);
             assertThat(peak).as("peak RSS of %s in MiB", name).isLessThanOrEqualTo(MAX_MIB);
-            // Compare ranges of samples, because JIT compilation causes short spikes of several MiB.
+            // Compare the lowest late sample with the highest early sample, because JIT compilation causes short spikes
+            // of several MiB.
             assertThat(Collections.min(samples.subList(7, SAMPLES)) - Collections.max(samples.subList(2, 5)))
                     .as("RSS growth of %s in MiB, samples %s", name, samples)
                     .isLessThanOrEqualTo(MAX_GROWTH_MIB);

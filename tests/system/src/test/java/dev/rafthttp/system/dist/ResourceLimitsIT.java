@@ -42,8 +42,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.yaml.snakeyaml.Yaml;
 
 /**
- * Fills and drains the queues of a sidecar that runs in a cgroup with the resources, heap and probes from the
- * Kubernetes manifest. Prints the startup time and peak memory for docs/guides/operations.md.
+ * Fills and drains the queues of a sidecar that runs in a cgroup. The resource settings, heap size and probes come from
+ * the Kubernetes manifest. Prints the startup time and peak memory usage for docs/guides/operations.md.
  */
 @Tag("service")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)

@@ -25,7 +25,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Verifies that a valid {@code bin/create-cache} cache is used and that an invalid one never prevents startup. */
+/**
+ * Verifies that the startup cache created by {@code bin/create-cache} is used if it is valid, and that an invalid cache
+ * never prevents startup.
+ */
 @Tag("service")
 class StartupCacheIT {
     private static final String CACHE = Runtime.version().feature() < 25 ? "rafthttp.jsa" : "rafthttp.aot";
@@ -97,7 +100,7 @@ class StartupCacheIT {
         assertThat(start("")).contains(FROM_JAR, WARNING);
     }
 
-    /** The checksums are valid here, so the JVM itself must reject the file. */
+    /** This test updates the checksum file to match the modified cache, so the JVM itself must reject the cache. */
     @Test
     void shouldIgnoreCacheFromDifferentJvm() throws IOException {
         String content = Files.readString(cache, StandardCharsets.ISO_8859_1);
@@ -127,7 +130,10 @@ class StartupCacheIT {
         assertThat(start(options)).containsAnyOf(FROM_CACHE, FROM_JAR);
     }
 
-    /** Runs a sidecar until it is healthy. Returns its output plus the JVM's class loading line for Sidecar. */
+    /**
+     * Runs a sidecar until it is healthy. Returns its output, followed by the JVM log line that shows where the Sidecar
+     * class was loaded from.
+     */
     private static String start(String options) throws IOException {
         URI peer = FreeUrls.next();
         URI api = FreeUrls.next();

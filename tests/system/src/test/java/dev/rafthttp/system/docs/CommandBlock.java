@@ -32,19 +32,25 @@ record CommandBlock(int line, List<String> lines, List<Directive> directives) {
     enum Key {
         /** Skips the block. The value is the reason. */
         NOT_RUN("not run"),
-        /** Runs the block in the background. The optional value is a command that succeeds once it is ready. */
+        /**
+         * Runs the block in the background. The optional value is a command that succeeds once the background process
+         * is ready.
+         */
         TERMINAL("terminal"),
         /** Stops all background terminals, like Ctrl-C. */
         STOP_TERMINALS("stop all terminals"),
         /** Runs a setup command before the block. */
         BEFORE("before"),
-        /** Asserts that the output contains the value. For a terminal, this is checked when it is stopped. */
+        /**
+         * Asserts that the output contains the value. The output of a background terminal is checked when the terminal
+         * is stopped.
+         */
         PRINTS("prints"),
-        /** Runs the block in only one shell because it is not repeatable. */
+        /** Runs the block in only one shell. Used for blocks that cannot be run twice. */
         ONCE("once"),
         /** Sets the expected exit status for a single-command block. The default is 0. */
         EXIT_STATUS("exit status"),
-        /** Runs a command that downloads dependencies before the block, outside the network namespace. */
+        /** Runs a command before the block to download dependencies. The command runs outside the network namespace. */
         FETCH("fetch");
 
         private final String text;

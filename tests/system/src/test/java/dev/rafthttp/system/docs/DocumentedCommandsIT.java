@@ -37,7 +37,9 @@ class DocumentedCommandsIT {
     /** The checkout directories that documented commands refer to. */
     private static final List<String> SOURCES =
             List.of("clients", "examples", "rafthttp-core/src/main/proto", "rafthttp-core/src/test/resources/golden");
-    /** Uses only the C1 compiler, which makes short-lived JVMs start faster. */
+    /**
+     * The JVM options for documented commands. They enable only the C1 compiler, so that short-lived JVMs start faster.
+     */
     private static final String JVM = String.join(" ", Jvm.QUICK);
 
     @TempDir
@@ -118,7 +120,7 @@ class DocumentedCommandsIT {
         }
     }
 
-    /** Returns a directory with a curl wrapper that fails on HTTP status 400 and above. */
+    /** Returns a directory containing a curl wrapper that fails if the HTTP status is 400 or higher. */
     private static Path curl(Path scratch) throws IOException {
         Path tools = Files.createDirectory(scratch.resolve("tools"));
         Path curl = Files.writeString(
@@ -132,7 +134,7 @@ class DocumentedCommandsIT {
     private static Path workTree() throws IOException {
         Path tree = Files.createTempDirectory(directory, "page");
         Files.createDirectory(tree.resolve("bin"));
-        // Equivalent to a checkout's bin/rafthttp, minus the build step.
+        // This launcher behaves like bin/rafthttp in a checkout, but skips the build step.
         Path launcher = Files.writeString(tree.resolve("bin/rafthttp"), """
                 #!/bin/sh
                 case $1 in demo | node) exec '%s' "$@" ;; esac

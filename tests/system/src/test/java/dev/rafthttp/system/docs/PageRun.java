@@ -184,7 +184,7 @@ final class PageRun implements AutoCloseable {
     }
 
     private void closeTerminals() throws IOException {
-        // Signal all terminals before waiting, since some take seconds to exit.
+        // Signal all terminals before waiting for any of them, because some need several seconds to exit.
         for (Terminal each : terminals.values()) {
             each.interrupt();
         }

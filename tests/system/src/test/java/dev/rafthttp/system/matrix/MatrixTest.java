@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Runs a fast subset of the matrix. {@link MatrixIT} runs all rows. */
 class MatrixTest {
-    /** The builder options that the matrix does not vary, each mapped to the reason why. */
+    /** Maps each builder option that the matrix does not vary to the reason for excluding it. */
     private static final Map<String, String> NOT_INTERACTING = Map.of(
             "peer", "set in every row",
             "advertisedUrls", "only advertised",

@@ -174,7 +174,7 @@ final class Member implements RaftCallback, AutoCloseable {
     }
 
     private JettyRaftTransport.Builder builder() {
-        // Use long timeouts so that streams survive on a loaded machine.
+        // Use long timeouts so that streams do not time out on a heavily loaded machine.
         JettyRaftTransport.Builder builder = JettyRaftTransport.builder(id, new ClusterId(0xcafe))
                 .peerDialect(row.get(Dialect.class))
                 .groups(row.has(Groups.MANY_GROUPS))

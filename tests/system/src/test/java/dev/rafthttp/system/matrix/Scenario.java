@@ -43,11 +43,11 @@ import org.awaitility.core.ThrowingRunnable;
 
 /**
  * The test scenario for each {@link Combination}. It covers messages of every class, a slow callback, snapshots
- * interrupted by a reset and by a restart, a flipped bit and an oversized message, and then checks ordering, integrity
- * and accounting.
+ * interrupted by a reset and by a restart, a flipped bit and an oversized message. It then checks message order,
+ * message integrity and the message counters.
  *
- * <p>A feature must be visible on the wire if both members support it, and the status must report when it is off. Each
- * message carries a sequence number in its {@code commit} field.
+ * <p>If both members support a feature, its effect must be visible on the wire. If the feature is off, the transport
+ * status must report that. Each message carries a sequence number in its {@code commit} field.
  */
 final class Scenario {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
@@ -252,8 +252,8 @@ final class Scenario {
     }
 
     /**
-     * Verifies that a pending MsgApp blocks later appends in its group but does not block heartbeats, and that no
-     * append is lost.
+     * Verifies that a pending MsgApp blocks later MsgApp messages in its group but does not block heartbeats, and that
+     * no MsgApp is lost.
      */
     private void slowRaft() {
         CompletableFuture<Void> accepted = new CompletableFuture<>();

@@ -57,7 +57,8 @@ class HostNamesIT extends SidecarFixture {
 
         for (long index = 2; index <= 100; index++) {
             Message message = next(received);
-            // A retry that was sent as a POST is not ordered relative to the stream, so it can arrive at any time.
+            // Skip duplicates of the first message. A retry that was sent as a POST is not ordered relative to the
+            // stream, so it can arrive at any time.
             while (message.equals(Sidecars.message(1))) {
                 message = next(received);
             }

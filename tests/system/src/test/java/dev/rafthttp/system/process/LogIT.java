@@ -22,7 +22,8 @@ class LogIT extends SidecarFixture {
                                 "--cluster-id=cafe",
                                 "--peer=a=" + peerA,
                                 "--listen-node=" + nodeA,
-                                // Include a "." segment, as in a resolved relative path.
+                                // Include a "." segment in the paths, as resolving a relative path such as ./snapshots
+                                // would.
                                 "--snapshot-dir=" + directory + "/./snapshots",
                                 "--state-dir=" + directory + "/./state",
                                 "--log-level=" + level))

@@ -207,7 +207,7 @@ class RelaySmallHeapIT {
                 .doesNotContainKey("204");
         assertThat(relay.output()).contains("memory limit exceeded");
 
-        // Verify that memory is released by sending, one at a time, messages that total twice the heap size.
+        // Send messages one at a time until they total twice the heap size, to verify that their memory is released.
         await().atMost(TIMEOUT).untilAsserted(this::assertForwardsLargeMessage);
         for (int i = 0; i < 2 * HEAP_MIB * (1 << 20) / limit; i++) {
             assertForwardsLargeMessage();

@@ -214,7 +214,7 @@ class SmallHeapIT extends SidecarFixture {
 
     @Test
     void shouldLimitConnectionsByHeapSize() throws Exception {
-        // Use two addresses, so that neither reaches the limit per address.
+        // Connect from two source addresses, so that neither reaches the per-address connection limit.
         for (int i = 0; i < HEAP_MIB * 8 + 100; i++) {
             InetAddress source = InetAddress.getByName("127.0.0." + (2 + i % 2));
             sockets.add(new Socket(InetAddress.getLoopbackAddress(), peerA.getPort(), source, 0));

@@ -61,7 +61,7 @@ enum RequestType {
             return peer.request(target, PARTIAL + completion, new byte[0]).status();
         }
     },
-    /** Receives the member's messages instead of sending one. */
+    /** Opens a stream that receives messages from the member. Unlike the other request types, it sends no message. */
     PULL_STREAM {
         @Override
         int deliver(RawPeer peer, Message message) {

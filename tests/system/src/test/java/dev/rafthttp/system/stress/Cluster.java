@@ -32,8 +32,8 @@ final class Cluster implements AutoCloseable {
     private static final ClusterId ID = new ClusterId(0xcafe);
 
     /**
-     * A timeout long enough that streams survive on a busy machine and that the queues for frozen peers are not
-     * discarded during the flood.
+     * The timeout is long so that streams do not time out on a busy machine, and so that messages queued for frozen
+     * peers are not discarded during the flood.
      */
     private static final Duration UNREACHABLE_TIMEOUT = Duration.ofSeconds(60);
 
@@ -115,7 +115,7 @@ final class Cluster implements AutoCloseable {
             arguments.add("--initial-cluster=" + byName(all, Address::frontend));
             arguments.add("--targets=" + byName(all, Address::own));
         } else {
-            // The peers reach the hub at the uplink, so its advertised URL is unused.
+            // The peers connect to the hub through the relay's uplink, so the hub's advertised URL is never used.
             arguments.add("--initial-cluster=" + byName(peerAddresses, Address::frontend) + ",m1=" + newUrl());
             arguments.add("--local=m1");
             arguments.add("--listen-uplink=" + hubAddress.frontend());
@@ -131,7 +131,11 @@ final class Cluster implements AutoCloseable {
                 .collect(joining(","));
     }
 
-    /** @param limit the message size limit of the process under test */
+    /**
+     * Starts the hub and the peers.
+     *
+     * @param limit the message size limit of the process under test
+     */
     void startMembers(int limit) throws IOException {
         if (scenario.topology() == Topology.SIDECAR) {
             members.add(new SidecarNode(hubAddress.id(), scenario, subject.api));

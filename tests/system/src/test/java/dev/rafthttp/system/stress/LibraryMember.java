@@ -98,7 +98,10 @@ final class LibraryMember extends Member {
         return peers.values().stream().allMatch(streams -> streams.open.size() == STREAMS_PER_PEER);
     }
 
-    /** Discards the streams that have closed so far. A slow startup can make a dial time out and be repeated. */
+    /**
+     * Clears the record of closed streams. During a slow startup, a dial may time out and be retried, which should not
+     * count as a failure.
+     */
     void clearClosedStreams() {
         peers.values().forEach(streams -> streams.closed.clear());
     }
@@ -119,7 +122,10 @@ final class LibraryMember extends Member {
     }
 
     private final class Streams implements PeerListener {
-        /** A set rather than a count, because an inbound stream may close before it is reported as open. */
+        /**
+         * The open streams. A counter would not work, because an inbound stream may close before it is reported as
+         * open.
+         */
         private final Set<Slot> open = ConcurrentHashMap.newKeySet();
 
         private final Queue<ClosedStream> closed = new ConcurrentLinkedQueue<>();

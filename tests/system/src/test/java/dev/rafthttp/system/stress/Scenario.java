@@ -75,7 +75,8 @@ record Scenario(
         List<Stall> stalls = stalls(random);
         // Favor small heaps, which fill faster and are more likely to expose a failure.
         int heapMib = pick(random, 64, 64, 64, 64, 96, 128, 128, 192, 256, 512);
-        // A relay has one peer for each ordered pair of connected members, and rejects more than its heap supports.
+        // A relay creates one peer for each ordered pair of connected members, and rejects configurations that need
+        // more peers than its heap size allows.
         int maxPeers = switch (topology) {
             case RELAY_ALONE -> (int) Math.sqrt(heapMib - 24);
             case RELAY_BESIDE_MEMBER -> (heapMib - 26) * 2 / 3;
@@ -100,7 +101,7 @@ record Scenario(
                 pick(random, 0, 0, 400, 3_000));
     }
 
-    /** Returns a sidecar with one healthy peer, the given number of frozen peers, and no optional features. */
+    /** Returns a sidecar scenario with one healthy peer, the given number of frozen peers, and no optional features. */
     static Scenario withFrozenPeers(int frozenPeers, int heapMib) {
         List<Stall> peers = new ArrayList<>(List.of(Stall.NONE));
         peers.addAll(Collections.nCopies(frozenPeers, Stall.FREEZE));

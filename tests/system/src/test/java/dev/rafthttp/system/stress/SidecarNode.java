@@ -64,8 +64,8 @@ final class SidecarNode extends Member {
                 stallEnd.join();
             }
         } catch (IOException e) {
-            // Expected when the sidecar is killed at the end of the run. An earlier error fails the test, because
-            // messages stop arriving.
+            // An I/O error is expected when the sidecar is killed at the end of the run. An earlier error still fails
+            // the test, because messages stop arriving.
         }
     }
 

@@ -17,8 +17,9 @@ import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 
 /**
- * Runs one scenario: checks the size limit, floods the process while members stall, and then lets it recover. The
- * process must survive within its memory bound, deliver every heartbeat, and release its memory afterwards.
+ * Runs one scenario: checks the message size limit, floods the process while members stall, and then lets it recover.
+ * The process must keep running, stay within its memory limit, deliver every heartbeat, and release its memory
+ * afterwards.
  */
 final class StressRun {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -31,8 +32,8 @@ final class StressRun {
     private static final long RESIDENT_ALLOWANCE = 100 * MIB;
 
     /**
-     * How much the live heap may grow during a run. The first messages cause classes to be loaded and metric series and
-     * stream buffers to be allocated, and this memory is never released.
+     * How much the live heap may grow during a run. Processing the first messages loads classes and allocates metric
+     * series and stream buffers, and that memory is never released.
      */
     private static final long WARM_UP_ALLOWANCE = 6 * MIB;
 
@@ -141,8 +142,8 @@ final class StressRun {
     }
 
     /**
-     * Verifies that entries are delivered on each link. Resends them as Raft would, because the flood may still cause
-     * drops.
+     * Verifies that entries are delivered on each link. Resends them as Raft would, because messages may still be
+     * dropped after the flood.
      */
     private void checkProgress(List<Link> links, Workload workload) {
         step("sending entries on " + links.size() + " links");

@@ -61,7 +61,7 @@ final class Workload {
         return new Shape(1, 16 << 10, 0);
     }
 
-    /** Returns a realistic shape that is close to the size limit but is guaranteed to be accepted. */
+    /** Returns the shape of a realistic message that is close to the size limit but is guaranteed to be accepted. */
     Shape withinLimit() {
         int max = limit - HEADER_BYTES;
         return pick(
@@ -76,15 +76,18 @@ final class Workload {
     }
 
     /**
-     * Returns a shape with many tiny entries. Its encoded size is within the limit, but it may exceed the limit once
-     * the per-entry overhead is added.
+     * Returns the shape of a message with many tiny entries. The encoded message is within the size limit, but may
+     * exceed it once the per-entry memory overhead is counted.
      */
     Shape tinyEntries() {
         int bytesPerEntry = pick(random, 32, 64, 128, 256, 512);
         return new Shape(Math.min(MAX_ENTRIES, limit / bytesPerEntry), pick(random, 0, 8), pick(random, 0, 0, 4));
     }
 
-    /** Returns a shape that fills memory quickly, with a size between about 1/64 of the limit and the limit. */
+    /**
+     * Returns the shape of a large message, which fills memory quickly. The message size ranges from about 1/64 of the
+     * size limit up to the limit.
+     */
     Shape large() {
         int bytes = (limit - (8 << 10)) / pick(random, 1, 1, 2, 3, 8, 64);
         int entries = pick(random, 1, 1, 4, Math.max(1, bytes / (8 << 10)));
