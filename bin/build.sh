@@ -38,9 +38,9 @@ build() {
         "$java" --list-modules 2>/dev/null | grep -q '^jdk\.compiler' ||
             fail "cannot build $home: $java is not part of a JDK; set JAVA_HOME to JDK 17 or later"
         if [ -e "$built" ]; then
-            log_message "the sources have changed, building…"
+            log_message "the sources have changed; rebuilding…"
         else
-            log_message "first use, building (about a minute)…"
+            log_message "building for the first time (this takes about a minute)…"
         fi
         log=$home/target/build.log
         touch "$home/target/build.started"

@@ -1340,7 +1340,7 @@ components:
             taken: {$ref: "#/components/schemas/Count"}
             inDoubt: {$ref: "#/components/schemas/Count"}
             rejected:
-              description: Messages dropped because their post to the node failed.
+              description: Messages dropped because a POST request to the node failed.
               $ref: "#/components/schemas/Count"
             discarded:
               description: Messages that were still queued when their node detached.

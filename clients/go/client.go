@@ -243,7 +243,7 @@ func (c *Client[M]) stop(reason error) {
 	c.stopping.Do(func() {
 		c.cancel()
 		if c.config.Stop == nil {
-			c.log.Error("stopped sending and receiving", "error", reason)
+			c.log.Error("sidecar client stopped", "error", reason)
 			return
 		}
 		// Call Stop on a goroutine that Close does not wait for, so that Stop can call Close without deadlocking.

@@ -64,7 +64,7 @@ func (s *session[M]) readEvents(subscribed func()) error {
 		case name == "run":
 			subscribed()
 		case name == "missed":
-			return errors.New("missed sidecar events that may include Raft reports")
+			return errors.New("missed sidecar events; Raft reports may have been lost")
 		default:
 			if err := s.handleEvent(name, []byte(value)); err != nil {
 				return fmt.Errorf("invalid %s event %q: %w", name, value, err)

@@ -207,7 +207,7 @@ func (s *session[M]) updatePeers() error {
 			retry = backoff{}
 		case hasStatus(err, http.StatusBadRequest, http.StatusConflict, http.StatusRequestEntityTooLarge,
 			http.StatusUnsupportedMediaType):
-			s.log.Error("failed to update peers: the set is invalid", "error", err)
+			s.log.Error("failed to update peers: invalid peer set", "error", err)
 			p.reject(set, known, fmt.Errorf("invalid peers: %w", err))
 		case s.ctx.Err() == nil:
 			s.log.warn("failed to update peers; retrying", "error", err)

@@ -11,7 +11,7 @@ import (
 )
 
 func main() {
-	join := flag.Bool("join", false, "join a running cluster with an empty log")
+	join := flag.Bool("join", false, "start with an empty log and join an existing cluster")
 	options := must(server.ParseOptions())
 	s := open(options.Sidecar.Member, options.Members, options.Data, *join)
 	options.Sidecar.Draining = func() { go s.handOver() }

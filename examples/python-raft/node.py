@@ -204,7 +204,7 @@ def parse_options():
     parser.add_argument("--node", default="http://127.0.0.1:2381", help="the sidecar's --listen-node URL (http only)")
     parser.add_argument("--data", type=Path, default="data", help="data directory")
     parser.add_argument("--listen", default="127.0.0.1:8080", help="address to listen on for client requests")
-    parser.add_argument("--join", action="store_true", help="join a running cluster with an empty log")
+    parser.add_argument("--join", action="store_true", help="start with an empty log and join an existing cluster")
     return parser.parse_args()
 
 

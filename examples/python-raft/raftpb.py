@@ -101,7 +101,7 @@ def _parse(encoded):
             value, at = value | (view[at] & 0x7F) << shift, at + 1
             if view[at - 1] < 0x80:
                 return value
-        raise ValueError(f"varint before offset {at} is too long")
+        raise ValueError(f"invalid varint ending at offset {at}: longer than 10 bytes")
 
     while at < len(view):
         tag = varint()

@@ -306,7 +306,7 @@ class _Session:
             queues = self._bulk if message.type in ("MsgApp", "MsgProp") else self._urgent
             queue = queues.setdefault(message.to, _Queue())
             if not queue.has_room(len(frame)):
-                self._client.warn("dropped a message to %x: the send queue is full; limit Raft's entries in flight"
+                self._client.warn("dropped a message to %x: the send queue is full; limit Raft's in-flight data"
                                   " (MAX_BYTES_IN_FLIGHT) to 8 MiB per follower", message.to)
                 return False
             queue.push(frame, len(frame))
@@ -338,7 +338,7 @@ class _Session:
 
         def watch(sock):
             sock.recv(1)  # Returns when the sidecar responds or disconnects, which an idle writer would not notice.
-            raise SidecarError("POST /v1/messages closed by the sidecar")
+            raise SidecarError("POST /v1/messages request closed by the sidecar")
 
         connection = self._connect(timeout=None)
         self._spawn(watch, connection.sock)
@@ -419,7 +419,7 @@ class _Session:
                 case "member-removed":
                     self._stop("this member was removed: " + data["reason"])
                 case "missed":
-                    raise SidecarError("missed sidecar events that may include Raft reports")
+                    raise SidecarError("missed sidecar events; Raft reports may have been lost")
 
     # Peers
 
@@ -442,7 +442,7 @@ class _Session:
                     time.sleep(backoff)
                     backoff = min(2 * backoff, MAX_BACKOFF_SECONDS)
                     continue
-                log.error("failed to update peers: the set is invalid: %s", error)
+                log.error("failed to update peers: invalid peer set: %s", error)
                 with self._changed:
                     peers.resolve(error)
                     if client.accepted_peers is peers:
@@ -503,7 +503,7 @@ def _read(response, length):
     # hold the GIL for so long that the client would mistake the pause for a process suspension.
     buffer = mmap.mmap(-1, length) if length > MAX_QUEUED_BYTES else bytearray(length)
     if length and response.readinto(buffer) < length:
-        raise SidecarError("GET /v1/messages closed by the sidecar")
+        raise SidecarError("GET /v1/messages request closed by the sidecar")
     return buffer
 
 
@@ -515,7 +515,7 @@ def _parse_events(response):
             name = value.strip()
         elif key == "data":
             yield name, json.loads(value)
-    raise SidecarError("GET /v1/events closed by the sidecar")
+    raise SidecarError("GET /v1/events request closed by the sidecar")
 
 
 def _remove(items, item):

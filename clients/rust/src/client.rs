@@ -88,7 +88,7 @@ impl Client {
                 self.group_warning.call_once(|| {
                     warn!(
                         self.shared.log,
-                        "dropped a message for group {group} from {member:x}: group messages require take_arrivals"
+                        "dropped a message for group {group} from member {member:x}: use take_arrivals to receive group messages"
                     );
                 });
             }

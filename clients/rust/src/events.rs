@@ -138,5 +138,8 @@ fn id(data: &Value, name: &str) -> Result<u64, Error> {
 
 /// Parses a group or replica ID. Returns 0 if the ID is absent.
 fn decimal(id: &Value) -> Result<u64, Error> {
-    id.as_str().unwrap_or("0").parse().map_err(|_| io::Error::other(format!("invalid decimal ID {id}")).into())
+    id.as_str()
+        .unwrap_or("0")
+        .parse()
+        .map_err(|_| io::Error::other(format!("invalid ID {id}: expected a decimal number")).into())
 }

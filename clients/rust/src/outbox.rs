@@ -128,7 +128,7 @@ impl Outbox {
         let frame = match frame::encode(to, &message) {
             Ok(frame) => frame,
             Err(reason) => {
-                self.drop_log.warn(format_args!("cannot encode {kind:?} to peer {:x}: {reason}", to.member));
+                self.drop_log.warn(format_args!("cannot encode {kind:?} for peer {:x}: {reason}", to.member));
                 return self.report_drop(to, is_snapshot, false);
             }
         };

@@ -178,7 +178,7 @@ impl Shared {
         }
         error!(
             self.log,
-            "dropped a snapshot with separate data at {path}: Config::separate_snapshots is unset or full"
+            "dropped a received snapshot (data at {path}): the Config::separate_snapshots channel is full or not set"
         );
         if let Err(reason) = self.api.call(Method::DELETE, &path, "").await {
             warn!(self.log, "failed to delete {path}: {reason}");
@@ -187,7 +187,7 @@ impl Shared {
 
     async fn write_messages(self: Arc<Self>) -> Result<Infallible, Error> {
         self.api.request(Method::POST, MESSAGES, &[], OutboxBody(self.outbox.clone())).await?;
-        Err(io::Error::other("POST /v1/messages closed by the sidecar").into())
+        Err(io::Error::other("POST /v1/messages request closed by the sidecar").into())
     }
 
     /// Posts large snapshots one at a time, so that only one encoded copy is in memory.

@@ -552,7 +552,7 @@ fn await_streams(sender: &TestClient, receiver: &TestClient) {
 }
 
 #[test]
-#[ignore = "needs two sidecars, which RustClientIT starts"]
+#[ignore = "requires two sidecars; run via RustClientIT"]
 fn round_trips_messages_and_snapshots_through_real_sidecars() {
     let env_var = |name| env::var(name).unwrap();
     let (token_file, ca_file) = (Some(env_var("TOKEN_FILE").into()), Some(env_var("CA_FILE").into()));

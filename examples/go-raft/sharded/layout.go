@@ -33,7 +33,7 @@ func newLayout(groups, local uint64, members map[uint64][]string) (layout, error
 	case len(members) > positions:
 		return l, fmt.Errorf("too many members in --members: %d (limit %d)", len(members), positions)
 	case members[local] == nil:
-		return l, fmt.Errorf("--id %x is not listed in --members %x", local, l.members)
+		return l, fmt.Errorf("invalid --id %x: not listed in --members (member IDs: %x)", local, l.members)
 	}
 	return l, nil
 }

@@ -15,7 +15,7 @@ import (
 
 func main() {
 	groups := flag.Uint64("groups", 64, "number of Raft groups; must be the same on all members and cannot be changed")
-	electionTimeout := flag.Duration("election-timeout", time.Second, "minimum time without a heartbeat before a follower campaigns")
+	electionTimeout := flag.Duration("election-timeout", time.Second, "minimum time without a heartbeat before a follower starts an election")
 	options := must(server.ParseOptions())
 	if *electionTimeout < 2*tick {
 		log.Fatalf("invalid --election-timeout %v: must be at least %v", *electionTimeout, 2*tick)

@@ -136,7 +136,7 @@ func (s *store) Step(_ context.Context, envelope etcdraft.Envelope) error {
 	m, group := envelope.Message, envelope.Group
 	isFromMember := m.GetFrom() == s.replicaOn(envelope.Member, group) || m.GetType() == raftpb.MsgProp
 	if !isFromMember || m.GetTo() != s.replicaOn(s.local, group) {
-		return fmt.Errorf("misaddressed message from member %x: replica %x to %x in group %d", envelope.Member, m.GetFrom(), m.GetTo(), group)
+		return fmt.Errorf("misaddressed message from member %x (sender replica %x, recipient replica %x, group %d)", envelope.Member, m.GetFrom(), m.GetTo(), group)
 	}
 	return s.with(group, func(node *raft.RawNode) error {
 		switch m.GetType() {
@@ -171,7 +171,7 @@ func (s *store) ReportSnapshot(_, group, replica uint64, received bool) {
 
 func (s *store) report(group uint64, call func(*raft.RawNode)) {
 	if err := s.with(group, func(node *raft.RawNode) error { call(node); return nil }); err != nil {
-		log.Print("ignoring a sidecar report: ", err)
+		log.Print("failed to pass a sidecar report to Raft: ", err)
 	}
 }
 

@@ -21,7 +21,7 @@ pub fn serve(address: &str, events: Sender<Event>) -> Result<()> {
     let listener = runtime.block_on(TcpListener::bind(address))?;
     thread::spawn(move || {
         if let Err(reason) = runtime.block_on(accept(listener, events)) {
-            eprintln!("failed to accept a connection; the HTTP server has stopped: {reason}");
+            eprintln!("HTTP server stopped: failed to accept a connection: {reason}");
         }
     });
     Ok(())

@@ -30,7 +30,7 @@ func ParseOptions() (Options, error) {
 		log.Print(err)
 		os.Exit(3) // Exit code 3 indicates that restarting the process will not help.
 	}}}
-	id := flag.String("id", "1", "member ID in hexadecimal; must match the sidecar's")
+	id := flag.String("id", "1", "member ID in hexadecimal; must match the sidecar's member ID")
 	cluster := flag.String("cluster", "1", "cluster ID in hexadecimal")
 	members := flag.String("members", "", "peer URLs of all sidecars: ID=URL,ID=URL,...")
 	flag.StringVar(&o.Sidecar.URL, "node", "http://127.0.0.1:2381", "the sidecar's --listen-node address")

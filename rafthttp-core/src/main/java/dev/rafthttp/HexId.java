@@ -11,7 +11,7 @@ final class HexId {
     static long parse(String what, String hex) {
         boolean digitsOnly = hex.chars().allMatch(HexFormat::isHexDigit);
         if (hex.isEmpty() || hex.length() > MAX_DIGITS || !digitsOnly) {
-            throw new IllegalArgumentException(what + " \"" + hex + "\" is not 1 to 16 hexadecimal digits");
+            throw new IllegalArgumentException(what + " \"" + hex + "\" must be 1 to 16 hexadecimal digits");
         }
         return HexFormat.fromHexDigitsToLong(hex);
     }

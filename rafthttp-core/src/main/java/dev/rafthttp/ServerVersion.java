@@ -43,7 +43,7 @@ public record ServerVersion(int major, int minor, int patch) {
     private static void check(String component, int number) {
         if (number < 0 || number > MAX_NUMBER) {
             throw new IllegalArgumentException(
-                    component + " version number is " + number + ", but must be between 0 and " + MAX_NUMBER);
+                    component + " version " + number + " is out of range: must be between 0 and " + MAX_NUMBER);
         }
     }
 

@@ -27,10 +27,10 @@ class MemberIdTest {
     void shouldRejectInvalidHex(String text) {
         assertThatThrownBy(() -> MemberId.parse(text))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage("member ID \"" + text + "\" is not 1 to 16 hexadecimal digits");
+                .hasMessage("member ID \"" + text + "\" must be 1 to 16 hexadecimal digits");
         assertThatThrownBy(() -> ClusterId.parse(text))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage("cluster ID \"" + text + "\" is not 1 to 16 hexadecimal digits");
+                .hasMessage("cluster ID \"" + text + "\" must be 1 to 16 hexadecimal digits");
     }
 
     @Test

@@ -45,16 +45,16 @@ class ServerVersionTest {
 
     @ParameterizedTest
     @CsvSource({
-        "-1, 0, 0, major version number is -1",
-        "0, -1, 0, minor version number is -1",
-        "0, 0, -2147483648, patch version number is -2147483648",
-        "2147483647, 0, 0, major version number is 2147483647",
-        "3, 1000000000, 0, minor version number is 1000000000"
+        "-1, 0, 0, major version -1",
+        "0, -1, 0, minor version -1",
+        "0, 0, -2147483648, patch version -2147483648",
+        "2147483647, 0, 0, major version 2147483647",
+        "3, 1000000000, 0, minor version 1000000000"
     })
     void shouldRejectComponentsOutOfRange(int major, int minor, int patch, String error) {
         assertThatThrownBy(() -> new ServerVersion(major, minor, patch))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage(error + ", but must be between 0 and 999999999");
+                .hasMessage(error + " is out of range: must be between 0 and 999999999");
     }
 
     @ParameterizedTest

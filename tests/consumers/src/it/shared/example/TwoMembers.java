@@ -62,7 +62,7 @@ public final class TwoMembers {
                 return;
             }
         }
-        throw new AssertionError("never received " + message + ": " + sender.status());
+        throw new AssertionError("message was not delivered: " + message + "; sender status: " + sender.status());
     }
 
     private static JettyRaftTransport member(MemberId id, BlockingQueue<Message> inbox) {

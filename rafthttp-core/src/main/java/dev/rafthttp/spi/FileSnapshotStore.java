@@ -128,9 +128,8 @@ public final class FileSnapshotStore implements SnapshotReceiver {
         synchronized (senders) {
             Sender earlier = Files.exists(path(key)) ? senders.get(key) : null;
             if (earlier != null && !sender.mayReplace(earlier)) {
-                throw new IOException(
-                        "cannot replace the snapshot with term " + Long.toUnsignedString(key.term) + " and index "
-                                + Long.toUnsignedString(key.index) + ": member " + earlier.member + " already sent it");
+                throw new IOException("cannot overwrite snapshot (term " + Long.toUnsignedString(key.term) + ", index "
+                        + Long.toUnsignedString(key.index) + "): already received from member " + earlier.member);
             }
             SafeFiles.rename(data, path(key));
             senders.put(key, sender);

@@ -64,7 +64,7 @@ public record AllowedPeers(List<String> commonNames, List<String> hostnames) {
     }
 
     private static Optional<String> rejectionReason(X509Certificate certificate, String kind, List<String> list) {
-        return Optional.of("none of the allowed " + kind + " " + CertificateNames.shortened(list.toString())
-                + " is in the certificate of " + CertificateNames.describe(certificate));
+        return Optional.of("certificate for " + CertificateNames.describe(certificate) + " does not match the allowed "
+                + kind + " " + CertificateNames.shortened(list.toString()));
     }
 }

@@ -63,8 +63,8 @@ public final class MemberBinding {
         }
         for (String template : templates) {
             if (!template.contains(NAME) && !template.contains(ID) && !template.contains(HOST)) {
-                throw new IllegalArgumentException("the name \"" + template
-                        + "\" would bind a certificate to all members: it must contain " + PLACEHOLDERS);
+                throw new IllegalArgumentException(
+                        "the name \"" + template + "\" would match every member; it must contain " + PLACEHOLDERS);
             }
         }
         return new MemberBinding(List.copyOf(templates), names);
@@ -93,8 +93,8 @@ public final class MemberBinding {
                 || expectedNames(member, urls).stream().anyMatch(name -> contains(certificate, name));
         return matches
                 ? Optional.empty()
-                : Optional.of("the certificate of " + CertificateNames.describe(certificate) + " does not match member "
-                        + member + ", whose expected name is " + describeExpectedNames(member, urls));
+                : Optional.of("certificate for " + CertificateNames.describe(certificate) + " does not match member "
+                        + member + " (expected name: " + describeExpectedNames(member, urls) + ")");
     }
 
     /** Returns the {@linkplain #expectedNames expected names}, formatted for error messages. */
@@ -120,8 +120,8 @@ public final class MemberBinding {
         return hasUri || CertificateNames.isForHost(certificate, host)
                 ? rejectionReason(certificate, member, dialed)
                 : Optional.of(
-                        "the certificate of " + CertificateNames.describe(certificate) + " contains neither the host "
-                                + CertificateNames.shortened(host) + " nor a URI of member " + member);
+                        "certificate for " + CertificateNames.describe(certificate) + " contains neither the host "
+                                + CertificateNames.shortened(host) + " nor a URI for member " + member);
     }
 
     /**

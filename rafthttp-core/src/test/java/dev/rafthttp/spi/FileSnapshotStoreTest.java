@@ -100,7 +100,7 @@ class FileSnapshotStoreTest {
         receive(0xa, 7, KEY, "of a");
 
         assertThatThrownBy(() -> receive(0xb, 7, KEY, "of b"))
-                .hasMessage("cannot replace the snapshot with term 6 and index 42: member a already sent it");
+                .hasMessage("cannot overwrite snapshot (term 6, index 42): already received from member a");
 
         assertThat(store.path(KEY)).hasContent("of a");
         assertThat(processed).hasSize(1);
@@ -113,7 +113,7 @@ class FileSnapshotStoreTest {
 
         receive(0xb, 8, KEY, "of b");
 
-        assertThatThrownBy(() -> receive(0xa, 7, KEY, "of a")).hasMessageEndingWith("member b already sent it");
+        assertThatThrownBy(() -> receive(0xa, 7, KEY, "of a")).hasMessageEndingWith("already received from member b");
         assertThat(store.path(KEY)).hasContent("of b");
     }
 

@@ -50,7 +50,7 @@ class MemberBindingTest {
         assertThat(named(template).rejectionReason(certificate, BETA, BETA_URLS))
                 .get()
                 .asString()
-                .contains("does not match member b2, whose expected name is ");
+                .contains("does not match member b2 (expected name: ");
     }
 
     private X509Certificate certificate(String name) {
@@ -101,9 +101,9 @@ class MemberBindingTest {
         assertThat(named("{host}", "CN={name}").rejectionReason(certificate("CN=beta"), ALPHA, URLS))
                 .get()
                 .asString()
-                .startsWith("the certificate of \"CN=beta\" (serial number ")
-                .endsWith("SANs IP:192.0.2.9) does not match member a1,"
-                        + " whose expected name is 10.0.0.1 or alpha.example.org or CN=alpha");
+                .startsWith("certificate for \"CN=beta\" (serial number ")
+                .endsWith("SANs IP:192.0.2.9) does not match member a1"
+                        + " (expected name: 10.0.0.1 or alpha.example.org or CN=alpha)");
     }
 
     @Test
@@ -117,11 +117,11 @@ class MemberBindingTest {
         assertThat(binding.serverRejectionReason(certificate("spiffe://example.org/beta"), ALPHA, url))
                 .get()
                 .asString()
-                .endsWith("contains neither the host 10.0.0.1 nor a URI of member a1");
+                .endsWith("contains neither the host 10.0.0.1 nor a URI for member a1");
         assertThat(binding.serverRejectionReason(certificate("10.0.0.1"), ALPHA, url))
                 .get()
                 .asString()
-                .endsWith("whose expected name is spiffe://example.org/alpha");
+                .endsWith("(expected name: spiffe://example.org/alpha)");
     }
 
     @Test

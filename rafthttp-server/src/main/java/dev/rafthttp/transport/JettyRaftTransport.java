@@ -308,7 +308,10 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
          * @throws IllegalArgumentException if a file is unreadable or invalid
          */
         public Builder tls(PeerTls files) {
-            check(files.hasCertificate(), "cannot listen with TLS without a certificate; add one, or use dialTls");
+            check(
+                    files.hasCertificate(),
+                    "cannot listen with TLS without a certificate; configure one,"
+                            + " or use dialTls() for outbound TLS only");
             check(
                     files.clientCertAuth() || !restrictsCertificates(files),
                     "a CRL or member binding requires client certificate authentication; use PeerTls.mutual");
@@ -340,7 +343,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
          * @throws IllegalArgumentException if a file is unreadable or invalid
          */
         public Builder dialTls(PeerTls files) {
-            check(!files.clientCertAuth(), "cannot require client certificates with dialTls; use tls");
+            check(!files.clientCertAuth(), "cannot require client certificates with dialTls(); use tls() instead");
             tlsFiles = readable(files);
             onlyDialsWithTls = true;
             return this;
@@ -470,7 +473,8 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
             check(
                     bytes >= MIN_MEMORY_BYTES && bytes <= max,
                     "memory budget must be between " + LogText.size(MIN_MEMORY_BYTES)
-                            + " and the default for this heap (" + LogText.size(max) + "): " + bytes + " bytes");
+                            + " and the default for this heap size (" + LogText.size(max) + "), but is " + bytes
+                            + " bytes");
             memory = new MemoryBudget(bytes);
             return this;
         }
@@ -526,14 +530,14 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
             check(tlsFiles == null || tlsContext == null, "TLS files cannot be combined with an SSLContext");
             check(
                     checksums != Checksums.ON || peerDialect != Dialect.ETCD,
-                    "cannot require checksums: etcd's dialect has none");
+                    "cannot require checksums: the etcd dialect does not support them");
             // A relay needs no listen address, because it enforces the limits in its own server.
             check(
                     !addresses.isEmpty()
                             || !ListeningTransport.needsOwnServer(access)
                             || !coupler.equals(StreamCoupler.NONE),
-                    "cannot enforce connection limits without a listen address; call listen, or limit the"
-                            + " connectors of the application's server");
+                    "cannot enforce connection limits without a listen address; call listen(), or set limits on the"
+                            + " application server's connectors");
             memory.checkPeerLimit(peers.size());
             TransportRuntime runtime = new TransportRuntime(config(), callback, listeners, coupler);
             EventLoop loop = eventLoop != null ? eventLoop : new EventLoop(runtime.threads());

@@ -54,11 +54,12 @@ final class ListeningTransport extends PeerManager implements JettyRaftTransport
     @Override
     public void mountOn(ServletContextHandler context) {
         if (needsOwnServer(runtime.environment().config().access())) {
-            throw new IllegalStateException(
-                    "cannot enforce connection limits in the application's server; limit its connectors instead");
+            throw new IllegalStateException("cannot enforce connection limits in the application's server;"
+                    + " set limits on its connectors instead");
         }
         LOG.warn(
-                "mounted member {} on the application's server, which must limit connections, header timeouts and request rates itself",
+                "mounted member {} on the application's server; that server must enforce connection limits,"
+                        + " header timeouts and rate limits",
                 runtime.environment().config().memberId());
         servlets.addTo(context);
     }

@@ -133,7 +133,7 @@ class MemberIdentityIT {
 
         assertThat(responses)
                 .allSatisfy(response -> assertThat(response)
-                        .isEqualTo(REJECTED + "\ncertificate of another member (not valid for member 2)"));
+                        .isEqualTo(REJECTED + "\ncertificate belongs to another member (not valid for member 2)"));
         // Requests without a sender header must be rejected. Otherwise the server would have to buffer the body before
         // it could check the certificate.
         assertThat(List.of(
@@ -143,8 +143,8 @@ class MemberIdentityIT {
         assertThat(received).isEmpty();
         assertThat(rejections.warnings())
                 .anySatisfy(line -> assertThat(line)
-                        .contains("the certificate of \"CN=three\" (serial number ")
-                        .contains("SANs IP:127.0.0.1) does not match member 2, whose expected name is localhost"));
+                        .contains("certificate for \"CN=three\" (serial number ")
+                        .contains("SANs IP:127.0.0.1) does not match member 2 (expected name: localhost"));
         // The real member's streams are unaffected, and its posts are accepted.
         assertThat(areAttached(one, two) && areAttached(two, one)).isTrue();
         assertThat(one.statusOf(two.id()).activeSince()).contains(since);
@@ -201,7 +201,7 @@ class MemberIdentityIT {
                                 .contains("peer 4 cannot be reached at " + three.url())
                                 .contains(
                                         "SANs URI:spiffe://example.org/member/3) contains neither the host 127.0.0.1 nor a"
-                                                + " URI of member 4")));
+                                                + " URI for member 4")));
         assertThat(Stream.of(Lane.MSGAPP, Lane.MESSAGE).noneMatch(lane -> one.isAttached(new MemberId(4), lane)))
                 .isTrue();
     }

@@ -179,7 +179,7 @@ class PeerTlsIT {
         one.transport().addPeer(three.id(), List.of(three.url()));
         three.transport().addPeer(one.id(), List.of(one.url()));
 
-        awaitLine(handshakes, "client certificate is not trusted (the certificate of \"CN=unauthenticated client\"");
+        awaitLine(handshakes, "client certificate is not trusted (certificate for \"CN=unauthenticated client\"");
         awaitLine(handshakes, "was issued by CA \"CN=other\", which is not trusted");
         awaitLine(dials, "cannot be reached at " + one.url() + ": SSL");
         awaitLine(dials, "cannot be reached at " + three.url() + ": SSLHandshakeException");
@@ -269,11 +269,11 @@ class PeerTlsIT {
 
         // The rejecting member logs the reason for both its inbound and outbound connections. The rejected peer also
         // logs the failure.
-        String reason = "none of the allowed CNs [one, two] is in the certificate of \"CN=three\" (serial number ";
+        String reason = "certificate for \"CN=three\" (serial number ";
         awaitLine(handshakes, "client certificate is not allowed (" + reason);
         awaitLine(dials, "peer 3 cannot be reached at " + three.url() + ": SSLHandshakeException: " + reason);
         awaitLine(dials, "peer 1 ");
-        awaitLine(handshakes, "SANs IP:127.0.0.1, DNS:three.example.org)");
+        awaitLine(handshakes, "SANs IP:127.0.0.1, DNS:three.example.org) does not match the allowed CNs [one, two]");
         for (int i = 0; i < 100; i++) {
             two.transport().send(TestMember.message(MessageType.MsgHeartbeat, 2, 1, i));
             three.transport().send(TestMember.message(MessageType.MsgHeartbeat, 3, 1, i));
@@ -301,7 +301,7 @@ class PeerTlsIT {
         one.transport().addPeer(three.id(), List.of(three.url()));
         three.transport().addPeer(one.id(), List.of(one.url()));
 
-        String reason = "the certificate of \"CN=three\" (serial number ";
+        String reason = "certificate for \"CN=three\" (serial number ";
         awaitLine(handshakes, "client certificate is revoked (" + reason);
         awaitLine(dials, "cannot be reached at " + three.url() + ": SSLHandshakeException: " + reason);
         awaitLine(dials, "cannot be reached at " + one.url() + ": SSL");

@@ -326,7 +326,7 @@ class SnapshotUploadIT {
         assertThat(leader.sendSnapshot(Envelope.of(message(0)), SnapshotSource.of(data, 3L * BYTES)))
                 .failsWithin(TIMEOUT)
                 .withThrowableThat()
-                .withMessageContainingAll("507", length + " more bytes are needed", "allow " + 2 * BYTES);
+                .withMessageContainingAll("507", length + " more bytes needed", 2 * BYTES + " available");
 
         assertThat(data.position()).isZero();
         assertThat(data.isClosed()).isTrue();
@@ -360,7 +360,7 @@ class SnapshotUploadIT {
     }
 
     @ParameterizedTest
-    @CsvSource({"1, which checksums require", "2, 'checksums require a resumable upload'"})
+    @CsvSource({"1, uploads are required for checksums", "2, 'checksums require a resumable upload'"})
     void shouldFailWhenProxyBlocksUploadsAndChecksumsAreRequired(long requiring, String error) {
         checksums.put(new MemberId(requiring), Checksums.ON);
         restartBothWithoutUploads();
@@ -378,7 +378,8 @@ class SnapshotUploadIT {
         try (LogLines log = LogLines.named("dev.rafthttp.internal.snapshot")) {
             assertArrived(send(), FINISH);
 
-            assertThat(log.warnings()).anyMatch(line -> line.contains("without checksums, compression or resuming"));
+            assertThat(log.warnings())
+                    .anyMatch(line -> line.contains("without checksums, compression or resume support"));
         }
         assertThat(encoding(leader).checksums()).isFalse();
     }

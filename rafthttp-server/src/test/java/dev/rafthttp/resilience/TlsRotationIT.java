@@ -122,7 +122,7 @@ class TlsRotationIT {
         assertThat(closed.warnings())
                 .isNotEmpty()
                 .allSatisfy(line -> assertThat(line)
-                        .contains("because its certificate is no longer trusted: the certificate of \"CN=three\"")
+                        .contains("because its certificate is no longer trusted: certificate for \"CN=three\"")
                         .contains(" was revoked at "));
         assertThat(areAttached(one, two) && areAttached(two, one)).isTrue();
         assertThat(one.statusOf(two.id()).activeSince()).contains(since);
@@ -252,7 +252,7 @@ class TlsRotationIT {
     @CsvSource({
         "expired, client certificate has expired",
         "foreign, was issued by CA \"CN=foreign\"",
-        "of another member, 412 \"certificate of another member"
+        "of another member, 412 \"certificate belongs to another member"
     })
     void shouldKeepStreamsWhenNewCertificateIsRejected(String kind, String reason) throws Exception {
         RotatingFiles first = new RotatingFiles(directory, "one", ca);

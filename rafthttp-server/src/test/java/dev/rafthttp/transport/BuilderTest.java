@@ -133,7 +133,8 @@ class BuilderTest {
                 error(b -> b.maxMemoryBytes(0), "memory budget must be between 1 MiB and the default"),
                 error(
                         b -> b.maxMessageBytes(2 << 20).maxMemoryBytes(4 << 20),
-                        "message size limit of 2097152 bytes exceeds the 1048576 bytes that a memory budget of 4 MiB supports"),
+                        "message size limit of 2097152 bytes exceeds the maximum of 1048576 bytes for a"
+                                + " memory budget of 4 MiB"),
                 error(
                         b -> b.unreachableTimeout(Duration.ofDays(366)),
                         "the unreachable timeout is 8784h, but must be between 0.1s and 8760h"),
@@ -168,7 +169,7 @@ class BuilderTest {
         assertThatThrownBy(() -> build(builder -> builder.tls(PeerTls.of(absent, empty))))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("certificate file " + absent + " does not exist; expected a PEM file")
-                .hasMessageContaining("key file " + empty + " is not PEM: ");
+                .hasMessageContaining("key file " + empty + " is not in PEM format: ");
     }
 
     private static Arguments error(UnaryOperator<JettyRaftTransport.Builder> settings, String message) {

@@ -50,7 +50,7 @@ class CheckCommandTest {
     void shouldDetectViolationAcrossFiles() throws IOException {
         assertThat(run("check", trace("one", 1), trace("two", 2))).isEqualTo(3);
         assertThat(out.toString(StandardCharsets.UTF_8))
-                .startsWith("election-safety: term 5 has two leaders, 1 and 2 [MsgHeartbeat of term 5 from 1 to 3")
+                .startsWith("election-safety: term 5 has two leaders, 1 and 2 [MsgHeartbeat (term 5) from 1 to 3")
                 .endsWith("messages checked: 2, safety violations: 1\n");
     }
 
@@ -120,6 +120,6 @@ class CheckCommandTest {
 
         assertThat(run("check", trace.toString())).isEqualTo(4);
         assertThat(out.size()).isZero();
-        assertThat(err.toString(StandardCharsets.UTF_8)).contains("cannot check any of the 1 messages");
+        assertThat(err.toString(StandardCharsets.UTF_8)).contains("no checkable messages found (1 read)");
     }
 }

@@ -194,7 +194,7 @@ class TapCommandTest {
 
         assertThat(status.status().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isEqualTo(3);
         assertThat(status.text())
-                .contains("No Raft node is attached", "seen by the sidecar of a")
+                .contains("No Raft node is attached", "seen by the sidecar for member a")
                 .containsPattern("(?m)^term +7$")
                 .containsPattern("(?m)^b +\\p{XDigit}{8,} ");
     }

@@ -116,7 +116,7 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
     private MemberUrls urls(String member) {
         MemberUrls urls = members.get(member);
         if (urls == null) {
-            throw new IllegalArgumentException("unknown member " + member + "; members are " + members.keySet());
+            throw new IllegalArgumentException("unknown member " + member + "; known members: " + members.keySet());
         }
         return urls;
     }

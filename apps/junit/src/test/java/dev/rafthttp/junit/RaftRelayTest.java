@@ -217,7 +217,7 @@ class RaftRelayTest {
                         RELAY.frontend("b"),
                         RELAY.target("b"),
                         RELAY.client("b"));
-        assertThatThrownBy(() -> RELAY.frontend("c")).hasMessage("unknown member c; members are [a, b]");
+        assertThatThrownBy(() -> RELAY.frontend("c")).hasMessage("unknown member c; known members: [a, b]");
         assertThatThrownBy(() -> RELAY.isolate("x")).hasMessageContaining("from \"x\"");
     }
 

@@ -115,7 +115,7 @@ final class ClusterFile {
     }
 
     private static String describe(Optional<?> local) {
-        return local.map(member -> "the relay of member " + member).orElse("a standalone relay");
+        return local.map(member -> "the relay for member " + member).orElse("a standalone relay");
     }
 
     private StateFileException mismatch(String found, String expected) {

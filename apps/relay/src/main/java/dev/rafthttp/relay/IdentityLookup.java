@@ -96,7 +96,7 @@ public record IdentityLookup(
                 .collect(Collectors.toSet());
         if (clusters.size() != 1) {
             throw new RetryableException((clusters.isEmpty()
-                            ? "no member list"
+                            ? "no member list received"
                                     + cluster.map(id -> " for cluster " + id).orElse("")
                             : "conflicting cluster IDs")
                     + " (" + describe(replies) + ")");
@@ -149,7 +149,8 @@ public record IdentityLookup(
         URI target = discovery.targetsOf(name, member).stream()
                 .findFirst()
                 .orElseThrow(() -> new RetryableException(
-                        "--target-port-offset yields no valid port for peer URLs " + member.peerUrls()));
+                        "cannot derive a valid target port from --target-port-offset and peer URLs "
+                                + member.peerUrls()));
         return new Identity(
                 list.cluster(),
                 Optional.of(member.id()),
@@ -158,7 +159,7 @@ public record IdentityLookup(
     }
 
     private static String describe(MemberList list) {
-        return "cluster " + list.cluster() + " has "
+        return "cluster " + list.cluster() + " contains "
                 + list.members().stream()
                         .map(member -> member.name().orElse("<unnamed>") + " (" + member.id() + ")")
                         .collect(Collectors.joining(", "));

@@ -77,7 +77,7 @@ record MemberDocument(
         JsonFields fields = new JsonFields(json).only("id", "name", "frontend", "learner", hop);
         Optional<String> name = fields.required(
                 "name",
-                "a name without '=' and ','",
+                "a non-blank name without '=' or ','",
                 checked(text -> text, text -> !text.isBlank() && !text.contains("=") && !text.contains(",")));
         String expected = HttpUrl.expected(topology.scheme());
         Function<String, URI> url = text -> HttpUrl.parse(text, topology.scheme());

@@ -66,7 +66,7 @@ final class MemberRouter {
     private void addOrUpdate(ListedMember member, Map<MemberId, URI> reportedUplinks) throws NoRouteException {
         MemberId id = member.id();
         if (membership.isRejected(id)) {
-            throw new NoRouteException("deleted through the API but still listed by the cluster");
+            throw new NoRouteException("member was deleted through the API but is still listed by the cluster");
         }
         Optional<RelayMember> present = membership.find(id);
         String name = name(member, present);
@@ -87,7 +87,8 @@ final class MemberRouter {
             throw new NoRouteException(String.valueOf(e.getMessage()));
         }
         if (frontends.isEmpty()) {
-            throw new NoRouteException(errors.isEmpty() ? "no http or https peer URL" : errors.get(0));
+            throw new NoRouteException(
+                    errors.isEmpty() ? "member advertises no http or https peer URL" : errors.get(0));
         }
     }
 
@@ -103,15 +104,15 @@ final class MemberRouter {
         String remedy = "; set one with PUT " + MembersApi.PATH + "/" + id;
         if (topology.isDirect(id)) {
             return known.or(() -> targetsOf(name, member).stream().findFirst())
-                    .orElseThrow(() ->
-                            new NoRouteException("no free target in --targets or at --target-port-offset" + remedy));
+                    .orElseThrow(() -> new NoRouteException(
+                            "no unused target URL found in --targets or at --target-port-offset" + remedy));
         }
         return discovery
                 .uplinkOf(name, id)
                 .filter(configured -> !membership.isSetByApi(id))
                 .or(() -> known)
                 .or(() -> Optional.ofNullable(reportedUplinks.get(id)).filter(topology::allowsNextHop))
-                .orElseThrow(() -> new NoRouteException("no uplink in --uplinks" + remedy));
+                .orElseThrow(() -> new NoRouteException("no uplink URL found in --uplinks" + remedy));
     }
 
     /**

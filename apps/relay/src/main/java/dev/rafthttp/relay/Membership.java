@@ -147,7 +147,7 @@ final class Membership {
         try {
             proxies.checkPeerLimit(all());
         } catch (IllegalStateException e) {
-            throw new CannotRunException("cannot relay " + all().size() + " members: " + e.getMessage(), e);
+            throw new CannotRunException("cannot relay traffic for " + all().size() + " members: " + e.getMessage(), e);
         }
         if (isNewlyLearned) {
             all().forEach(this::checkScheme);
@@ -334,7 +334,7 @@ final class Membership {
     private void checkDistinct(RelayMember member, RelayMember other) {
         if (topology.local().isEmpty() && LocalAddresses.reaches(member.nextHop(), other.nextHop())) {
             throw new IllegalArgumentException("cannot use target " + member.nextHop() + " for member " + member.id()
-                    + ": it is the target of member " + other.id() + " (" + other.name() + ")");
+                    + ": it is already used by member " + other.id() + " (" + other.name() + ")");
         }
         for (URI url : topology.listens(other)) {
             if (topology.listens(member).contains(url)) {

@@ -63,7 +63,7 @@ public final class Relay implements Service {
         options = initialOptions.withTopology(
                 initialOptions.topology().withMemberNames(id -> names.getOrDefault(id, id.toString())));
         directories =
-                new Directories("the relay of cluster " + options.topology().cluster());
+                new Directories("the relay for cluster " + options.topology().cluster());
         instruments = Instruments.of(
                 options.experiment(), options.topology().local(), routed -> observer.accept(routed.message()));
         traffic = new Traffic(instruments);
@@ -157,7 +157,7 @@ public final class Relay implements Service {
         api.start();
         directories.keep();
         LOG.info(
-                "relay started for cluster {} ({}), members {}, API at {}",
+                "started relay for cluster {} ({}) with members {}; API listening on {}",
                 options.topology().cluster(),
                 options.topology().local().map(local -> "local member " + local).orElse("standalone"),
                 membership.all().stream().map(RelayMember::name).toList(),

@@ -18,7 +18,7 @@ record Unrouted(MemberId id, String name, List<URI> peerUrls, String reason) {
                 member.id(),
                 member.name(),
                 member.frontends(),
-                "another member listens at its target " + member.nextHop() + "; set its target with PUT "
+                "a different member is listening on target " + member.nextHop() + "; correct the target with PUT "
                         + MembersApi.PATH + "/" + member.id());
     }
 
@@ -28,7 +28,7 @@ record Unrouted(MemberId id, String name, List<URI> peerUrls, String reason) {
                 sender,
                 sender.toString(),
                 List.of(),
-                "unknown to all reachable relays; add its relay to --uplinks, or use PUT " + MembersApi.PATH + "/"
-                        + sender);
+                "member is unknown to all reachable relays; add its relay to --uplinks, or use PUT " + MembersApi.PATH
+                        + "/" + sender);
     }
 }

@@ -142,7 +142,7 @@ class MembershipWatcherIT {
         assertThat(postOfBToA("/raft", Relays.heartbeatOfB())).startsWith("HTTP/1.1 412 ");
         assertThat(postOfBToA("/raft/snapshot", Relays.snapshotHeader())).startsWith("HTTP/1.1 412 ");
         assertThat(a.posts()).isZero();
-        relay.awaitUnrouted(A, "another member listens at its target " + a.url());
+        relay.awaitUnrouted(A, "a different member is listening on target " + a.url());
 
         a.is(A);
         await().until(() -> postOfBToA("/raft", Relays.heartbeatOfB()), headers -> headers.startsWith("HTTP/1.1 204 "));
@@ -186,7 +186,7 @@ class MembershipWatcherIT {
                         "PUT /v1/members/b",
                         "{\"target\":\"" + a.url() + "\",\"name\":\"member-b\",\"frontend\":\""
                                 + listedB.peerUrls().get(0) + "\"}"))
-                .contains(" 400 ", "it is the target of member a");
+                .contains(" 400 ", "it is already used by member a");
     }
 
     @Test
@@ -287,7 +287,7 @@ class MembershipWatcherIT {
         assertThat(lookup.await(new CountDownLatch(0)).map(Identity::cluster)).contains(Relays.CLUSTER);
         assertThatExceptionOfType(StateFileException.class)
                 .isThrownBy(() -> new ClusterFile(state).identity(Optional.of("member-a"), Optional.empty()))
-                .withMessageContaining("belongs to a standalone relay, not the relay of member member-a");
+                .withMessageContaining("belongs to a standalone relay, not the relay for member member-a");
     }
 
     @Test

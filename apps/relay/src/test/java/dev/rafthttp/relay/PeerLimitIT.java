@@ -52,7 +52,7 @@ class PeerLimitIT {
         try (Relay relay = new Relay(Relays.options(a, b, c))) {
             assertThatExceptionOfType(CannotRunException.class)
                     .isThrownBy(relay::start)
-                    .withMessageStartingWith("cannot relay 3 members: too many peers for a heap of ")
+                    .withMessageStartingWith("cannot relay traffic for 3 members: too many peers for a heap of ")
                     .withMessageEndingWith("increase -Xmx");
         }
     }

@@ -385,7 +385,7 @@ class RelayApiIT {
                 "/v1/members/b",
                 "{\"name\":\"\",\"frontend\":\"ftp://x:1\",\"target\":7,\"uplink\":\"x\"}",
                 "unknown field uplink (supported: id, name, frontend, learner, target);"
-                        + " invalid name \"\": expected a name without '=' and ',';"
+                        + " invalid name \"\": expected a non-blank name without '=' or ',';"
                         + " invalid frontend \"ftp://x:1\": expected http://HOST:PORT; unsupported scheme; invalid target"
                         + " 7: expected http://HOST:PORT; the scheme must be http or https");
         assertBadRequest(

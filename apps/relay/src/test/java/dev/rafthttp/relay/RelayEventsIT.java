@@ -189,7 +189,7 @@ class RelayEventsIT {
         startMember(Relays.A, Relays.freeUrl());
 
         assertThat(events.await("duplicate-member", "\"frontend\":\"b\",\"from\":\"a\""))
-                .contains("\"status\":503", "two processes say that they are this member");
+                .contains("\"status\":503", "member ID is in use by another process");
     }
 
     @Test

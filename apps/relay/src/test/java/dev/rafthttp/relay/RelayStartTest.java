@@ -73,7 +73,7 @@ class RelayStartTest {
                     .isThrownBy(
                             () -> startAndClose(options(Relays.freeUrl(), Relays.freeUrl(), Relays.freeUrl(), "state")))
                     .withMessage("--state-dir \"" + state + "\": cannot lock the directory: " + state.toRealPath()
-                            + " is in use by the relay of cluster cafe, " + SELF);
+                            + " is in use by the relay for cluster cafe, " + SELF);
         }
     }
 }

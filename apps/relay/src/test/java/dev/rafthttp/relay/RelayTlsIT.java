@@ -180,7 +180,7 @@ class RelayTlsIT {
             HttpResponse<String> response = http.send(post, BodyHandlers.ofString());
 
             assertThat(response.statusCode()).isEqualTo(412);
-            assertThat(response.body()).startsWith("certificate of another member");
+            assertThat(response.body()).startsWith("certificate belongs to another member");
             assertThat(response.headers().firstValue("X-Etcd-Cluster-ID")).contains("cafe");
         }
         assertThat(inboxOfB.processed()).isEmpty();
@@ -219,7 +219,7 @@ class RelayTlsIT {
                     .send(offer, BodyHandlers.ofString());
 
             assertThat(response.statusCode()).isEqualTo(412);
-            assertThat(response.body()).startsWith("certificate of another member");
+            assertThat(response.body()).startsWith("certificate belongs to another member");
         }
     }
 
@@ -286,7 +286,7 @@ class RelayTlsIT {
         try (RawConnection other = requestStream(ca.mutual(directory, "other", "192.0.2.9"))) {
             assertThat(other.rest())
                     .startsWith("HTTP/1.1 412 ")
-                    .contains("certificate of another member")
+                    .contains("certificate belongs to another member")
                     .doesNotContain(
                             "127.0.0.1", Integer.toString(b.urls().get(0).getPort()));
         }

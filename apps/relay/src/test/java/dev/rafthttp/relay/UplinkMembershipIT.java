@@ -71,7 +71,7 @@ class UplinkMembershipIT {
         URI uplinkOfB = Relays.freeUrl();
         DiscoveringRelay ofA = start("member-a", a.url(), uplinkOfA, Map.of("member-b", uplinkOfB));
         assertThat(ofA.awaitMember(B).nextHop()).isEqualTo(uplinkOfB);
-        ofA.awaitUnrouted(C, "no uplink in --uplinks; set one with PUT /v1/members/c");
+        ofA.awaitUnrouted(C, "no uplink URL found in --uplinks; set one with PUT /v1/members/c");
 
         DiscoveringRelay ofC = start("new", Relays.freeUrl(), uplinkOfC, Map.of("member-a", uplinkOfA, "b", uplinkOfB));
         assertThat(ofC.awaitMember(C).name()).isEqualTo("new");

@@ -51,8 +51,8 @@ final class Drain {
             while (!isDone()) {
                 if (System.nanoTime() - deadline >= 0) {
                     LOG.warn(
-                            "shutdown grace period expired; discarding {} messages and {} snapshots to peers"
-                                    + " and {} messages to the node",
+                            "shutdown grace period expired; discarding {} outgoing messages, {} outgoing snapshots"
+                                    + " and {} incoming messages",
                             pendingToPeers(),
                             snapshots.inFlight(),
                             attachment.status().messages());

@@ -90,7 +90,7 @@ public final class Sidecar implements Service {
         this.options = options;
         SidecarOptions.Cluster cluster = options.cluster();
 
-        directories = new Directories("the sidecar of member " + options.member());
+        directories = new Directories("the sidecar for member " + options.member());
         instruments = Instruments.of(options.experiment(), Optional.of(options.member()));
         NodeEvents nodeEvents = new NodeEvents(instruments.events(), options.member(), cluster.names());
         Set<MemberId> removed = ConcurrentHashMap.newKeySet();

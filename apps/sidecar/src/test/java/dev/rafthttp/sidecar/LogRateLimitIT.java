@@ -50,7 +50,7 @@ class LogRateLimitIT extends SidecarFixture {
         post(Sidecars.frame(Sidecars.message(1).toBuilder().setFrom(0x99).build()));
 
         assertThat(node.texts())
-                .filteredOn(line -> line.contains("dropped MsgAppResp from the node"))
+                .filteredOn(line -> line.contains("dropped outgoing MsgAppResp"))
                 .satisfiesExactly(
                         line -> assertThat(line).contains("unknown_peer"),
                         line -> assertThat(line).contains("from_mismatch"));
@@ -62,7 +62,7 @@ class LogRateLimitIT extends SidecarFixture {
 
         await().atMost(AWAIT_TIMEOUT)
                 .untilAsserted(() -> assertThat(node.texts())
-                        .anySatisfy(
-                                line -> assertThat(line).contains("cannot post to the node at", "Connection refused")));
+                        .anySatisfy(line -> assertThat(line)
+                                .contains("failed to send POST request to the node at", "Connection refused")));
     }
 }

@@ -93,7 +93,7 @@ class PostedMessagesIT extends SidecarFixture {
         HttpResponse<String> response = postJson(heartbeat(1).replace("}", ",\"unknownFields\":\"" + fields + "\"}"));
 
         assertThat(response.statusCode()).isEqualTo(413);
-        assertThat(response.body()).contains("has too many values");
+        assertThat(response.body()).contains("contains too many values");
     }
 
     @Test
@@ -155,7 +155,7 @@ class PostedMessagesIT extends SidecarFixture {
         String message = "{\"type\":\"MsgHeartbeat\",\"from\":\"10\",\"to\":\"%s\"}";
 
         assertThat(postJson(message.formatted("b")).body())
-                .contains("IDs are decimal in a JSON message: for member b, write 11");
+                .contains("JSON messages use decimal IDs: for member b, write 11");
         assertThat(postJson(message.formatted("21")).body()).contains("unknown_peer", "for member 21, write 33");
         assertThat(postJson(message.formatted("22")).body())
                 .contains("unknown_peer")

@@ -88,7 +88,7 @@ class SidecarStartTest extends SidecarFixture {
                     .isThrownBy(() -> start(options))
                     .withMessage("--snapshot-dir \"" + snapshots
                             + "\": cannot lock the directory: "
-                            + snapshots.toRealPath() + " is in use by the sidecar of member a, process "
+                            + snapshots.toRealPath() + " is in use by the sidecar for member a, process "
                             + ProcessHandle.current().pid());
 
             assertThat(peer.wasDialed()).isFalse();

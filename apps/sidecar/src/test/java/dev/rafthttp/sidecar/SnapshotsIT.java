@@ -467,7 +467,7 @@ class SnapshotsIT extends SidecarFixture {
 
         assertThat(rejected.statusCode()).isEqualTo(502);
         assertThat(nextEvent(events, "\"failed\"").get("error").getAsString())
-                .contains("has not deleted 3145728 bytes from member a");
+                .contains("already storing 3145728 bytes from member a");
         assertThat(filesOf("b")).containsExactly(fileOfB(earlier, 4));
     }
 

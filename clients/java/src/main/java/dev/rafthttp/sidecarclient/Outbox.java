@@ -109,8 +109,8 @@ final class Outbox {
         batchReady.signal();
         for (Envelope each : envelopes(dropped)) {
             dropLog.warn(
-                    "send queue for peer {} is full ({} messages or {} MiB); dropping messages. Limit Raft's entries in"
-                            + " flight (MaxInflightBytes) to 8 MiB per follower",
+                    "send queue for peer {} is full ({} messages or {} MiB); dropping messages; limit Raft's"
+                            + " MaxInflightBytes to 8 MiB per follower",
                     each.peer(),
                     MAX_MESSAGES,
                     MAX_QUEUE_BYTES >> 20);

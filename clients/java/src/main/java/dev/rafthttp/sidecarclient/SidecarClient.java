@@ -273,7 +273,7 @@ public final class SidecarClient implements AutoCloseable {
         private LongSupplier clock = System::nanoTime;
         private Runnable draining = () -> {};
         private Consumer<WrongSidecarException> onWrongSidecar =
-                cause -> LOG.error("stopped sending and receiving: {}", cause.getMessage());
+                cause -> LOG.error("sidecar client stopped: {}", cause.getMessage());
 
         private Builder(URI address, MemberId member, ClusterId cluster, RaftCallback callback) {
             this.address = address;

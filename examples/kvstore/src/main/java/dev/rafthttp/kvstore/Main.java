@@ -22,7 +22,7 @@ import picocli.CommandLine.ScopeType;
 @Command(
         name = "kvstore",
         description = "A replicated key-value store on MicroRaft and rafthttp.",
-        footer = "%nOptions can also be set in the environment: RAFTHTTP_DATA_DIR for --data-dir, and so on.",
+        footer = "%nOptions can also be set with environment variables, such as RAFTHTTP_DATA_DIR for --data-dir.",
         scope = ScopeType.INHERIT,
         showDefaultValues = true,
         usageHelpWidth = 120)

@@ -40,7 +40,9 @@ public final class ChunkReceiver implements SnapshotReceiver, AutoCloseable {
             this.directory = directory == null ? Files.createTempDirectory("rafthttp-uploads-") : directory;
         } catch (IOException e) {
             throw new UncheckedIOException(
-                    "cannot create the upload directory (see uploadDirectory): " + Failures.brief(e), e);
+                    "cannot create the snapshot upload directory: " + Failures.brief(e)
+                            + "; check the uploadDirectory setting",
+                    e);
         }
     }
 

@@ -42,7 +42,7 @@ final class GroupReplica {
         if (!member.equals(host.id)) {
             throw new IllegalArgumentException(
                     "replica " + node.getLocalEndpoint() + " of group " + Long.toUnsignedString(group)
-                            + " belongs to member " + member + ", but this is member " + host.id);
+                            + " belongs to member " + member + ", not to local member " + host.id);
         }
         callback = new MicroRaftCallback(host.id, mapping, removed -> {});
         callback.attach(node);

@@ -113,7 +113,11 @@ public final class MicroRaftCallback implements RaftCallback {
      */
     @Override
     public void reportSnapshot(Envelope snapshot, SnapshotStatus status) {
-        LOG.debug("member {}: snapshot chunk to member {}: {}", member, snapshot.peer(), status);
+        LOG.debug(
+                "member {}: snapshot chunk transfer to member {} ended with status {}",
+                member,
+                snapshot.peer(),
+                status);
     }
 
     /** Terminates the node. */

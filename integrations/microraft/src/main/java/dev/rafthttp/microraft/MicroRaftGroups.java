@@ -128,7 +128,7 @@ public final class MicroRaftGroups implements AutoCloseable {
         }
         if (isClosed || replicas.containsKey(group)) {
             throw new IllegalStateException("cannot add group " + Long.toUnsignedString(group) + ": member " + host.id()
-                    + (isClosed ? " is closed" : " already has a replica"));
+                    + (isClosed ? " is closed" : " already hosts a replica of this group"));
         }
         ScheduledExecutorService thread = threads.get(Math.floorMod(Long.hashCode(group), threads.size()));
         GroupReplica replica = new GroupReplica(host, group, node, thread, ended -> replicas.remove(group, ended));
@@ -235,13 +235,13 @@ public final class MicroRaftGroups implements AutoCloseable {
             if (!owner.equals(envelope.peer())) {
                 throw new IOException("member " + envelope.peer() + " sent a message as replica "
                         + Long.toHexString(from) + " of group " + Long.toUnsignedString(envelope.group())
-                        + ", which belongs to member " + owner);
+                        + ", but that replica belongs to member " + owner);
             }
         }
 
         private IOException withoutGroup(Message message) {
             return new IOException("member " + Long.toHexString(message.getFrom()) + " sent " + message.getType()
-                    + " without a group ID, which member " + host.id() + " requires");
+                    + " without a group ID, but member " + host.id() + " requires one");
         }
     }
 

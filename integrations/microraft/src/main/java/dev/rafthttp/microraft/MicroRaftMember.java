@@ -64,7 +64,7 @@ public final class MicroRaftMember implements AutoCloseable {
 
     static void requireUrl(MemberEndpoint member) {
         if (member.urls().isEmpty()) {
-            throw new IllegalArgumentException("the endpoint of member " + member + " has no URL");
+            throw new IllegalArgumentException("missing endpoint URL for member " + member);
         }
     }
 

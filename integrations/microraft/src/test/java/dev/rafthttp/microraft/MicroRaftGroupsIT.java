@@ -229,9 +229,10 @@ class MicroRaftGroupsIT {
         createGroup(1, 0x11);
 
         assertThatThrownBy(() -> createGroup(0, 0x11)).hasMessageContaining("group ID 0 is reserved");
-        assertThatThrownBy(() -> createGroup(1, 0x21)).hasMessage("cannot add group 1: member 1 already has a replica");
+        assertThatThrownBy(() -> createGroup(1, 0x21))
+                .hasMessage("cannot add group 1: member 1 already hosts a replica of this group");
         assertThatThrownBy(() -> member(1).add(2, node(2, 0x12, 0x12)).join())
-                .hasMessage("replica 12 of group 2 belongs to member 2, but this is member 1");
+                .hasMessage("replica 12 of group 2 belongs to member 2, not to local member 1");
         close();
         assertThatThrownBy(() -> createGroup(2, 0x11)).hasMessage("cannot add group 2: member 1 is closed");
     }

@@ -160,7 +160,7 @@ class MicroRaftMemberIT {
     @Test
     void shouldRejectEndpointWithMissingOrInvalidUrl() {
         assertThatThrownBy(() -> MicroRaftMember.builder(CLUSTER, endpoint(1), List.of(MemberEndpoint.of(2))))
-                .hasMessage("the endpoint of member 2 has no URL");
+                .hasMessage("missing endpoint URL for member 2");
         assertThatThrownBy(() -> MemberEndpoint.of(4, "http://host")).hasMessageContaining("missing port");
     }
 

@@ -14,6 +14,6 @@ import java.time.Instant;
 public record Observation(Instant time, MemberId from, MemberId to, MessageType type, long term, String says) {
     @Override
     public String toString() {
-        return type + " of term " + term + " from " + from + " to " + to + " at " + time + ": " + says;
+        return type + " (term " + term + ") from " + from + " to " + to + " at " + time + ": " + says;
     }
 }

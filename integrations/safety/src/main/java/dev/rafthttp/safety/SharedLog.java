@@ -224,7 +224,7 @@ final class SharedLog {
                     segment.timesMillis[at],
                     known,
                     entry,
-                    "entry " + entry.index() + " of term " + entry.term() + " has different contents",
+                    "conflicting contents for entry " + entry.index() + " in term " + entry.term(),
                     "entry has checksum " + Integer.toHexString(checksum),
                     "entry has checksum " + Integer.toHexString(entry.checksum()));
         }
@@ -237,7 +237,7 @@ final class SharedLog {
                     segment.timesMillis[at],
                     known,
                     entry,
-                    "logs diverge before entry " + entry.index() + " of term " + entry.term(),
+                    "logs diverge before entry " + entry.index() + " (term " + entry.term() + ")",
                     "previous entry has term " + previousTerm,
                     "previous entry has term " + entry.previousTerm());
         }
@@ -264,7 +264,7 @@ final class SharedLog {
                     knownMillis,
                     known,
                     entry,
-                    "the leader of term " + leaderTerm + " changed entry " + entry.index() + " of its own log",
+                    "the leader of term " + leaderTerm + " changed entry " + entry.index() + " in its own log",
                     "entry has term " + known.term,
                     "entry has term " + entry.term());
         } else if (leaderTerm > knownLeaderTerm) {
@@ -280,10 +280,10 @@ final class SharedLog {
                 knownMillis,
                 known,
                 entry,
-                "entry " + entry.index() + " of term " + committed + " was committed by term " + since
-                        + ", but the leader of term "
+                "entry " + entry.index() + " (term " + committed + ") was committed in term " + since
+                        + " or earlier, but the leader of term "
                         + Math.max(known.leader.number(), entry.leader().number())
-                        + " has a different entry",
+                        + " has a conflicting entry",
                 "entry " + entry.index() + " has term " + known.term,
                 "entry " + entry.index() + " has term " + entry.term());
     }

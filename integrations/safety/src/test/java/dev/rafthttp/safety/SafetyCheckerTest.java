@@ -144,7 +144,7 @@ class SafetyCheckerTest {
 
         assertThat(violations).singleElement().satisfies(violation -> {
             assertThat(violation.property()).isEqualTo(SafetyProperty.LOG_MATCHING);
-            assertThat(violation.description()).isEqualTo("entry 1 of term 2 has different contents");
+            assertThat(violation.description()).isEqualTo("conflicting contents for entry 1 in term 2");
             assertThat(violation.first().from()).isEqualTo(new MemberId(A));
             assertThat(violation.first().term()).isEqualTo(2);
             assertThat(violation.second().from()).isEqualTo(new MemberId(B));
@@ -162,7 +162,7 @@ class SafetyCheckerTest {
                 0,
                 entry(1, 2, "x").toBuilder().setType(EntryType.EntryConfChange).build()));
 
-        assertViolation(SafetyProperty.LOG_MATCHING, "entry 1 of term 2 has different contents");
+        assertViolation(SafetyProperty.LOG_MATCHING, "conflicting contents for entry 1 in term 2");
     }
 
     @Test
@@ -172,7 +172,7 @@ class SafetyCheckerTest {
 
         assertThat(violations)
                 .extracting(SafetyViolation::description)
-                .contains("logs diverge before entry 2 of term 4");
+                .contains("logs diverge before entry 2 (term 4)");
     }
 
     /** etcd encodes empty entry data as either an absent or an empty field. */
@@ -197,7 +197,7 @@ class SafetyCheckerTest {
         saw(append(A, B, 4, 1, 1, entry(2, 2, "x")));
         saw(append(A, C, 4, 1, 1, entry(2, 4, "y")));
 
-        assertViolation(SafetyProperty.LEADER_APPEND_ONLY, "the leader of term 4 changed entry 2 of its own log");
+        assertViolation(SafetyProperty.LEADER_APPEND_ONLY, "the leader of term 4 changed entry 2 in its own log");
     }
 
     @Test
@@ -218,7 +218,8 @@ class SafetyCheckerTest {
 
         assertViolation(
                 SafetyProperty.LEADER_COMPLETENESS,
-                "entry 2 of term 2 was committed by term 2, but the leader of term 3 has a different entry");
+                "entry 2 (term 2) was committed in term 2 or earlier, but the leader of term 3 has a"
+                        + " conflicting entry");
     }
 
     @Test

@@ -111,8 +111,8 @@ public final class ZstdCompression implements Compression {
             try {
                 if (!context.compressByteBufferStream(
                         output, accessible(input), isLast ? EndDirective.END : EndDirective.FLUSH)) {
-                    throw new IOException("zstd compression of " + bytes + " bytes overflowed the output buffer at "
-                            + output.position() + " bytes");
+                    throw new IOException("zstd compression failed for " + bytes
+                            + " input bytes: output buffer full after " + output.position() + " bytes");
                 }
             } catch (ZstdException e) {
                 throw new IOException("zstd compression failed: " + e.getMessage(), e);

@@ -161,7 +161,7 @@ public class PeerManager implements RaftTransport, StreamControl {
         Message message = snapshot.message();
         if (message.getType() != MessageType.MsgSnap) {
             throw new IllegalArgumentException(
-                    "cannot send a " + message.getType() + " as a snapshot: it must be a MsgSnap");
+                    "cannot send snapshot: message type must be MsgSnap, but is " + message.getType());
         }
         PeerConnections peer = peers.get(snapshot.peer());
         if (peer != null) {
@@ -196,7 +196,9 @@ public class PeerManager implements RaftTransport, StreamControl {
                 LOG,
                 "dropped {} to {}",
                 LogText.typeIn(envelope.group(), type),
-                to.equals(config.memberId()) ? "the local member or ID 0" : "unknown peer " + to);
+                to.equals(config.memberId())
+                        ? "an invalid recipient (the local member or ID 0)"
+                        : "unknown peer " + to);
     }
 
     @Override

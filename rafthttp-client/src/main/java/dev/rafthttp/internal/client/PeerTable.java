@@ -96,7 +96,7 @@ public final class PeerTable implements PeerRegistry {
     private synchronized List<PeerConnections> startClient() {
         if (state != State.NEW) {
             throw new IllegalStateException(
-                    "cannot start the transport of member " + config.memberId() + ": it is " + state);
+                    "cannot start the transport for member " + config.memberId() + " in state " + state);
         }
         try {
             http.start();
@@ -175,7 +175,7 @@ public final class PeerTable implements PeerRegistry {
                 && config.checksums() == Checksums.ON
                 && environment.coupler().equals(StreamCoupler.NONE)) {
             throw new IllegalArgumentException(
-                    "cannot add peer " + id + ": checksums are required, but etcd's dialect has none");
+                    "cannot add peer " + id + ": checksums are required, but etcd's dialect does not support them");
         }
     }
 

@@ -44,7 +44,8 @@ final class JettyVersion {
         if (support == Support.UNSUPPORTED) {
             throw new IllegalStateException("rafthttp needs Jetty " + MINOR_VERSION + "." + OLDEST_PATCH
                     + " or a later " + MINOR_VERSION
-                    + ".x, but found Jetty " + version + "; import jetty-bom and jetty-ee11-bom with a supported"
+                    + ".x release, but found Jetty " + version
+                    + "; import jetty-bom and jetty-ee11-bom with a supported"
                     + " version, or set the jetty.version property in Spring Boot");
         }
         if (support == Support.UNTESTED && !WARNED.getAndSet(true)) {

@@ -2,7 +2,9 @@ package dev.rafthttp.internal.jetty;
 
 /** Identifies the threads that run a transport's tasks. Closing the transport waits for these threads. Thread-safe. */
 final class OwnThreads {
-    @SuppressWarnings("ThreadLocalUsage") // This field is not static, because one transport's callback may close a different transport.
+    @SuppressWarnings(
+            "ThreadLocalUsage") // This field is not static, because one transport's callback may close a different
+    // transport.
     private final ThreadLocal<Boolean> marked = ThreadLocal.withInitial(() -> false);
 
     /** Wraps a task so that its thread is marked as belonging to this transport while the task runs. */

@@ -142,7 +142,7 @@ public final class TransportRuntime implements AutoCloseable {
                 own.start();
             }
         } catch (Exception e) {
-            throw new IllegalStateException("failed to start the thread pool of member " + config.memberId(), e);
+            throw new IllegalStateException("failed to start the thread pool for member " + config.memberId(), e);
         }
         tls.ifPresent(TlsReloader::start);
         LOG.info(
@@ -161,9 +161,9 @@ public final class TransportRuntime implements AutoCloseable {
         if (config.executor().isPresent()
                 && !executor.hasFreeThread(config.timers().streamTimeout())) {
             throw new IllegalStateException(
-                    "the executor of member " + config.memberId() + " did not run a task within "
+                    "the executor for member " + config.memberId() + " did not run a task within "
                             + config.timers().streamTimeout().toMillis()
-                            + " ms: the client and server each occupy one thread; use a larger or cached thread pool");
+                            + " ms; use a larger or cached thread pool (the client and server each occupy one thread)");
         }
     }
 
@@ -215,7 +215,7 @@ public final class TransportRuntime implements AutoCloseable {
                 own.stop();
             }
         } catch (Exception e) {
-            LOG.warn("thread pool of member {} did not stop cleanly", config.memberId(), e);
+            LOG.warn("thread pool for member {} did not stop cleanly", config.memberId(), e);
         }
         executor.awaitPending(left.leftMillis());
         scheduler.close();

@@ -117,7 +117,8 @@ class PeerManagerTest {
             manager.send(heartbeat(1).toBuilder().setTo(to).build());
             manager.send(List.of(snapshot(1).toBuilder().setTo(to).build()));
 
-            assertThat(log.texts().get(0)).startsWith("dropped MsgHeartbeat to the local member or ID 0");
+            assertThat(log.texts().get(0))
+                    .startsWith("dropped MsgHeartbeat to an invalid recipient (the local member or ID 0)");
         }
         assertThat(dropped).containsExactly("a1 MsgHeartbeat UNKNOWN_PEER", "a1 MsgSnap UNKNOWN_PEER");
         await().untilAsserted(() -> assertThat(reports.snapshots()).containsExactly(SnapshotStatus.FAILURE));

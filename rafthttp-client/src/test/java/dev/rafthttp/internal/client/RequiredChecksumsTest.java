@@ -28,7 +28,7 @@ class RequiredChecksumsTest extends DialFixture {
 
         assertThatThrownBy(() -> manager.addPeer(REMOTE, List.of(peer.url()), Dialect.ETCD))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage("cannot add peer b2: checksums are required, but etcd's dialect has none");
+                .hasMessage("cannot add peer b2: checksums are required, but etcd's dialect does not support them");
         assertThat(manager.peers().all()).isEmpty();
     }
 

@@ -396,12 +396,12 @@ class SnapshotSenderIT {
                 Arguments.of(
                         TestSnapshotData.of(100_000),
                         100_001,
-                        "the snapshot data ended after 100000 bytes instead of 100001"),
+                        "snapshot data is truncated: expected 100001 bytes, read 100000"),
                 Arguments.of(
                         TestSnapshotData.of(100_000),
                         65_536,
-                        "the snapshot data has at least 100000 bytes instead of 65536"),
-                Arguments.of(TestSnapshotData.of(1), 0, "the snapshot data has at least 1 bytes instead of 0"),
+                        "snapshot data exceeds its declared size of 65536 bytes (read 100000)"),
+                Arguments.of(TestSnapshotData.of(1), 0, "snapshot data exceeds its declared size of 0 bytes (read 1)"),
                 Arguments.of(TestSnapshotData.failing(100_000, new IOException("disk error")), 100_000, "disk error"),
                 Arguments.of(
                         TestSnapshotData.failing(0, new IllegalStateException("bug")),
@@ -613,7 +613,7 @@ class SnapshotSenderIT {
 
         assertThatThrownBy(() -> send(heartbeat(1), snapshotData, -1))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("cannot send a MsgHeartbeat as a snapshot");
+                .hasMessageContaining("message type must be MsgSnap, but is MsgHeartbeat");
         assertThatThrownBy(() -> send(snapshot(1), snapshotData, -2))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("invalid snapshot size -2");

@@ -275,7 +275,7 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
         if (length < 0 || length > maxFrameBytes - before) {
             throw new FrameTooLargeException(what + " of " + Long.toUnsignedString(length) + " bytes at offset "
                     + (offset() - Long.BYTES)
-                    + (before == 0 ? "" : ", after " + before + " bytes of the same frame,")
+                    + (before == 0 ? "" : " (plus " + before + " bytes earlier in the frame)")
                     + " exceeds the limit of " + maxFrameBytes + " bytes");
         }
         return (int) length;

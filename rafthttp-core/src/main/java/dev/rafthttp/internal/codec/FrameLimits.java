@@ -24,7 +24,7 @@ public record FrameLimits(int maxFrameBytes) {
     public FrameLimits {
         if (maxFrameBytes < 1 || maxFrameBytes > MAX_BYTES) {
             throw new IllegalArgumentException(
-                    "frame limit must be 1 to " + MAX_BYTES + " bytes, but is " + maxFrameBytes);
+                    "frame limit must be between 1 and " + MAX_BYTES + " bytes, but is " + maxFrameBytes);
         }
     }
 }

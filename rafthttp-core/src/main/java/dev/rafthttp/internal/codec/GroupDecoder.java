@@ -99,7 +99,7 @@ public final class GroupDecoder implements FrameDecoder {
     private boolean varint() {
         for (int next = frames.nextByte(); next >= 0; next = frames.nextByte()) {
             if (shift == Long.SIZE - 1 && next > 1) {
-                throw corrupt("varint has more than 64 bits");
+                throw corrupt("varint exceeds 64 bits");
             }
             varint |= (long) (next & VARINT_MASK) << shift;
             shift += VARINT_BITS;

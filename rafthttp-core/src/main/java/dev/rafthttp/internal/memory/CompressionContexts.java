@@ -32,7 +32,8 @@ public final class CompressionContexts {
         boolean available = open.get() < maxContexts;
         if (!available) {
             warnings.warn(
-                    "not compressing a new stream or snapshot: all {} compression contexts are in use; increase the heap",
+                    "cannot compress a new stream or snapshot: all {} compression contexts are in use;"
+                            + " increase the heap size",
                     maxContexts);
         }
         return available;

@@ -158,9 +158,9 @@ public final class MemoryBudget {
      */
     public int checkMessageLimit(long bytes) {
         if (bytes > maxMessageBytes()) {
-            throw new IllegalArgumentException("message size limit of " + bytes + " bytes exceeds the "
-                    + maxMessageBytes() + " bytes that a memory budget of " + LogText.size(maxBytes)
-                    + " supports; increase the heap");
+            throw new IllegalArgumentException(
+                    "message size limit of " + bytes + " bytes exceeds the maximum of " + maxMessageBytes()
+                            + " bytes for a memory budget of " + LogText.size(maxBytes) + "; increase the heap");
         }
         return (int) bytes;
     }

@@ -151,7 +151,9 @@ public final class MessageSize {
                 + objects(state.getUnknownFields());
     }
 
-    @SuppressWarnings("ReferenceEquality") // Comparing references is much faster than equals(), and most messages share the same empty instance.
+    @SuppressWarnings(
+            "ReferenceEquality") // Comparing references is much faster than equals(), and most messages share the same
+    // empty instance.
     private static long objects(UnknownFieldSet fields) {
         if (fields == UnknownFieldSet.getDefaultInstance()) {
             return 0;
@@ -199,7 +201,7 @@ public final class MessageSize {
         bytes += more;
         if (bytes > limit) {
             throw new FrameTooLargeException("decoded message would exceed the limit of " + limit + " bytes (" + bytes
-                    + " bytes after reading " + in.getTotalBytesRead() + ")");
+                    + " bytes after reading " + in.getTotalBytesRead() + " encoded bytes)");
         }
     }
 

@@ -49,8 +49,8 @@ public record Acknowledgement(long delivered, long rejected, long linkHeartbeats
      */
     static int checkedCount(int groups) {
         if (groups < 0 || groups > MAX_DROPPED_GROUPS) {
-            throw new PeerUnreachableException("invalid acknowledgement: " + Integer.toUnsignedString(groups)
-                    + " groups exceed the limit of " + MAX_DROPPED_GROUPS);
+            throw new PeerUnreachableException("invalid acknowledgement: group count "
+                    + Integer.toUnsignedString(groups) + " exceeds the limit of " + MAX_DROPPED_GROUPS);
         }
         return groups;
     }

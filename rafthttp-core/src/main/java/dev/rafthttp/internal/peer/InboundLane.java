@@ -174,7 +174,7 @@ public final class InboundLane {
     /** Replaces the current stream, or closes the new one if a later dial has superseded it. */
     private void accepted(StreamReceiver receiver, DialNumber dial) {
         if (dial.isSupersededBy(lastDial)) {
-            receiver.close(new PeerUnreachableException("superseded by a later dial"));
+            receiver.close(new PeerUnreachableException("stream superseded by a newer connection attempt"));
             return;
         }
         lastDial = dial;

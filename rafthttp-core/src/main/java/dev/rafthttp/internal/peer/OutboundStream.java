@@ -448,7 +448,8 @@ public final class OutboundStream {
         while (!snapshots.isEmpty() && snapshots.element().number <= ack.delivered() + ack.rejected()) {
             Envelope snapshot = snapshots.remove().envelope;
             if (hasRejections) {
-                stats.snapshotFailed(snapshot.group(), snapshot.message(), "the peer rejected messages on its stream");
+                stats.snapshotFailed(
+                        snapshot.group(), snapshot.message(), "the peer rejected one or more messages on the stream");
             } else {
                 stats.snapshotDelivered(snapshot.group(), snapshot.message());
             }

@@ -45,7 +45,8 @@ public final class PendingPosts {
         int limit = (int) Math.max(MIN_LIMIT, Math.min(MAX_LIMIT, share));
         AtomicInteger pending = QueuedMessage.isBulk(post) ? bulk : urgent;
         if (pending.getAndUpdate(count -> count < limit ? count + 1 : count) >= limit) {
-            throw new MemoryLimitException(limit + " posts from peer " + post.peer() + " are still waiting for Raft");
+            throw new MemoryLimitException(
+                    "too many pending POST requests from peer " + post.peer() + " (limit: " + limit + ")");
         }
         return pending::decrementAndGet;
     }

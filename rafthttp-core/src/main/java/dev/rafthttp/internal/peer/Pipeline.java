@@ -116,7 +116,7 @@ final class Pipeline {
         } catch (RuntimeException | Error e) {
             // Copying a large message may exhaust the heap. In that case, fail only this post.
             post.failed(e);
-            LOG.error("cannot start post to {}", post.url, e);
+            LOG.error("failed to send POST request to {}", post.url, e);
         }
     }
 
@@ -205,6 +205,6 @@ final class Pipeline {
 
     @Override
     public String toString() {
-        return "pipeline, " + inFlight + " posts in flight, " + queue.messages() + " messages waiting";
+        return "pipeline, " + inFlight + " POST requests in flight, " + queue.messages() + " messages waiting";
     }
 }

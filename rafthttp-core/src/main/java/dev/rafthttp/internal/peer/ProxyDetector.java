@@ -79,7 +79,8 @@ final class ProxyDetector {
             maxAge.renewed(ageNanos);
         } else if (maxAge.lost(ageNanos, environment.scheduler().nanoTime())) {
             LOG.info(
-                    "a proxy appears to close the {} stream to peer {} after {} ms; reopening it earlier from now on",
+                    "a proxy appears to close the {} stream to peer {} after {} ms;"
+                            + " future streams will be reopened before that timeout",
                     type.label(),
                     peer,
                     TimeUnit.NANOSECONDS.toMillis(ageNanos));
@@ -136,10 +137,10 @@ final class ProxyDetector {
         }
         lastPassage = passage;
         if (passage == Passage.CLEAR) {
-            LOG.info("switching back to streams to peer {} at {}", peer, url);
+            LOG.info("switching back to streams for peer {} at {}", peer, url);
         } else {
             LOG.warn(
-                    "sending batches to peer {} at {} because a proxy {}",
+                    "sending batches instead of streaming to peer {} at {} because a proxy {}",
                     peer,
                     url,
                     passage == Passage.DELAYED

@@ -71,15 +71,16 @@ final class StreamCounters {
 
         long total = ack.delivered();
         if (total < delivered || total > sent) {
-            throw new PeerUnreachableException("invalid acknowledgement of " + Long.toUnsignedString(total)
-                    + " messages: " + sent + " sent, " + delivered + " already acknowledged");
+            throw new PeerUnreachableException(
+                    "invalid acknowledgement: delivered message count " + Long.toUnsignedString(total)
+                            + " is out of range (" + sent + " sent, " + delivered + " already acknowledged)");
         }
         if (ack.rejected() < rejected
                 || ack.rejected() > sent - total
                 || ack.linkHeartbeats() < heartbeatsAcked
                 || ack.linkHeartbeats() > heartbeatsSent) {
-            throw new PeerUnreachableException("invalid acknowledgement " + ack + ": " + sent + " messages and "
-                    + heartbeatsSent + " link heartbeats were sent");
+            throw new PeerUnreachableException("invalid acknowledgement " + ack + ": counts are out of range (" + sent
+                    + " messages and " + heartbeatsSent + " link heartbeats sent)");
         }
         stats.delivered(lane, total - delivered);
         delivered = total;

@@ -352,8 +352,8 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         if (mayClose && silence >= stats.detector().closeNanos(timeoutNanos)) {
             close(new PeerUnreachableException("no data for " + TimeUnit.NANOSECONDS.toMillis(silence) + " ms"));
         } else if (mayClose && nowNanos - inputMark.nanos >= stats.detector().closeNanos(SECOND_NANOS)) {
-            close(new MemoryLimitException("a large message arrived at less than " + LogText.size(minRate)
-                    + "/s while other streams were waiting for its memory"));
+            close(new MemoryLimitException("large message received too slowly: below " + LogText.size(minRate)
+                    + "/s while other streams were waiting for memory"));
         }
     }
 

@@ -34,11 +34,11 @@ public enum RejectionReason {
     CHECKSUMS_REQUIRED(412, "checksums required"),
     // WIRE: certificate errors must not use 403, because an etcd member that receives 403 concludes that it has been
     // removed. These errors are considered transient, because a new URL or certificate can fix them.
-    CERTIFICATE_MISMATCH(412, "certificate of another member"),
+    CERTIFICATE_MISMATCH(412, "certificate belongs to another member"),
     CERTIFICATE_NOT_TRUSTED(412, "certificate not trusted"),
     NOT_FOUND(404, "404 page not found"),
     /** The client sent a sidecar or relay API request to the peer port. */
-    NOT_THE_API(404, "this port is for Raft peers; the HTTP API of a sidecar or relay is at its --listen-node"),
+    NOT_THE_API(404, "this port is for Raft peers; use the --listen-node address for the sidecar or relay API"),
     AMBIGUOUS_HEADER(400, "ambiguous header"),
     INVALID_PATH(404, "invalid path"),
     INVALID_FROM(404, "invalid from"),
@@ -46,8 +46,8 @@ public enum RejectionReason {
     SENDER_NOT_FOUND(404, "error sender not found"),
     PEER_UNREACHABLE(503, "peer unreachable"),
     NOT_A_MEMBER(502, "the next hop is not a member of this cluster"),
-    DUPLICATE_MEMBER(503, "two processes say that they are this member"),
-    TOO_MANY_CONNECTIONS(503, "too many connections of this member"),
+    DUPLICATE_MEMBER(503, "member ID is in use by another process"),
+    TOO_MANY_CONNECTIONS(503, "too many connections from this member"),
     // WIRE: etcd never sends a body with a content encoding, and would misinterpret an encoded body if it received one.
     BODY_ENCODED(415, "Unsupported Media Type"),
     // WIRE: this is the only rejection with status 403. etcd rejects posts from removed members in its server layer
@@ -60,18 +60,18 @@ public enum RejectionReason {
     OUTCOME_UNKNOWN(409, "outcome unknown"),
 
     POST_TOO_LARGE(413, "raft message too large", Meaning.TOO_LARGE),
-    POST_OUT_OF_MEMORY(503, "no memory for the raft message"),
+    POST_OUT_OF_MEMORY(503, "not enough memory for the raft message"),
     POST_UNREADABLE(400, "error reading raft message"),
     POST_NO_MESSAGE(400, "error unmarshalling raft message"),
     POST_WRONG_TYPE(400, "wrong raft message type"),
-    POST_CLOSING(503, "closing, takes no raft message"),
+    POST_CLOSING(503, "member is shutting down"),
     POST_NOT_PROCESSED(500, "error processing raft message"),
-    SNAPSHOT_OUT_OF_MEMORY(503, "no memory for the snapshot's message"),
+    SNAPSHOT_OUT_OF_MEMORY(503, "not enough memory for the snapshot message"),
     SNAPSHOTS_TOO_MANY(503, "too many snapshots are being received"),
     // WIRE: etcd appends the cause in parentheses to the following texts.
     SNAPSHOT_NO_MESSAGE(400, "failed to decode raft message"),
     SNAPSHOT_NOT_SAVED(500, "failed to save KV snapshot"),
-    SNAPSHOT_CLOSING(503, "closing, takes no raft message"),
+    SNAPSHOT_CLOSING(503, "member is shutting down"),
     SNAPSHOT_NOT_PROCESSED(500, "failed to process raft message"),
     INVALID_UPLOAD(400, "invalid upload"),
     UNKNOWN_UPLOAD(404, "no such upload"),

@@ -311,7 +311,8 @@ final class InboundUpload {
         if (request.length() != file.length()) {
             waiting.responder.accept(new Rejected(
                     RejectionReason.OFFSET_MISMATCH,
-                    "final length is " + request.length() + " bytes, but " + file.length() + " are stored"));
+                    "upload length mismatch: declared " + request.length() + " bytes, stored " + file.length()
+                            + " bytes"));
             return;
         }
         if (!request.sha256().equals(file.digest())) {
@@ -429,7 +430,7 @@ final class InboundUpload {
 
     private static SnapshotRejectedException nodeDetached() {
         return new SnapshotRejectedException(
-                RejectionReason.NODE_DETACHED, "the snapshot was sent to the node's previous process");
+                RejectionReason.NODE_DETACHED, "the snapshot was sent to a Raft node that has since detached");
     }
 
     private void fail(Throwable cause) {

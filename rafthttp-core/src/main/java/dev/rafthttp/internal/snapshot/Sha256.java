@@ -28,7 +28,7 @@ final class Sha256 {
             further.forEach(piece -> copy.update(piece.duplicate()));
             return ByteString.copyFrom(copy.digest());
         } catch (CloneNotSupportedException e) {
-            throw new IllegalStateException("cannot clone SHA-256 digest of provider " + soFar.getProvider(), e);
+            throw new IllegalStateException("cannot clone SHA-256 digest from provider " + soFar.getProvider(), e);
         }
     }
 }

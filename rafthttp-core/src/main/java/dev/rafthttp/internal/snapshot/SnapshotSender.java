@@ -159,11 +159,13 @@ public final class SnapshotSender {
             String problem = "peer " + peer.id() + " does not support snapshot uploads (" + cause.getMessage() + ")";
             if (group() != Envelope.NO_GROUP || environment.config().checksums() == Checksums.ON) {
                 String need = group() == Envelope.NO_GROUP ? "checksums" : "groups";
-                fail(new PeerUnreachableException(problem + ", which " + need + " require", cause));
+                fail(new PeerUnreachableException(problem + "; uploads are required for " + need, cause));
                 return;
             }
             if (fallbackLog.acquire() >= 0) {
-                LOG.warn("{}; falling back to a single request without checksums, compression or resuming", problem);
+                LOG.warn(
+                        "{}; falling back to a single request without checksums, compression or resume support",
+                        problem);
             }
             post();
         }

@@ -187,7 +187,7 @@ final class SnapshotUpload implements SnapshotTransfer, UploadRequests.Listener 
     private void onAccepted(Accepted accepted) {
         if (completion != Completion.NOT_REQUESTED && accepted.offset() != buffer.end()) {
             // Do not upload again, because that could deliver the snapshot twice.
-            fail(error("the peer lost the upload while completing it, so its outcome is unknown", null));
+            fail(error("outcome unknown: the peer lost the upload before confirming completion", null));
             return;
         }
         completion = Completion.NOT_REQUESTED;
@@ -206,7 +206,9 @@ final class SnapshotUpload implements SnapshotTransfer, UploadRequests.Listener 
                 buffer.read(this::post, this::onRead, cause -> end(error(String.valueOf(cause.getMessage()), cause)));
             case STORED -> complete();
             case MISMATCH -> {
-                interrupt(RetryReason.DATA_CHANGED, error("the peer has a partial upload with different data", null));
+                interrupt(
+                        RetryReason.DATA_CHANGED,
+                        error("the peer's partial upload does not match the snapshot data", null));
                 requests.schedule(
                         backoff.nextNanos(),
                         () -> requests.send(new Cancel(sender.id()), (response, nanos) -> offer()));

@@ -97,10 +97,11 @@ public final class SourceReader {
         int count = source.read(position, target);
         position += Math.max(0, count);
         if (count < 0 && position < size) {
-            throw new EOFException("the snapshot data ended after " + position + " bytes instead of " + size);
+            throw new EOFException("snapshot data is truncated: expected " + size + " bytes, read " + position);
         }
         if (size >= 0 && position > size) {
-            throw new IOException("the snapshot data has at least " + position + " bytes instead of " + size);
+            throw new IOException(
+                    "snapshot data exceeds its declared size of " + size + " bytes (read " + position + ")");
         }
         return count;
     }

@@ -173,8 +173,8 @@ final class StagingDirectory {
             if (free < bytes) {
                 throw new SnapshotRejectedException(
                         RejectionReason.INSUFFICIENT_STORAGE,
-                        bytes + " more bytes are needed, but the disk and quota allow "
-                                + (isEnough ? free : free + reclaimable));
+                        "not enough disk space or quota: " + bytes + " more bytes needed, "
+                                + (isEnough ? free : free + reclaimable) + " available");
             }
         }
         return Math.min(free, STRIDE_BYTES);

@@ -198,8 +198,9 @@ public final class Uploads {
         if (smallOfGroup >= MAX_SMALL || small.size() >= MAX_SMALL_OF_GROUPS) {
             throw new SnapshotRejectedException(
                     RejectionReason.SNAPSHOTS_TOO_MANY,
-                    (smallOfGroup >= MAX_SMALL ? MAX_SMALL : MAX_SMALL_OF_GROUPS) + " small uploads from peer "
-                            + sender.id() + " within " + TimeUnit.NANOSECONDS.toMillis(timeoutNanos()) + " ms");
+                    "too many small uploads from peer " + sender.id() + " (limit "
+                            + (smallOfGroup >= MAX_SMALL ? MAX_SMALL : MAX_SMALL_OF_GROUPS) + " per "
+                            + TimeUnit.NANOSECONDS.toMillis(timeoutNanos()) + " ms)");
         }
         // Limit each peer's remembered uploads to a quarter of the tracked group limit, because a remembered upload
         // needs several times as much memory as other per-group state.
@@ -207,7 +208,8 @@ public final class Uploads {
         if (own.size() >= maxUploads) {
             throw new SnapshotRejectedException(
                     RejectionReason.SNAPSHOTS_TOO_MANY,
-                    "too many recent uploads from peer " + sender.id() + " for this heap (limit " + maxUploads + ")");
+                    "too many recent uploads from peer " + sender.id() + " (limit " + maxUploads
+                            + ", based on the heap size)");
         }
         directory.admit(sender.id(), directory.pathOf(sender.id(), offer));
         freeSlot(sender, own.stream().filter(InboundUpload::isActive).toList());
@@ -236,7 +238,8 @@ public final class Uploads {
                     .max(Comparator.comparingLong(InboundUpload::idleNanos))
                     .orElseThrow(() -> new SnapshotRejectedException(
                             RejectionReason.SNAPSHOTS_TOO_MANY,
-                            active.size() + " snapshots from peer " + sender.id() + " are waiting for Raft"))
+                            "too many pending snapshots from peer " + sender.id() + " (" + active.size()
+                                    + " waiting to be processed by Raft)"))
                     .suspend();
         }
     }

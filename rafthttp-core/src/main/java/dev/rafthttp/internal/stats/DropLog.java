@@ -39,7 +39,7 @@ final class DropLog {
 
     /** Logs an outbound message that exceeds a size limit, and returns a description of the error. */
     String tooLarge(Lane lane, Envelope envelope, int limit, boolean isPeersLimit) {
-        String detail = ", the limit of member " + (isPeersLimit ? peer : local) + " is " + limit + " bytes"
+        String detail = "; the size limit on member " + (isPeersLimit ? peer : local) + " is " + limit + " bytes"
                 + " (--max-message-bytes, or maxMessageBytes in Java)"
                 + (envelope.message().getType() == MessageType.MsgSnap
                         ? "; send the snapshot data separately with sendSnapshot"

@@ -371,7 +371,7 @@ public class PeerStats {
     /** Records that a post or upload in the given group received no response. */
     public void postFailed(long group, Message m, boolean begun, Throwable cause) {
         if (!closed && !activity.hasStreams()) {
-            outageLog.failed("cannot post to peer " + peer + ": " + Failures.brief(cause));
+            outageLog.failed("failed to send POST request to peer " + peer + ": " + Failures.brief(cause));
         }
         if (begun) {
             inDoubt(Lane.PIPELINE, 1);
@@ -389,7 +389,7 @@ public class PeerStats {
         }
         if (!closed && group == Envelope.NO_GROUP) {
             outage.lost();
-            LOG.debug("cannot post {} to peer {}: {}", m.getType(), peer, Failures.brief(cause));
+            LOG.debug("failed to send {} to peer {} in a POST request: {}", m.getType(), peer, Failures.brief(cause));
         }
     }
 

@@ -20,7 +20,7 @@ final class Certificates {
     static String validity(X509Certificate certificate) {
         Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
         Instant begin = certificate.getNotBefore().toInstant();
-        return "the certificate of " + CertificateNames.describe(certificate)
+        return "certificate for " + CertificateNames.describe(certificate)
                 + (now.isBefore(begin)
                         ? " is not valid before " + begin
                         : " expired at " + certificate.getNotAfter().toInstant())

@@ -179,7 +179,7 @@ final class PeerTrust extends X509ExtendedTrustManager {
      * identifies neither the certificate nor its validity period.
      */
     private CertificateException explained(X509Certificate[] chain, CertificateException failure) {
-        String own = "the certificate of " + CertificateNames.describe(chain[0]);
+        String own = "certificate for " + CertificateNames.describe(chain[0]);
         List<X509Certificate> trusted = List.of(getAcceptedIssuers());
         List<X509Certificate> path = pathOf(chain);
         if (path.stream().noneMatch(trusted::contains)) {

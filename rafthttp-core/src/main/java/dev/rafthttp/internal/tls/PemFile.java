@@ -34,7 +34,7 @@ record PemFile(List<Block> blocks) {
         List<Block> blocks = new ArrayList<>();
         int begin = text.indexOf(BEGIN);
         if (begin < 0) {
-            throw new InvalidPemException("is not PEM: missing \"-----BEGIN\" line");
+            throw new InvalidPemException("is not in PEM format: missing \"-----BEGIN\" line");
         }
         while (begin >= 0) {
             int labelEnd = text.indexOf(DASHES, begin + BEGIN.length());

@@ -51,7 +51,7 @@ final class PrivateKeys {
             return KeyFactory.getInstance(publicKey.getAlgorithm()).generatePrivate(new PKCS8EncodedKeySpec(pkcs8));
         } catch (GeneralSecurityException e) {
             throw new InvalidPemException(
-                    "contains no valid " + publicKey.getAlgorithm() + " private key, which the certificate requires: "
+                    "contains no valid " + publicKey.getAlgorithm() + " private key matching the certificate: "
                             + e.getMessage(),
                     e);
         }

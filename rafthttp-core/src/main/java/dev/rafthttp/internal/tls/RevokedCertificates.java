@@ -92,7 +92,7 @@ final class RevokedCertificates {
         for (X509CRL list : lists) {
             X509CRLEntry entry = list.getRevokedCertificate(certificate);
             if (entry != null) {
-                return Optional.of("the certificate of " + CertificateNames.describe(certificate) + " was revoked at "
+                return Optional.of("certificate for " + CertificateNames.describe(certificate) + " was revoked at "
                         + entry.getRevocationDate().toInstant() + " by "
                         + CertificateNames.shortened(
                                 list.getIssuerX500Principal().getName()));

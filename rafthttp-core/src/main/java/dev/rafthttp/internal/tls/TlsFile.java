@@ -7,11 +7,9 @@ public enum TlsFile {
     /** The private key for this member's certificate. */
     KEY("key file", "a PEM file with the certificate's unencrypted private key"),
     /** The certificates of the CAs that may issue the peers' certificates. */
-    TRUSTED_CA("trusted CA file", "a PEM file with the certificates of the CAs that issue the peers' certificates"),
+    TRUSTED_CA("trusted CA file", "a PEM file with the CA certificates used to verify peers"),
     /** The revocation lists issued by the trusted CAs. */
-    CRL(
-            "CRL file",
-            "a PEM or DER file with certificate revocation lists of the CAs that issue the peers' certificates");
+    CRL("CRL file", "a PEM or DER file with certificate revocation lists issued by the peers' CAs");
 
     private final String label;
     private final String expected;

@@ -86,7 +86,7 @@ public final class Mailbox implements Executor {
         } catch (Throwable e) {
             // Do not rethrow, because the current thread may be an unrelated caller that did not post the failed event.
             FatalErrors.report(e);
-            LOG.error("unexpected error in a peer event", e);
+            LOG.error("unexpected error while handling a peer event", e);
         }
     }
 }

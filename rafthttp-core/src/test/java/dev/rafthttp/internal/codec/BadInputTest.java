@@ -87,7 +87,8 @@ class BadInputTest {
             assertThatThrownBy(() -> decode(newMsgAppV2Decoder(), "01" + "0000000000000001" + length, byteByByte))
                     .isInstanceOf(FrameTooLargeException.class)
                     .hasMessage(
-                            "entry of %s bytes at offset 9, after 8 bytes of the same frame, exceeds the limit of 1000 bytes",
+                            "entry of %s bytes at offset 9 (plus 8 bytes earlier in the frame) exceeds"
+                                    + " the limit of 1000 bytes",
                             decimal);
         }
     }
@@ -97,8 +98,9 @@ class BadInputTest {
         String entry = "0000000000000190" + "22" + "8d03" + "00".repeat(397);
         assertThatThrownBy(() -> decode(newMsgAppV2Decoder(), "01" + "0000000000000003" + entry.repeat(3), false))
                 .isInstanceOf(FrameTooLargeException.class)
-                .hasMessage("entry of 400 bytes at offset 825, after 824 bytes of the same frame, exceeds the limit of"
-                        + " 1000 bytes");
+                .hasMessage(
+                        "entry of 400 bytes at offset 825 (plus 824 bytes earlier in the frame) exceeds the limit of"
+                                + " 1000 bytes");
     }
 
     /**

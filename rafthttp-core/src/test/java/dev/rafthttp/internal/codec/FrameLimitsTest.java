@@ -21,6 +21,6 @@ class FrameLimitsTest {
     void shouldRejectLimitWhenOutOfRange(int bytes) {
         assertThatThrownBy(() -> new FrameLimits(bytes))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage("frame limit must be 1 to 1073741824 bytes, but is " + bytes);
+                .hasMessage("frame limit must be between 1 and 1073741824 bytes, but is " + bytes);
     }
 }

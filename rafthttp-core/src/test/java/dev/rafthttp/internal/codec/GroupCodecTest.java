@@ -182,7 +182,7 @@ class GroupCodecTest {
         "false, 1001, invalid bind slot 1: expected 0 to 0",
         "false, 1000011001021002, invalid bind slot 2: expected 0 to 1",
         "false, 100000, bound to group 0",
-        "false, 1000ffffffffffffffffff02, more than 64 bits",
+        "false, 1000ffffffffffffffffff02, exceeds 64 bits",
         "false, 1100, invalid message slot 0",
         "false, 100007120000000000000000020803, cannot cache MsgApp of 2 bytes",
         "false, 100007130100, no cached heartbeat",

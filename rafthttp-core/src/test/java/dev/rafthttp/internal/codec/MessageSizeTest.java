@@ -184,7 +184,7 @@ class MessageSizeTest {
     }
 
     @Test
-    void shouldUseHalfOfHeapSizeWhenDecodedMessageIsMuchLarger() throws IOException {
+    void shouldUseHalfOfDecodedSizeWhenItFarExceedsEncodedSize() throws IOException {
         Message message = Message.parseFrom(repeated("3a00"));
 
         assertThat(MessageSize.of(message)).isBetween(COUNT * 30, COUNT * 70);
@@ -219,7 +219,7 @@ class MessageSizeTest {
         assertThatThrownBy(() -> MessageSize.heapBytesToParse(Message.getDescriptor(), encoded, 0, 100_000))
                 .isInstanceOf(FrameTooLargeException.class)
                 .hasMessageMatching("decoded message would exceed the limit of 100000 bytes"
-                        + " \\(1000\\d\\d bytes after reading \\d{3,4}\\)");
+                        + " \\(1000\\d\\d bytes after reading \\d{3,4} encoded bytes\\)");
     }
 
     @Test

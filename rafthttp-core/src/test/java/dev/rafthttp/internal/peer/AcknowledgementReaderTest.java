@@ -85,6 +85,6 @@ class AcknowledgementReaderTest {
 
         assertThat(acks).containsExactly(new Acknowledgement(5, 0, 0, List.of(7L, -1L)), new Acknowledgement(6, 0, 0));
         assertThatThrownBy(() -> groups.read(ByteBuffer.allocate(28).putInt(24, 4097)))
-                .hasMessageContaining("4097 groups exceed the limit of 4096");
+                .hasMessageContaining("group count 4097 exceeds the limit of 4096");
     }
 }

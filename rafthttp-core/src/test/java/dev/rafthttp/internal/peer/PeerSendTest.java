@@ -425,7 +425,7 @@ class PeerSendTest {
             assertThat(lines.warnings()).hasSize(1);
             assertThat(lines.warnings().get(0))
                     .startsWith("dropped MsgProp of ")
-                    .endsWith(" bytes to peer 2 (message lane): too_large, the limit of member 1 is 1048576 bytes"
+                    .endsWith(" bytes to peer 2 (message lane): too_large; the size limit on member 1 is 1048576 bytes"
                             + " (--max-message-bytes, or maxMessageBytes in Java)");
 
             small.fixture.scheduler.advance(Duration.ofSeconds(5));

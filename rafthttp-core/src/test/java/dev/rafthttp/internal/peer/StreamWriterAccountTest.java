@@ -95,7 +95,8 @@ class StreamWriterAccountTest {
         stream.acknowledged(new Acknowledgement(2, 0, 0));
 
         assertThat(sink.closeCause())
-                .hasMessage("invalid acknowledgement of 2 messages: 1 sent, 0 already acknowledged");
+                .hasMessage("invalid acknowledgement: delivered message count 2 is out of range (1 sent,"
+                        + " 0 already acknowledged)");
         assertCounts(1, 0, 1);
     }
 
@@ -109,7 +110,8 @@ class StreamWriterAccountTest {
         stream.acknowledged(new Acknowledgement(1, 0, 0));
 
         assertThat(sink.closeCause())
-                .hasMessage("invalid acknowledgement of 1 messages: 2 sent, 2 already acknowledged");
+                .hasMessage("invalid acknowledgement: delivered message count 1 is out of range (2 sent,"
+                        + " 2 already acknowledged)");
         assertCounts(2, 2, 0);
     }
 
@@ -121,8 +123,8 @@ class StreamWriterAccountTest {
         stream.acknowledged(new Acknowledgement(-1, 0, 0));
 
         assertThat(sink.closeCause())
-                .hasMessage("invalid acknowledgement of 18446744073709551615 messages: 1 sent,"
-                        + " 0 already acknowledged");
+                .hasMessage("invalid acknowledgement: delivered message count 18446744073709551615"
+                        + " is out of range (1 sent, 0 already acknowledged)");
     }
 
     @Test

@@ -347,7 +347,7 @@ class SnapshotUploadTest {
         CompletableFuture<Void> outcome = send(1, data(1, 100_000).newInput(), -1);
         receiver.pass(ofSeconds(1));
 
-        assertFailed(outcome, "more bytes are needed");
+        assertFailed(outcome, "more bytes needed");
         assertThat(receiver.files()).containsExactly(stored);
     }
 

@@ -127,13 +127,12 @@ class AllowedPeersTest {
     @Test
     void shouldReportCertificateAndAllowlistWhenRejected() {
         X509Certificate certificate = certificate("evil", "192.0.2.1", "*.example.org");
-        String described =
-                " is in the certificate of \"CN=evil\" (serial number 2, SANs IP:192.0.2.1, DNS:*.example.org)";
+        String described = "certificate for \"CN=evil\" (serial number 2, SANs IP:192.0.2.1, DNS:*.example.org)";
 
         assertThat(AllowedPeers.ofCommonNames("a", "b").rejectionReason(certificate))
-                .contains("none of the allowed CNs [a, b]" + described);
+                .contains(described + " does not match the allowed CNs [a, b]");
         assertThat(AllowedPeers.ofHostnames("a.example.com").rejectionReason(certificate))
-                .contains("none of the allowed host names [a.example.com]" + described);
+                .contains(described + " does not match the allowed host names [a.example.com]");
     }
 
     @Test

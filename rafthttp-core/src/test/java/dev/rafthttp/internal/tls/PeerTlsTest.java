@@ -127,7 +127,7 @@ class PeerTlsTest {
                 .extracting(TlsValidationError::file, TlsValidationError::path, TlsValidationError::problem)
                 .containsExactly(
                         tuple(TlsFile.CERTIFICATE, tls.certFile(), "contains no certificate"),
-                        tuple(TlsFile.KEY, tls.keyFile(), "is not PEM: missing \"-----BEGIN\" line"),
+                        tuple(TlsFile.KEY, tls.keyFile(), "is not in PEM format: missing \"-----BEGIN\" line"),
                         tuple(TlsFile.TRUSTED_CA, tls.trustedCaFile().orElseThrow(), "is truncated: missing END line"));
     }
 

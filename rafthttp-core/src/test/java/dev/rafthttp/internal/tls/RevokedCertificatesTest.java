@@ -72,8 +72,7 @@ class RevokedCertificatesTest {
     void shouldReportCertificateAndIssuerWhenRevoked() throws Exception {
         assertThat(read(pem(ca.revoke(one))).rejection(one))
                 .hasValueSatisfying(text -> assertThat(text)
-                        .startsWith(
-                                "the certificate of \"CN=one\" (serial number 2, SANs IP:127.0.0.1) was revoked at ")
+                        .startsWith("certificate for \"CN=one\" (serial number 2, SANs IP:127.0.0.1) was revoked at ")
                         .endsWith(" by CN=ca"));
     }
 

@@ -46,7 +46,7 @@ final class InFlightPosts extends Handler.Wrapper {
                 TimeUnit.NANOSECONDS.timedWait(this, end - System.nanoTime());
             }
             if (count > 0) {
-                LOG.warn("{} posts still in flight after {} ms; closing their connections", count, millis);
+                LOG.warn("{} POST requests still in flight after {} ms; closing their connections", count, millis);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -245,7 +245,7 @@ public final class RaftHttpServer implements AutoCloseable {
 
     private void stop(Server server, CloseDeadline deadline) {
         deadline.stop(
-                "rafthttp-" + config.memberId() + "-stop", "the server of member " + config.memberId(), server::stop);
+                "rafthttp-" + config.memberId() + "-stop", "server for member " + config.memberId(), server::stop);
         for (Connector connector : server.getConnectors()) {
             // Unbind the connectors explicitly, because stopping a server that was never started does not close them.
             ((EventLoopConnector) connector).unbind();

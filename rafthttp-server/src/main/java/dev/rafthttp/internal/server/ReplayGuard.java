@@ -92,7 +92,7 @@ final class ReplayGuard extends HttpServlet {
             HttpServletResponse response) {
         Exchanges.open(request);
         if (!WAITING.tryAcquire()) {
-            reject(request, response, "too many duplicate requests are waiting");
+            reject(request, response, "too many pending duplicate requests");
             return;
         }
         original.whenComplete((result, failure) -> WAITING.release())

@@ -128,8 +128,8 @@ final class StreamServlet extends HttpServlet {
         try {
             environment.coupler().requested(peer.id(), spec.type, spec.direction, request);
         } catch (RuntimeException | Error e) {
-            LOG.error("failed to couple {} stream of peer {}", spec.type.label(), peer.id(), e);
-            request.reject(new PeerUnreachableException("failed to couple stream: " + Failures.brief(e), e));
+            LOG.error("failed to relay {} stream for peer {}", spec.type.label(), peer.id(), e);
+            request.reject(new PeerUnreachableException("failed to relay stream: " + Failures.brief(e), e));
         }
     }
 

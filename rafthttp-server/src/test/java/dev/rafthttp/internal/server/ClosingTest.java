@@ -251,7 +251,7 @@ class ClosingTest {
             for (Socket sender : senders) {
                 assertThat(new String(sender.getInputStream().readAllBytes(), StandardCharsets.US_ASCII))
                         .startsWith("HTTP/1.1 503 ")
-                        .endsWith("closing, takes no raft message\n");
+                        .endsWith("member is shutting down\n");
             }
         } finally {
             for (Socket sender : senders) {

@@ -101,7 +101,7 @@ class ConnectionFloodIT {
         }
 
         assertThat(ScriptedPeer.exchange(member, Request.post(0), new byte[0]).body())
-                .isEqualTo("too many connections of this member\n");
+                .isEqualTo("too many connections from this member\n");
     }
 
     /** Allows only one request per second, so that the burst allowance is barely replenished during a test. */

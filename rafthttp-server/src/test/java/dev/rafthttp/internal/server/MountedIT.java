@@ -90,7 +90,7 @@ class MountedIT {
     void shouldWarnAboutLimitsWhenMounted() throws Exception {
         mount(Dialect.PUSH, "http://127.0.0.1:1", new HttpConnectionFactory());
 
-        assertThat(log.warnings()).singleElement().asString().contains("must limit connections");
+        assertThat(log.warnings()).singleElement().asString().contains("must enforce connection limits");
     }
 
     private Session connectByHttp2(Dialect dialect) throws Exception {

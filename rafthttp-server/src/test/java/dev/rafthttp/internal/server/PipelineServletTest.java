@@ -134,7 +134,7 @@ class PipelineServletTest {
                         },
                         BODY,
                         503,
-                        "closing, takes no raft message"),
+                        "member is shutting down"),
                 rejection(
                         "paused",
                         post(),
@@ -286,7 +286,7 @@ class PipelineServletTest {
         Response response = ScriptedPeer.exchange(member, Request.post(body.length), body);
 
         assertThat(response.status()).isEqualTo(503);
-        assertThat(response.body()).isEqualTo("no memory for the raft message\n");
+        assertThat(response.body()).isEqualTo("not enough memory for the raft message\n");
         // Small messages are still accepted.
         assertThat(ScriptedPeer.exchange(member, post(), BODY).status()).isEqualTo(204);
 

@@ -475,7 +475,7 @@ class SnapshotServletTest {
         Response response = ScriptedPeer.exchange(member, post(), BODY);
 
         assertThat(response.status()).isEqualTo(500);
-        assertThat(response.body()).startsWith("failed to save KV snapshot (").contains("more bytes are needed");
+        assertThat(response.body()).startsWith("failed to save KV snapshot (").contains("more bytes needed");
         assertNothingAccepted();
     }
 

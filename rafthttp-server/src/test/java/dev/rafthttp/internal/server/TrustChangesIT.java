@@ -170,7 +170,7 @@ class TrustChangesIT {
 
         for (Request request : List.of(Request.batch(0, 0), Request.firstBatch(), Request.stream(Protocol.ECHO_PATH))) {
             try (ScriptedPeer peer = send(old, request)) {
-                assertThat(peer.readResponse().body()).startsWith("certificate of another member");
+                assertThat(peer.readResponse().body()).startsWith("certificate belongs to another member");
             }
         }
     }

@@ -51,11 +51,12 @@ final class Compare implements Callable<Integer> {
     @Option(
             names = "--peers",
             split = ",",
-            description = "comma-separated alternatives: go, go-3.4, grpc, tcp, no-checksums, no-compression,"
-                    + " or none (default all)")
+            description =
+                    "comma-separated transports to compare with: go, go-3.4, grpc, tcp, no-checksums, no-compression,"
+                            + " or none (default all)")
     private List<String> peers = PEERS;
 
-    @Option(names = "--short", description = "default to 5 rounds instead of 15")
+    @Option(names = "--short", description = "run 5 rounds instead of 15, unless --rounds is set")
     private boolean shortRun;
 
     @Option(

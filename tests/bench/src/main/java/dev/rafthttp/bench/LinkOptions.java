@@ -23,7 +23,7 @@ final class LinkOptions {
 
     @Option(
             names = "--peer-checksums",
-            description = "rafthttp checksums: auto, on or off (default auto, which enables them)")
+            description = "rafthttp checksums: auto, on or off (default auto, which enables checksums)")
     private Checksums checksums = Checksums.AUTO;
 
     private enum Algorithm {

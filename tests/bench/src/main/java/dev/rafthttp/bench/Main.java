@@ -30,7 +30,7 @@ final class Main {
 
     @Command(
             name = "jmh",
-            description = "Run the codec microbenchmarks. Pass JMH options after --, as in: jmh -- -prof gc")
+            description = "Run the codec microbenchmarks. Pass JMH options after --, for example: jmh -- -prof gc")
     void jmh(@Parameters(paramLabel = "JMH-OPTION", arity = "0..*") String @Nullable [] options) throws IOException {
         org.openjdk.jmh.Main.main(options == null ? new String[0] : options);
     }

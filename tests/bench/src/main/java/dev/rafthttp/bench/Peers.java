@@ -38,7 +38,7 @@ final class Peers implements Callable<Integer> {
     @Option(names = "--to", description = "maximum number of peers (default ${DEFAULT-VALUE})")
     private int to = 256;
 
-    @Option(names = "--factor", description = "growth factor per step (default ${DEFAULT-VALUE})")
+    @Option(names = "--factor", description = "peer count multiplier between steps (default ${DEFAULT-VALUE})")
     private int factor = 2;
 
     @Option(names = "--size", description = "data bytes per entry, at least 8 (default ${DEFAULT-VALUE})")
@@ -89,7 +89,7 @@ final class Peers implements Callable<Integer> {
         Cost last = costs.get(costs.size() - 1);
         out.println(Lines.format(
                 "rafthttp %d peers vs. %d: %.2f x the CPU per message, %d additional threads, %d KiB of heap per peer,"
-                        + " %.0f messages per second in total, at %.3f us of CPU each",
+                        + " %.0f messages per second in total, %.3f us of CPU per message",
                 last.peers(),
                 first.peers(),
                 last.cpuMicros() / first.cpuMicros(),

@@ -39,7 +39,9 @@ final class Replay implements Callable<Integer> {
     @Option(names = "--capture", paramLabel = "FILE", description = CAPTURE)
     private @Nullable Path file;
 
-    @Option(names = "--count", description = "messages per run; the capture repeats (default ${DEFAULT-VALUE})")
+    @Option(
+            names = "--count",
+            description = "messages per run, repeating the capture as needed (default ${DEFAULT-VALUE})")
     private long count = 100_000;
 
     @Option(names = "--window", description = "maximum messages in flight (default ${DEFAULT-VALUE})")

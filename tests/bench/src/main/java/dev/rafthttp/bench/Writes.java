@@ -37,7 +37,7 @@ final class Writes implements Callable<Integer> {
             description = "comma-separated stores: ${COMPLETION-CANDIDATES} (default ${DEFAULT-VALUE})")
     private List<StoreKind> kinds = List.of(StoreKind.GO_ETCD, StoreKind.GO_HAPROXY, StoreKind.GO_SIDECAR);
 
-    @Option(names = "--log", split = ",", description = "Raft log locations, one table each (default ${DEFAULT-VALUE})")
+    @Option(names = "--log", split = ",", description = "Raft log locations to measure (default ${DEFAULT-VALUE})")
     private List<LogLocation> logs = List.of(LogLocation.MEMORY, LogLocation.DISK);
 
     @Option(
@@ -57,8 +57,8 @@ final class Writes implements Callable<Integer> {
 
     @Option(
             names = "--warm-up",
-            description = "JVM warm-up time in seconds; one fifth of it is repeated for each smaller number of"
-                    + " writers (default ${DEFAULT-VALUE})")
+            description = "JVM warm-up time in seconds for the highest writer count; lower counts use one fifth of"
+                    + " this time (default ${DEFAULT-VALUE})")
     private int warmUpSeconds = 25;
 
     @Option(
@@ -66,19 +66,22 @@ final class Writes implements Callable<Integer> {
             description = "duration of each warm measurement in seconds (default ${DEFAULT-VALUE})")
     private int seconds = 4;
 
-    @Option(names = "--rounds", description = "number of rounds; each restarts the store (default ${DEFAULT-VALUE})")
+    @Option(
+            names = "--rounds",
+            description = "number of rounds; the store is restarted for each round (default ${DEFAULT-VALUE})")
     private int rounds = 3;
 
     @Option(
             names = "--launcher",
             paramLabel = "FILE",
-            description = "bin/rafthttp launcher to measure (default: this checkout, with a fresh startup cache)")
+            description = "path to the rafthttp launcher (default: bin/rafthttp in this checkout,"
+                    + " with a fresh startup cache)")
     private @Nullable Path launcher;
 
     @Option(
             names = "--out",
             paramLabel = "DIR",
-            description = "documentation directory in which to update the tables of design/benchmarks.md")
+            description = "documentation directory; updates the tables in DIR/design/benchmarks.md")
     private @Nullable Path docs;
 
     @Override
@@ -120,7 +123,7 @@ final class Writes implements Callable<Integer> {
         return Lines.format(
                 """
                 %s, %s, %d cores, Java %s with %s.
-                Medians of %d rounds, with values of %d B. Warm rows: %d s each, after a warm-up of %d s.
+                Medians of %d rounds with %d B values. Warm measurements run for %d s after a %d s warm-up.
                 """,
                 launcher == null ? "Commit `" + Checkout.commit() + "`" : "`" + launcher + "`",
                 LocalDate.now(ZoneOffset.UTC),

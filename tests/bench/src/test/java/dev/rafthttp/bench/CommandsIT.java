@@ -119,7 +119,7 @@ class CommandsIT {
                 .asString()
                 .matches(
                         "rafthttp 2 peers vs. 1: .* x the CPU per message, -?\\d+ additional threads, \\d+ KiB of heap per peer,"
-                                + " \\d+ messages per second in total, at [\\d.]+ us of CPU each");
+                                + " \\d+ messages per second in total, [\\d.]+ us of CPU per message");
     }
 
     @Test
@@ -141,8 +141,8 @@ class CommandsIT {
                 .contains(
                         "| etcd | HAProxy | sidecars | POST per message | ÷ HAProxy | ÷ etcd |",
                         "| 4 writers, first 1 s: writes/s | N | N | N | N | N × | N × |",
-                        "| 4 writers: peak resident MiB of a proxy |  | N | N |  | N × |  |",
-                        "| 1 writer: wake-ups of the leader's proxy per write |  | N | N |  | N × |  |");
+                        "| 4 writers: peak resident memory per proxy, MiB |  | N | N |  | N × |  |",
+                        "| 1 writer: leader proxy wake-ups per write |  | N | N |  | N × |  |");
     }
 
     @Test

@@ -143,7 +143,7 @@ class SidecarDashboardIT extends SidecarFixture {
         b(Optional.empty());
 
         assertThat(visible(HEADLINE)).containsText("The peer is connected");
-        assertThat(visible("#events")).containsText("bert is back. It was unreachable from anna");
+        assertThat(visible("#events")).containsText("bert is reachable again. It was unreachable from anna");
         assertThat(visible("#events")).not().containsText("has been unreachable");
     }
 

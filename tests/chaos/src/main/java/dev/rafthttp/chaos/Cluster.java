@@ -84,11 +84,11 @@ final class Cluster implements AutoCloseable {
         members.add(joiner);
         // Wait for the new member to start before adding it. If another member is down, the enlarged cluster cannot
         // reach a quorum without the new member.
-        await("start of member " + joiner, START_TIMEOUT)
+        await("member " + joiner + " to start", START_TIMEOUT)
                 .until(() -> joiner.store().term() >= 0);
-        await("addition of member " + joiner, START_TIMEOUT)
+        await("member " + joiner + " to be added", START_TIMEOUT)
                 .untilAsserted(() -> raftStore(through).add(joiner));
-        await("write through member " + joiner, START_TIMEOUT)
+        await("member " + joiner + " to accept a write", START_TIMEOUT)
                 .untilAsserted(() -> joiner.store().put("joined", JOINER));
     }
 
@@ -96,12 +96,12 @@ final class Cluster implements AutoCloseable {
     void removeMember(Member member, Member through) {
         members.remove(member);
         removed.add(member);
-        await("removal of member " + member, START_TIMEOUT)
+        await("member " + member + " to be removed", START_TIMEOUT)
                 .untilAsserted(() -> raftStore(through).remove(member));
     }
 
     void makeLeader(Member member) {
-        await("leadership of member " + member, START_TIMEOUT).until(() -> {
+        await("member " + member + " to become leader", START_TIMEOUT).until(() -> {
             raftStore(member).transferLeadership(member);
             return member.store().isLeader();
         });
@@ -176,12 +176,12 @@ final class Cluster implements AutoCloseable {
         long start = System.nanoTime();
         for (Member through : members) {
             String key = "probe-" + tag + "-" + through;
-            await("write through member " + through, timeout).until(() -> {
+            await("member " + through + " to accept a write", timeout).until(() -> {
                 through.store().put(key, tag);
                 return true;
             });
             for (Member at : members) {
-                await("write through member " + through + " at member " + at, timeout)
+                await("write to replicate from member " + through + " to member " + at, timeout)
                         .until(() -> at.store().get(key).isPresent());
             }
         }

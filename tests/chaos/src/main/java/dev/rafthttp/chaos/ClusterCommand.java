@@ -23,7 +23,7 @@ import picocli.CommandLine.Spec;
                 + " lost writes and recovery times, then removes the clusters.",
         exitCodeListHeading = "Exit status:%n",
         exitCodeList = {
-            "0:all clusters recovered with equal replicas, no lost writes" + " and no safety violations",
+            "0:all clusters recovered with identical replicas, no lost writes" + " and no safety violations",
             "1:a check failed or a scenario could not be run",
             "2:invalid usage"
         })
@@ -51,14 +51,15 @@ final class ClusterCommand implements Callable<Integer> {
     @Option(
             names = "--node",
             paramLabel = "microraft|go|sharded|rust|control",
-            description = "node type for the kv cluster: rafthttp node, examples/go-raft, its sharded store,"
-                    + " examples/rust-raft, or examples/go-raft on etcd's transport; repeatable (default: microraft)."
+            description = "node type for the kv cluster: microraft (rafthttp node), go (examples/go-raft),"
+                    + " sharded (go-raft's sharded store), rust (examples/rust-raft) or control"
+                    + " (go-raft on etcd's transport); repeatable (default: microraft)."
                     + " Implies --cluster=kv unless --cluster is set")
     private List<String> nodes = List.of();
 
     @Option(
             names = "--differential",
-            description = "run the 30 s outage scenarios on all node types side by side (default: all five types)")
+            description = "compare node types in the 30 s outage scenarios (all five types unless --node is set)")
     private boolean differential;
 
     @Option(names = "--scenario", paramLabel = "NAME", description = "scenario to run; repeatable (default: all)")

@@ -67,7 +67,7 @@ final class Compose implements AutoCloseable {
     String container(String service) {
         String id = compose(TIMEOUT, "--profile=join", "ps", "--all", "--quiet", service);
         if (id.isEmpty()) {
-            throw new IllegalStateException("service " + service + " of " + file + " has no container");
+            throw new IllegalStateException("no container found for service " + service + " in " + file);
         }
         return id;
     }

@@ -96,13 +96,14 @@ final class History {
                 .filter(write -> stored.get().equals(value(write.id, write.bytes)))
                 .findAny();
         if (source.isEmpty()) {
-            return Optional.of(new Violation(false, key + " has a value that no client wrote"));
+            return Optional.of(
+                    new Violation(false, "stored value for key " + key + " does not match any client write"));
         }
         Write winner = source.get();
         return newest.filter(winner::precedes)
                 .map(loser -> new Violation(
                         !winner.acknowledged,
-                        "%s write to %s overwrote one issued %.1f s after it"
+                        "%s write to %s overwrote a newer write issued %.1f s later"
                                 .formatted(
                                         winner.acknowledged ? "acknowledged" : "abandoned",
                                         key,

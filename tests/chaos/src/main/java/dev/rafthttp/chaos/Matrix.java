@@ -51,7 +51,8 @@ final class Matrix {
         out.println("|---".repeat(kinds.size() + 1) + "|");
         rows.forEach(outage -> out.println(line(outage.label(), kind -> cell(verdicts(outage, kind)))));
         out.println();
-        out.println("Times are measured from repair to recovery. n/a: the store does not support membership changes.");
+        out.println("Recovery times are measured from the end of the fault. n/a:"
+                + " the store does not support membership changes.");
         for (Outage outage : rows) {
             for (Kind kind : kinds) {
                 List<Verdict> verdicts = verdicts(outage, kind);

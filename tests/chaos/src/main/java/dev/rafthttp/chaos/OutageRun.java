@@ -151,12 +151,14 @@ final class OutageRun {
         Thread.sleep(SETTLE.toMillis());
         long after = term(survivor);
         if (after != before) {
-            suspicions.add("election after member " + victim + " returned (term " + before + " to " + after + ")");
+            suspicions.add("unexpected election after member " + victim + " recovered (term changed from " + before
+                    + " to " + after + ")");
         }
     }
 
     private static long term(Member member) {
-        return Cluster.await("term of member " + member, TIMEOUT).until(member.store()::term, term -> true);
+        return Cluster.await("member " + member + " to report its term", TIMEOUT)
+                .until(member.store()::term, term -> true);
     }
 
     /** Verifies the final values. Reads one key at a time because dumping a large store would stall the node. */
@@ -165,7 +167,7 @@ final class OutageRun {
         List<History.Violation> found = new ArrayList<>();
         for (String key : history.keys()) {
             Set<Optional<String>> values = new HashSet<>();
-            Cluster.await("equal values of " + key, TIMEOUT).until(() -> {
+            Cluster.await("replicas to agree on key " + key, TIMEOUT).until(() -> {
                 values.clear();
                 for (Member member : cluster.members()) {
                     values.add(member.store().get(key));

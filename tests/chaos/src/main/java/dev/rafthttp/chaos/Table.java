@@ -30,7 +30,7 @@ final class Table {
                     + "replicas " + (outcome.equal() ? "equal" : "different"));
         }
         if (!outcome.recoveredInTime()) {
-            late.add("%s %s: healthy after %.1f s, target is %d s"
+            late.add("%s %s: recovery took %.1f s (target: %d s)"
                     .formatted(
                             kind.label(),
                             scenario.label(),

@@ -150,7 +150,7 @@ class SquidIT {
 
     @Test
     void shouldLogAuthenticationFailureWhenPasswordIsWrong() {
-        assertLogged("raft:s3cret@", PROXY, FOLLOWER, "407", "wrong user or password");
+        assertLogged("raft:s3cret@", PROXY, FOLLOWER, "407", "incorrect username or password");
     }
 
     @Test

@@ -75,11 +75,11 @@ class MainTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-        RAFTHTTP_NAME            | c                         | --name c is not in --initial-cluster [a, b]
+        RAFTHTTP_NAME            | c                         | --name c is not listed in --initial-cluster (members: [a, b])
         RAFTHTTP_INITIAL_CLUSTER | a=http://h:1,b            | invalid --initial-cluster entry b: expected NAME=URL
         RAFTHTTP_INITIAL_CLUSTER | a=http://h:1,b=h:2        | h:2
         RAFTHTTP_INITIAL_CLUSTER | a=http://h:1,b=http://h:1 | duplicate peer URLs
-        RAFTHTTP_KV_URLS         | a=http://h:3              | --kv-urls members [a] do not match --initial-cluster [a, b]
+        RAFTHTTP_KV_URLS         | a=http://h:3              | --kv-urls and --initial-cluster list different members: [a] and [a, b]
         RAFTHTTP_LISTEN_KV       | nowhere                   | invalid --listen-kv nowhere: expected http://HOST:PORT
         """)
     void shouldPrintErrorWhenNodeOptionIsInvalid(String variable, String value, String expected) {
@@ -130,7 +130,7 @@ class MainTest {
             assertThat(node(directory, address, kv)).isEqualTo(1);
 
             assertThat(text(err))
-                    .isEqualTo("kvstore node: cannot serve keys at " + kv + ": Address already in use"
+                    .isEqualTo("kvstore node: cannot listen for client requests on " + kv + ": Address already in use"
                             + System.lineSeparator());
             assertThat(sidecar.statusRequests).hasValue(0);
         }

@@ -91,8 +91,7 @@ public final class Diagnosis {
     public void snapshotFailing(MemberId peer, long group, int failures, String cause) {
         add(
                 Kind.SNAPSHOT_FAILING,
-                "Snapshot" + MessageText.ofGroup(group) + " to " + name(peer) + " failed " + failures + " times: "
-                        + cause);
+                "Snapshot to " + name(peer) + MessageText.ofGroup(group) + " failed " + failures + " times: " + cause);
     }
 
     /** Records that the send queue for a peer keeps overflowing. */
@@ -131,7 +130,7 @@ public final class Diagnosis {
                     Kind.MEMORY_PRESSURE,
                     "The memory budget of " + LogText.size(memory.limitBytes()) + " has been under pressure for "
                             + memory.pressure().toSeconds()
-                            + " s, so entries are dropped or delayed: look for a slow member,"
+                            + " s; entries are being dropped or delayed. Check for a slow member,"
                             + " lower Raft's in-flight limit (MaxInflightBytes in etcd's Raft), or increase the heap");
         }
     }
@@ -148,7 +147,7 @@ public final class Diagnosis {
             add(
                     Kind.UNINTERPRETED,
                     "Cannot interpret " + uninterpreted
-                            + " messages: leader, quorum, lag and safety are not monitored");
+                            + " messages; leader, quorum, lag and safety monitoring is unavailable");
         }
         raft.quorum()
                 .filter(quorum -> quorum.tolerates() < 0)
@@ -189,9 +188,9 @@ public final class Diagnosis {
                 .max(Comparator.comparingDouble(RaftStatus.Lag::lagSeconds))
                 .ifPresent(lag -> add(
                         Kind.LAG,
-                        name(lag.member()) + " is behind by " + lag.lagEntries() + " entries, "
-                                + seconds(lag.lagSeconds())
-                                + (lag.group().equals("0") ? "" : ", in group " + lag.group())));
+                        name(lag.member()) + " is behind by " + lag.lagEntries() + " entries ("
+                                + seconds(lag.lagSeconds()) + ")"
+                                + (lag.group().equals("0") ? "" : " in group " + lag.group())));
     }
 
     private void checkLink(MemberId from, PeerStatus peer) {

@@ -43,8 +43,7 @@ final class ApiToken {
             Set<PosixFilePermission> mode = Files.getPosixFilePermissions(file);
             if (!Collections.disjoint(mode, INSECURE_PERMISSIONS)) {
                 LOG.warn(
-                        "token file {} has mode {}, which lets other local users access the API;"
-                                + " restrict it with chmod 600",
+                        "token file {} is accessible to other local users (mode {});" + " restrict it with chmod 600",
                         file,
                         PosixFilePermissions.toString(mode));
             }

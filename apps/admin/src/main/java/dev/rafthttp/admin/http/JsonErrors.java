@@ -18,7 +18,7 @@ public final class JsonErrors implements Request.Handler {
         boolean isFromPeer = status == HttpStatus.NOT_FOUND_404
                 && String.valueOf(request.getHttpURI().getPath()).matches("/raft(/.*)?");
         String error = isFromPeer
-                ? "this port is the HTTP API (--listen-node); Raft peers need the member's peer URL"
+                ? "this port serves the HTTP API (--listen-node); Raft peers must connect to the member's peer URL"
                 : status + " " + HttpStatus.getMessage(status);
         Json.error(response, callback, status, error);
         return true;

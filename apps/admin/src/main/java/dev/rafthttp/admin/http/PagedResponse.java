@@ -97,7 +97,7 @@ public final class PagedResponse extends IteratingCallback {
             } catch (RuntimeException | Error e) {
                 // Fall back to writing on this thread. Otherwise the signaled flag would remain set and all later
                 // signals would be ignored.
-                LOG.debug("failed to schedule a page; writing on the signaling thread", e);
+                LOG.debug("failed to schedule a response write; writing on the calling thread instead", e);
                 takeTurn();
             }
         }

@@ -37,7 +37,7 @@ public final class ReaderLimit extends Handler.Wrapper {
                         response,
                         callback,
                         HttpStatus.SERVICE_UNAVAILABLE_503,
-                        "too many readers of " + path + " (limit " + max + ")");
+                        "too many concurrent requests for " + path + " (limit " + max + ")");
                 return true;
             }
             Request.addCompletionListener(request, ended -> permits.release());

@@ -24,8 +24,8 @@ public final class SnapshotRateApi {
      */
     private static final long MAX_RATE = 1_000_000_000_000_000L;
 
-    private static final String FORM = "{\"bytesPerSecond\": N}, with N from " + RaftTransport.MIN_SNAPSHOT_RATE
-            + " to " + MAX_RATE + ", or 0 for no limit";
+    private static final String FORM = "{\"bytesPerSecond\": N}, where N is between " + RaftTransport.MIN_SNAPSHOT_RATE
+            + " and " + MAX_RATE + ", or 0 for no limit";
 
     private record Rate(long bytesPerSecond) {}
 

@@ -154,7 +154,7 @@ public final class MessageJson {
      * @param hex 1 to 16 hexadecimal digits
      */
     public static String decimalHint(String hex) {
-        return "IDs are decimal in a JSON message: for member " + hex + ", write "
+        return "JSON messages use decimal IDs: for member " + hex + ", write "
                 + Long.toUnsignedString(Long.parseUnsignedLong(hex, 16));
     }
 

@@ -10,9 +10,9 @@ import java.util.List;
 public final class MessageText {
     private MessageText() {}
 
-    /** Returns a suffix such as {@code " of group 7"}, or an empty string if there is no group. */
+    /** Returns a suffix such as {@code " in group 7"}, or an empty string if there is no group. */
     public static String ofGroup(long group) {
-        return Documents.group(group).map(" of group "::concat).orElse("");
+        return Documents.group(group).map(" in group "::concat).orElse("");
     }
 
     /**

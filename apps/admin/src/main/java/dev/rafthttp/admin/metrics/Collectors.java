@@ -62,7 +62,7 @@ public final class Collectors {
     public static Collector refusedConnections(Supplier<? extends Map<String, Long>> byReason) {
         return counter(
                 "rafthttp_refused_connections_total",
-                "Peer port connections closed because of a limit",
+                "Number of incoming peer connections closed because a limit was exceeded",
                 counts -> byReason.get().forEach((reason, connections) -> counts.add(connections, reason)),
                 "reason");
     }

@@ -38,25 +38,26 @@ public final class RaftMetrics implements MultiCollector {
                 gauge("rafthttp_raft_commit_index", "Commit index of group 0", positive(single.commit())),
                 gauge(
                         "rafthttp_raft_tolerated_failures",
-                        "Additional voter failures that group 0 can tolerate; negative if the quorum is lost",
+                        "Number of additional voter failures that group 0 can tolerate; negative if the quorum is lost",
                         totals.quorum().map(RaftStatus.Quorum::tolerates)),
                 gauge(
                         "rafthttp_raft_groups",
-                        "Groups by state: `led`, `quiet` or `leaderless`",
+                        "Number of Raft groups in each state: `led`, `quiet` or `leaderless`",
                         totals.states(),
                         state -> Labels.of("state", state.label())),
-                byMember("rafthttp_raft_leaders", "Groups led by the member", totals.leaders()),
+                byMember("rafthttp_raft_leaders", "Number of Raft groups led by the member", totals.leaders()),
                 byMember(
                         "rafthttp_raft_follower_lag_entries",
-                        "Committed entries not yet acknowledged by the follower, maximum over all groups",
+                        "Number of committed entries not yet acknowledged by the follower (maximum across groups)",
                         highest(totals.followers(), Follower::lagEntries)),
                 byMember(
                         "rafthttp_raft_follower_lag_seconds",
-                        "Age of the oldest committed entry not yet acknowledged by the follower, maximum over all groups",
+                        "Age of the oldest committed entry not yet acknowledged by the follower"
+                                + " (maximum across groups)",
                         highest(totals.followers(), Follower::lagSeconds)),
                 CounterSnapshot.builder()
                         .name("rafthttp_raft_elections")
-                        .help("Successful elections in all groups")
+                        .help("Number of successful elections across all groups")
                         .dataPoint(CounterDataPointSnapshot.builder()
                                 .value((double) totals.elections())
                                 .build())

@@ -93,7 +93,7 @@ public final class SafetyWatch {
         List<Collector> all = new ArrayList<>(others);
         all.addAll(checker.map(checked -> List.of(Collectors.counter(
                         "rafthttp_safety_violations_total",
-                        "Violations of Raft's safety properties",
+                        "Number of Raft safety violations detected",
                         counter -> {
                             // Omit the counter if no message could be checked, because a value of zero would wrongly
                             // suggest that the cluster is safe.

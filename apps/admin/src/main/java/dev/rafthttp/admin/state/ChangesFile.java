@@ -121,7 +121,7 @@ public final class ChangesFile<M> {
                 LOG.warn(
                         "configured member {} is recorded as removed in {} and will be rejected. If the cluster was"
                                 + " restored from a backup, stop this process, delete the file and restart; otherwise"
-                                + " remove the member from the options",
+                                + " remove the member from the configuration",
                         id,
                         path);
             }

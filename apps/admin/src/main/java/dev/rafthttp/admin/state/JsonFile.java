@@ -84,7 +84,7 @@ public final class JsonFile {
             ByteBuffer bytes = ByteBuffer.wrap(Documents.text(document).getBytes(StandardCharsets.UTF_8));
             if (bytes.remaining() > MAX_BYTES) {
                 throw new IOException(
-                        "content of " + bytes.remaining() + " bytes exceeds the limit of " + MAX_BYTES + " bytes");
+                        "content (" + bytes.remaining() + " bytes) exceeds the limit of " + MAX_BYTES + " bytes");
             }
             Path directory = file.toAbsolutePath().resolveSibling("");
             DirectoryLock.create(directory);

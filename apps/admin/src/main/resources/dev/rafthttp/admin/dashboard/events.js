@@ -54,7 +54,7 @@ function outageLine({ member, from, started, ended, interruptions, reason }, nam
     at: new Date(started),
     isOpen: !ended,
     state: ended ? "good" : "bad",
-    words: ended ? `${name(member)} is back. It was unreachable ${others}${why}` : `${name(member)} has been unreachable ${others}${why}`,
+    words: ended ? `${name(member)} is reachable again. It was unreachable ${others}${why}` : `${name(member)} has been unreachable ${others}${why}`,
   };
 }
 

@@ -27,7 +27,7 @@ function showFacts({ raft, nameOf }) {
   showFact("term", "", known(raft.term, count), "");
   showFact("commit", "", known(raft.commit, count), raft.commit ? `${rate(raft.commitsPerSecond)} entries/s` : "");
   const { connected, voters, needed, tolerates, assumed } = raft.quorum;
-  const spare = tolerates < 0 ? `needs ${needed}` : tolerates === 0 ? "tolerates no failure" : plural(tolerates, "tolerates 1 failure", "tolerates # failures");
+  const spare = tolerates < 0 ? `needs ${needed}` : tolerates === 0 ? "cannot tolerate a failure" : plural(tolerates, "tolerates 1 failure", "tolerates # failures");
   const state = tolerates < 0 ? "bad" : connected < voters ? "warn" : "";
   showFact("quorum", state, `${connected} of ${voters}`, assumed ? `${spare}, assuming no learners` : spare);
 }
@@ -58,7 +58,7 @@ function showFollowers({ raft, nameOf }) {
 function outcome(election, name) {
   const { winner, term, campaigns, started, ended } = election;
   if (election.outcome === "open") {
-    return ["bad", `No winner yet, after ${plural(campaigns, "1 campaign", "# campaigns")}`];
+    return ["bad", `No winner yet after ${plural(campaigns, "1 campaign", "# campaigns")}`];
   }
   if (election.outcome === "failed") {
     return ["warn", `${name(winner)} remained leader in term ${count(term)}`];

@@ -77,7 +77,7 @@ class ApiServerTest {
 
                 assertThat(new String(peer.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
                         .startsWith("HTTP/1.1 404 ")
-                        .contains("this port is the HTTP API");
+                        .contains("this port serves the HTTP API");
             }
         }
     }

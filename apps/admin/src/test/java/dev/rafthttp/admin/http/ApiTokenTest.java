@@ -85,7 +85,7 @@ class ApiTokenTest {
             assertThat(lines.texts())
                     .singleElement()
                     .asString()
-                    .contains("has mode " + mode + ", which lets other local users");
+                    .contains("is accessible to other local users (mode " + mode + ")");
         }
     }
 

@@ -96,7 +96,7 @@ class CrowdedApiTest {
         HttpResponse<String> rejected = get("/last");
 
         assertThat(rejected.statusCode()).isEqualTo(503);
-        assertThat(rejected.body()).contains("too many readers of /last (limit 2)");
+        assertThat(rejected.body()).contains("too many concurrent requests for /last (limit 2)");
         assertThat(get("/").statusCode()).isEqualTo(200);
     }
 

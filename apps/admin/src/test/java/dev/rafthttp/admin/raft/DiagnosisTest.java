@@ -77,7 +77,7 @@ class DiagnosisTest extends ObserverFixture {
         pass(6_000);
         commit(0, A, 2, 10, B);
 
-        assertThat(problems()).containsExactly("c is not responding", "c is behind by 5 entries, 6.0 s");
+        assertThat(problems()).containsExactly("c is not responding", "c is behind by 5 entries (6.0 s)");
     }
 
     @Test
@@ -137,7 +137,8 @@ class DiagnosisTest extends ObserverFixture {
             send(A, B, message(MsgHeartbeat, 0));
         }
         assertThat(problems())
-                .containsExactly("Cannot interpret 100 messages: leader, quorum, lag and safety are not monitored");
+                .containsExactly(
+                        "Cannot interpret 100 messages; leader, quorum, lag and safety monitoring is unavailable");
 
         commit(0, A, 2, 5, B, C);
         assertThat(observer.status().uninterpreted()).isEmpty();

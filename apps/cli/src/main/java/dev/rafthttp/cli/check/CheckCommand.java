@@ -26,7 +26,7 @@ import picocli.CommandLine.Parameters;
             "1:A file is unreadable or is not a valid trace",
             Commands.EXIT_2,
             "3:A safety property was violated",
-            "4:No message could be checked"
+            "4:The trace contains no messages that can be checked"
         })
 @Examples("""
         rafthttp check trace.jsonl
@@ -75,8 +75,8 @@ public final class CheckCommand implements Callable<Integer> {
         }
         SafetyReport report = checker.report();
         if (report.isInconclusive()) {
-            err.println("rafthttp check: cannot check any of the " + report.messages()
-                    + " messages: none is an append, heartbeat, vote or snapshot with a term");
+            err.println("rafthttp check: no checkable messages found (" + report.messages()
+                    + " read); only append, heartbeat, vote and snapshot messages with a term can be checked");
             return EXIT_INCONCLUSIVE;
         }
         out.println("messages checked: " + report.messages() + ", safety violations: " + report.count());

@@ -82,13 +82,13 @@ public final class DecodeCommand implements Callable<Integer> {
     @Option(
             names = "--local",
             paramLabel = "HEX",
-            description = "ID of the receiving member, which compact frames omit.")
+            description = "ID of the receiving member. Compact frames do not include this ID.")
     private @Nullable MemberId local;
 
     @Option(
             names = "--remote",
             paramLabel = "HEX",
-            description = "ID of the sending member, which compact frames omit.")
+            description = "ID of the sending member. Compact frames do not include this ID.")
     private @Nullable MemberId remote;
 
     @Option(
@@ -108,7 +108,7 @@ public final class DecodeCommand implements Callable<Integer> {
 
     @Parameters(
             paramLabel = "FILE",
-            description = "A raw body or one direction of an HTTP connection, or - for standard input.")
+            description = "Captured HTTP body or one direction of an HTTP connection. Use - for standard input.")
     private String capture = "";
 
     public DecodeCommand(InputStream in, PrintStream out, PrintStream err) {

@@ -29,19 +29,19 @@ public class ApiOptions {
             defaultValue = "http://127.0.0.1:2381",
             converter = Converters.ApiAddress.class,
             description = "URL to listen on for the API and the dashboard: http(s)://HOST:PORT or unix:/PATH. A"
-                    + " host other than loopback requires --node-token-file.")
+                    + " non-loopback address requires --node-token-file.")
     private @Nullable URI listen;
 
     @Option(
             names = TOKEN_FILE,
             paramLabel = "FILE",
-            description = "Path to the bearer token that clients must present.")
+            description = "Path to a file containing the bearer token that API clients must present.")
     private @Nullable TokenFile token;
 
-    @Option(names = CERT_FILE, paramLabel = "FILE", description = "Path to the API's TLS certificate, in PEM.")
+    @Option(names = CERT_FILE, paramLabel = "FILE", description = "Path to the API server's TLS certificate (PEM).")
     private @Nullable Path certFile;
 
-    @Option(names = KEY_FILE, paramLabel = "FILE", description = "Path to the API's unencrypted TLS key, in PEM.")
+    @Option(names = KEY_FILE, paramLabel = "FILE", description = "Path to the API server's unencrypted TLS key (PEM).")
     private @Nullable Path keyFile;
 
     /** Validates the options and returns the resulting settings. */

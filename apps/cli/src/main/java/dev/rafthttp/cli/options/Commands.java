@@ -32,7 +32,7 @@ public final class Commands {
 
     // Exit status descriptions shared by several commands.
     public static final String EXIT_0 = "0:Clean shutdown";
-    public static final String EXIT_1 = "1:Failed to run, for example because a port is in use";
+    public static final String EXIT_1 = "1:Runtime error, such as a port already in use";
     public static final String EXIT_2 = "2:Invalid option";
     public static final String EXIT_3 = "3:Fatal error, such as running out of memory";
 
@@ -142,7 +142,8 @@ public final class Commands {
                     .addOption(OptionSpec.builder(ConfigFile.OPTION)
                             .type(String.class)
                             .paramLabel("FILE")
-                            .description("Path to a YAML config file. Keys are option names without the dashes.")
+                            .description(
+                                    "Path to a YAML config file. Keys are option names without the leading dashes.")
                             .build());
             root.addSubcommand(withHelp(command));
         }

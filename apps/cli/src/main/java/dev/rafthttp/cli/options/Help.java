@@ -13,8 +13,9 @@ import picocli.CommandLine.Model.OptionSpec;
 public final class Help {
     private static final int WIDTH = 100;
 
-    private static final String SOURCES = "Each option can also be set by an environment variable (--config-file is"
-            + " RAFTHTTP_CONFIG_FILE) or by a key in the configuration file. The command line overrides the"
+    private static final String SOURCES = "Each option can also be set in the configuration file or with an"
+            + " environment variable (for example, RAFTHTTP_CONFIG_FILE for --config-file)."
+            + " The command line overrides the"
             + " environment, which overrides the file.";
 
     private Help() {}

@@ -33,16 +33,16 @@ public final class PeerTlsOptions {
     private static final String MEMBER_NAME = "--peer-cert-member-name";
     private static final String CRL_FILE = "--peer-crl-file";
 
-    @Option(names = CERT_FILE, paramLabel = "FILE", description = "Path to this member's TLS certificate, in PEM.")
+    @Option(names = CERT_FILE, paramLabel = "FILE", description = "Path to this member's TLS certificate (PEM).")
     private @Nullable Path certFile;
 
-    @Option(names = KEY_FILE, paramLabel = "FILE", description = "Path to this member's unencrypted TLS key, in PEM.")
+    @Option(names = KEY_FILE, paramLabel = "FILE", description = "Path to this member's unencrypted TLS key (PEM).")
     private @Nullable Path keyFile;
 
     @Option(
             names = TRUSTED_CA_FILE,
             paramLabel = "FILE",
-            description = "Path to the CAs that issue peer certificates, in PEM. Default: the JVM's trust store.")
+            description = "Path to the PEM file of CAs trusted for peer certificates. Default: the JVM's trust store.")
     private @Nullable Path trustedCaFile;
 
     @Option(
@@ -70,11 +70,14 @@ public final class PeerTlsOptions {
             names = MEMBER_NAME,
             paramLabel = "TEMPLATE,...",
             split = "\\s*,\\s*",
-            description = "Name template that binds a certificate to a member: a host, URI or CN=... containing"
-                    + " {name}, {id} or {host}. Use 'any' to disable the binding. Default: {host}.")
+            description = "Template for the name required in a member's certificate: a host, URI or CN=... containing"
+                    + " {name}, {id} or {host}. Use 'any' to disable this check. Default: {host}.")
     private @Nullable List<String> memberNames;
 
-    @Option(names = CRL_FILE, paramLabel = "FILE", description = "Path to certificate revocation lists, in PEM or DER.")
+    @Option(
+            names = CRL_FILE,
+            paramLabel = "FILE",
+            description = "Path to the certificate revocation list file (PEM or DER).")
     private @Nullable Path crlFile;
 
     @Option(

@@ -14,7 +14,7 @@ public class StorageOptions {
     @Option(
             names = Directories.STATE_DIR,
             paramLabel = "DIR",
-            description = "Directory in which API changes are persisted. Default: ./ID.rafthttp/state for a sidecar,"
+            description = "Directory for changes made through the API. Default: ./ID.rafthttp/state for a sidecar,"
                     + " ./ID.rafthttp/relay for a relay.")
     private @Nullable Path stateDir;
 
@@ -22,15 +22,15 @@ public class StorageOptions {
             names = Directories.SNAPSHOT_DIR,
             paramLabel = "DIR",
             description = "Directory for received snapshot data. Default: ./ID.rafthttp/snapshots for a sidecar,"
-                    + " snapshots in --state-dir for a relay.")
+                    + " the snapshots subdirectory of --state-dir for a relay.")
     private @Nullable Path snapshotDir;
 
     @Option(
             names = "--max-snapshot-dir-bytes",
             paramLabel = "SIZE",
             converter = Converters.Size.class,
-            description = "Quota for --snapshot-dir. With 0, a relay forwards snapshots without storing them."
-                    + " Default: leave 5% of the disk free, at most 1 GiB.")
+            description = "Quota for --snapshot-dir. If set to 0, a relay forwards snapshots without storing them."
+                    + " Default: all free space except a reserve (5% of the disk, capped at 1 GiB).")
     private @Nullable Long quota;
 
     /** Returns the storage settings, using the given defaults for unset options. */

@@ -42,7 +42,7 @@ public final class TransportOptions {
             names = COMPRESSION,
             paramLabel = "CODEC",
             defaultValue = "none",
-            description = "Compression for streams and snapshots: none or zstd. Used if both ends enable it."
+            description = "Compression for streams and snapshots: none or zstd. Both peers must enable it."
                     + " Compressed sizes can leak information, even with TLS.")
     public Codec compression = Codec.NONE;
 
@@ -50,8 +50,8 @@ public final class TransportOptions {
             names = CHECKSUMS,
             paramLabel = "WHEN",
             defaultValue = "auto",
-            description = "When to request checksums: on, off, or auto for connections without TLS. Used if either"
-                    + " end requests them. With on, traffic without checksums is rejected.")
+            description = "When to request checksums: on, off, or auto (only without TLS). Checksums are used if"
+                    + " either end requests them. If set to on, traffic without checksums is rejected.")
     public Checksums checksums = Checksums.AUTO;
 
     @Option(
@@ -79,7 +79,7 @@ public final class TransportOptions {
     @Option(
             names = SLOW_DELAY,
             paramLabel = "DURATION",
-            description = "Latency above the baseline at which a peer is reported as slow. Default: 40ms.")
+            description = "Report a peer as slow when its latency exceeds the baseline by this amount. Default: 40ms.")
     private @Nullable Duration slowDelay;
 
     @Option(
@@ -92,14 +92,15 @@ public final class TransportOptions {
             names = SNAPSHOT_RATE,
             paramLabel = "SIZE",
             converter = Converters.Size.class,
-            description = "Total outgoing snapshot bandwidth per second; at least 32KiB. Default: 0 (unlimited).")
+            description = "Rate limit for all outgoing snapshots, in bytes per second (minimum: 32KiB). Default:"
+                    + " 0 (unlimited).")
     public @Nullable Long snapshotRate;
 
     @Option(
             names = MAX_MESSAGE_BYTES,
             paramLabel = "SIZE",
             converter = Converters.Size.class,
-            description = "Lowers the maximum size of a message. Default: 1/8 of the heap, at most 512MiB.")
+            description = "Maximum message size. Can only be lowered. Default: 1/8 of the heap, capped at 512MiB.")
     private @Nullable Long maxMessageBytes;
 
     @Option(

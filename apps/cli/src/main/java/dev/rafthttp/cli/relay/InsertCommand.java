@@ -34,7 +34,7 @@ public final class InsertCommand implements Callable<Integer> {
             paramLabel = "N",
             defaultValue = "10000",
             converter = RelayArguments.PortOffset.class,
-            description = "Offset from each member's peer URL port to its new listen port.")
+            description = "Offset added to each member's peer port to compute its new listen port.")
     private int offset;
 
     @Option(

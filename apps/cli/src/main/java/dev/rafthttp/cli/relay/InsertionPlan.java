@@ -54,8 +54,8 @@ final class InsertionPlan {
         int hosts = distinct(InsertionPlan::host).size();
         isOnOneHost = hosts == 1;
         if (!isOnOneHost && hosts < members.size()) {
-            throw new IllegalArgumentException(members.size() + " members are on " + hosts
-                    + " hosts; members must all share one host or each have their own");
+            throw new IllegalArgumentException("unsupported topology: " + members.size() + " members are on " + hosts
+                    + " hosts; either all members must share one host, or each must run on a separate host");
         }
         checkPorts();
     }
@@ -83,8 +83,8 @@ final class InsertionPlan {
                 used.addAll(List.of(port(peerUrl(local)), ports.uplink()));
             }
             if (Set.copyOf(used).size() < used.size()) {
-                throw new IllegalArgumentException("port conflict on the host of member " + name(local) + ": " + used
-                        + "; change the port options");
+                throw new IllegalArgumentException("port conflict for member " + name(local) + ": ports " + used
+                        + " must be unique on its host; change the port options");
             }
         }
     }
@@ -98,7 +98,7 @@ final class InsertionPlan {
         List<String> lines = new ArrayList<>();
         lines.add("# Cluster " + cluster.cluster() + ": "
                 + (isOnOneHost ? "one relay in front of all members." : "a relay beside each member."));
-        lines.add("# Replace OPTIONS with the member's other options, unchanged.");
+        lines.add("# Replace OPTIONS with the member's remaining etcd options.");
         if (scheme.equals("https")) {
             lines.add("# Each relay certificate must be valid for its host"
                     + (isOnOneHost ? "." : " and " + LOOPBACK + "."));
@@ -115,7 +115,7 @@ final class InsertionPlan {
             members.forEach(member -> lines.addAll(List.of(onHost(member), relayBeside(member))));
         }
         lines.add("");
-        lines.add("# 2. Move the members behind " + (isOnOneHost ? "it" : "them") + ", one at a time.");
+        lines.add("# 2. Move the members behind " + (isOnOneHost ? "the relay" : "the relays") + ", one at a time.");
         for (ListedMember member : members) {
             if (!isOnOneHost) {
                 lines.add("etcdctl member update " + member.id() + " --peer-urls=" + frontend(member));

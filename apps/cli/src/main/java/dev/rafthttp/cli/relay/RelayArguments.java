@@ -93,7 +93,7 @@ final class RelayArguments {
                 names = MEMBER_IDS,
                 paramLabel = "NAME=HEX,...",
                 split = "\\s*,\\s*",
-                description = "IDs of members added after bootstrap, which cannot be derived. Requires --cluster-id.")
+                description = "IDs of members added after the cluster was bootstrapped. Requires --cluster-id.")
         Map<String, MemberId> memberIds = new LinkedHashMap<>();
 
         @Option(
@@ -118,13 +118,13 @@ final class RelayArguments {
                 names = TARGET_PORT_OFFSET,
                 paramLabel = "N",
                 converter = PortOffset.class,
-                description = "Also look for each member at its advertised URL with N added to the port.")
+                description = "Offset added to each member's advertised port to derive an additional target URL.")
         @Nullable Integer portOffset;
 
         @Option(
                 names = LOCAL,
                 paramLabel = "NAME",
-                description = "Name or ID of the member on this relay's host. Default: relay for all members.")
+                description = "Name or ID of the member on this relay's host. Default: the relay serves all members.")
         @Nullable String local;
 
         @Option(

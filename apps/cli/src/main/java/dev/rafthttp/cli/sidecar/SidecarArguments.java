@@ -78,7 +78,8 @@ public final class SidecarArguments {
         @Option(
                 names = MEMBER_ID,
                 paramLabel = "HEX",
-                description = "ID of this member. With --cluster-id and --peer, replaces --name and --initial-cluster.")
+                description = "ID of this member. Use with --cluster-id and --peer instead of --name and"
+                        + " --initial-cluster.")
         @Nullable MemberId id;
 
         @Option(names = CLUSTER_ID, paramLabel = "HEX", description = "ID of the cluster. Requires --member-id.")
@@ -102,7 +103,7 @@ public final class SidecarArguments {
                 names = "--peer-dialect",
                 paramLabel = "DIALECT",
                 defaultValue = "push",
-                description = "Peer protocol: push for sidecars and the library, etcd for etcd members.")
+                description = "Peer protocol. Use push for sidecar and library peers, or etcd for etcd members.")
         Dialect dialect = Dialect.PUSH;
 
         @Option(
@@ -133,7 +134,8 @@ public final class SidecarArguments {
         @Option(
                 names = NODE_TRUSTED_CA_FILE,
                 paramLabel = "FILE",
-                description = "Path to the CA of an https --callback-url, in PEM. Default: the JVM's trust store.")
+                description = "Path to the PEM CA certificate used to verify an https --callback-url."
+                        + " Default: the JVM's trust store.")
         @Nullable TrustedCa callbackCa;
 
         @Option(
@@ -148,8 +150,7 @@ public final class SidecarArguments {
         @Option(
                 names = SourceDirectory.OPTION,
                 paramLabel = "DIR",
-                description =
-                        "Directory from which the node may send snapshot data by file name instead of uploading it.")
+                description = "Directory for snapshot files that the node references by name instead of uploading.")
         @Nullable Path snapshotSourceDir;
     }
 
@@ -241,8 +242,8 @@ public final class SidecarArguments {
             throw OptionException.because(
                     MEMBER_ID,
                     member.id,
-                    "not among the " + PEER + " IDs " + urls.keySet() + "; correct the ID or add " + PEER + " "
-                            + member.id + "=URL");
+                    "does not match any of the " + PEER + " IDs " + urls.keySet() + "; correct the ID or add " + PEER
+                            + " " + member.id + "=URL");
         }
         return cluster(member.clusterId, member.id, urls, Map.of());
     }

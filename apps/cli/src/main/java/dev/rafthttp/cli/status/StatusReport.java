@@ -84,11 +84,11 @@ final class StatusReport {
 
     private String observer() {
         if (status.member() != null) {
-            return "the sidecar of " + name(status.member());
+            return "the sidecar for member " + name(status.member());
         }
         return status.local() == null
                 ? "the relay in front of all members"
-                : "the relay beside " + name(status.local());
+                : "the relay for member " + name(status.local());
     }
 
     private static String quorum(Quorum quorum) {
@@ -99,7 +99,7 @@ final class StatusReport {
 
     private String election(Election last) {
         String outcome = switch (last.outcome()) {
-            case "open" -> "no winner yet, campaigns: " + last.campaigns();
+            case "open" -> "no winner yet after " + last.campaigns() + " campaign(s)";
             case "won" -> name(last.winner()) + " won term " + last.term();
             default -> name(last.winner()) + " remained leader";
         };

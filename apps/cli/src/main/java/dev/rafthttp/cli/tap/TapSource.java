@@ -31,13 +31,16 @@ public final class TapSource {
             description = "API address of the sidecar or relay. Overrides --node.")
     private @Nullable URI argument;
 
-    @Option(names = "--node-token-file", paramLabel = "FILE", description = "Path to the bearer token, if required.")
+    @Option(
+            names = "--node-token-file",
+            paramLabel = "FILE",
+            description = "Path to the bearer token file, if the API requires authentication.")
     private @Nullable TokenFile token;
 
     @Option(
             names = "--node-trusted-ca-file",
             paramLabel = "FILE",
-            description = "Path to the CA of an https URL, in PEM. Default: the JVM's trust store.")
+            description = "Path to the PEM CA certificate used to verify an https URL. Default: the JVM's trust store.")
     private @Nullable TrustedCa trustedCa;
 
     /**

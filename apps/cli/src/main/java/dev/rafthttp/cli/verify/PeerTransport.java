@@ -81,7 +81,8 @@ final class PeerTransport implements RaftCallback, AutoCloseable {
             transport.start();
         } catch (UncheckedIOException e) {
             throw new CannotRunException(
-                    "cannot start simulated peer " + id + ", whose URL must be a free local address: " + e.getMessage(),
+                    "cannot start simulated peer " + id + ": " + e.getMessage()
+                            + "; its URL must use a local address and an unused port",
                     e);
         }
     }

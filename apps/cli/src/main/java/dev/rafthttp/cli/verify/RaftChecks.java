@@ -9,7 +9,8 @@ import java.util.Optional;
 final class RaftChecks {
     static final String NO_RESPONSE = "The node did not respond to the leader.";
     static final String NO_LEADER = "The node did not become leader although its peers voted for it.";
-    static final String BUSY = "Repeated elections or connection losses; the machine may be overloaded.";
+    static final String BUSY =
+            "Repeated elections or lost connections disrupted the check; the machine may be overloaded.";
 
     /** Maximum attempts per check. A check is retried if an election occurs while it runs. */
     static final int ATTEMPTS = 4;
@@ -115,7 +116,7 @@ final class RaftChecks {
     }
 
     static String notRepeated(Kind kind) {
-        return "The node has no streaming " + kind + " request, or did not retry it.";
+        return "The node did not open a streaming " + kind + " request, or did not retry it.";
     }
 
     private static Verdict resends(NodeFixture fixture, String description, Loss loss) throws InterruptedException {

@@ -45,7 +45,7 @@ final class RequestChecks {
             }
         }
         return open.isEmpty()
-                ? Verdict.skipped("The node has no streaming requests.")
+                ? Verdict.skipped("The node did not open any streaming requests.")
                 : Verdict.passed("The node retried each aborted request: " + names(open) + ".");
     }
 
@@ -130,7 +130,7 @@ final class RequestChecks {
                 cluster.lead(fixture.timeout()) && cluster.follow(SimulatedCluster.Follower.GOOD, fixture.timeout());
         long start = System.nanoTime();
         if (!isLeading && !cluster.await(fixture.timeout(), () -> cluster.lastNanos() > start)) {
-            return Verdict.skipped("The node was already silent before its removal.");
+            return Verdict.skipped("The node had already stopped sending before it was removed.");
         }
         cluster.first().removeNode();
         // Wait for the node to disconnect. A node that stays connected still passes if it has stopped sending by the

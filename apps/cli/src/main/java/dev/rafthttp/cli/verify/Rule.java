@@ -14,9 +14,11 @@ enum Rule {
             RequestChecks::identity),
     ORDER("Messages reach Raft in order.", "the node to acknowledge appends", RaftChecks::order),
     RECONNECT(
-            "The node reconnects when a request ends.", "the node to retry aborted requests", RequestChecks::reconnect),
+            "The node reconnects when a streaming request is closed.",
+            "the node to retry aborted requests",
+            RequestChecks::reconnect),
     SESSION(
-            "When one request ends, the node closes the whole session.",
+            "The node closes the whole session when any streaming request is closed.",
             "the node to start a new session",
             RequestChecks::session),
     INVALID(
@@ -28,7 +30,7 @@ enum Rule {
             "the node to read a large snapshot",
             SnapshotChecks::large),
     UNREACHABLE(
-            "When a session ends, its recipients are reported to Raft as unreachable.",
+            "When a session ends, all peers contacted in that session are reported to Raft as unreachable.",
             "the node to become leader and resend a lost entry",
             RaftChecks::unreachable),
     DROPS(

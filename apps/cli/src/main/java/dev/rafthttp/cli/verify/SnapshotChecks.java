@@ -52,7 +52,7 @@ final class SnapshotChecks {
         return requests.inlinesSnapshotData()
                         || requests.await(timeout, () -> requests.count(Kind.SNAPSHOT_DATA) > dataRequests)
                 ? Verdict.passed("The node received " + snapshot + " and responded.")
-                : Verdict.failed("The node did not request the data of " + snapshot + ", inline or separately.");
+                : Verdict.failed("The node received " + snapshot + " but did not request its data.");
     }
 
     static Verdict report(NodeFixture fixture) throws InterruptedException {
@@ -109,8 +109,9 @@ final class SnapshotChecks {
         // transfer and would never reach the simulated peer.
         cluster.releaseSnapshots();
         return cluster.await(fixture.timeout(), () -> !cluster.toFirst().isEmpty())
-                ? Verdict.passed("The node resumed replication after both a delivered and a lost snapshot.")
-                : Verdict.failed("The node did not resume replication after a snapshot was lost in a restart.");
+                ? Verdict.passed("The node resumed replication after both successful and failed snapshot transfers.")
+                : Verdict.failed(
+                        "The node did not resume replication after a snapshot was lost during a sidecar restart.");
     }
 
     private static Optional<Message> firstSnapshot(SimulatedCluster cluster) {

@@ -32,7 +32,7 @@ import picocli.CommandLine.Parameters;
                 + " and simulates the peers at their URLs.",
         exitCodeList = {
             "0:No check failed",
-            "1:A check failed, none could run, or the command was interrupted",
+            "1:A check failed, no check could run, or the command was interrupted",
             Commands.EXIT_2
         })
 @Examples("""

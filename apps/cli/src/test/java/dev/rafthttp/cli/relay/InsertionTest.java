@@ -44,7 +44,7 @@ class InsertionTest {
 
     @ParameterizedTest
     @CsvSource({
-        "a=http://x:1 b=http://x:2, 1, 'port conflict on the host of member a: [1, 2, 2, 3]'",
+        "a=http://x:1 b=http://x:2, 1, 'port conflict for member a: ports [1, 2, 2, 3]'",
         "a=http://x:60000, 10000, port 70000",
         "a=http://x:1 b=http://x:2 c=http://y:1, 10, 3 members are on 2 hosts",
         "a=http://x:1 b=https://y:1, 10, http and https",

@@ -153,7 +153,7 @@ class SidecarArgumentsTest {
         --member-id=x                           | --member-id "x": expected 1 to 16 hexadecimal digits
         --peer=a=http://127.0.0.1               | --peer "a=http://127.0.0.1": expected http(s)://HOST:PORT; missing port
         --member-id=a --cluster-id=1 --peer=z=http://a:1 | --peer "z": expected 1 to 16 hexadecimal digits
-        --member-id=3 --cluster-id=1 --peer=1=http://a:1 --peer=2=http://a:2 | --member-id "3": not among the --peer IDs [1, 2]
+        --member-id=3 --cluster-id=1 --peer=1=http://a:1 --peer=2=http://a:2 | --member-id "3": does not match any of the --peer IDs [1, 2]
         --member-id=b --cluster-id=1 --peer=0B=http://a:1 --peer=b=http://a:2 | --peer "b": duplicate of ID 0B
         $LAB --peer-dialect=pull                | --peer-dialect "pull": expected one of
         $LAB --server-version=3.6               | --server-version "3.6": expected MAJOR.MINOR.PATCH
@@ -191,7 +191,7 @@ class SidecarArgumentsTest {
         $LAB_TLS $MUTUAL --peer-cert-allowed-cn=a,,b | --peer-cert-allowed-cn: allowed CNs and host names must not be empty
         $LAB_TLS $MUTUAL --peer-cert-allowed-cn=, | --peer-cert-allowed-cn
         $LAB_TLS $MUTUAL --peer-cert-allowed-cn=a --peer-cert-allowed-hostname=b | cannot be combined with --peer-cert-allowed-cn
-        $LAB_TLS $MUTUAL --peer-cert-member-name=CN=etcd | --peer-cert-member-name: the name "CN=etcd" would bind a certificate to all
+        $LAB_TLS $MUTUAL --peer-cert-member-name=CN=etcd | --peer-cert-member-name: the name "CN=etcd" would match every member
         $LAB_TLS $MUTUAL --peer-cert-member-name={name},any | --peer-cert-member-name: the name "any"
         $LAB_TLS $MUTUAL --peer-tls-min-version=TLSv1.3 | --peer-tls-min-version "TLSv1.3": expected TLS1.2 or TLS1.3
         $LAB_TLS $MUTUAL --peer-crl-file=$DIR/absent | --peer-crl-file: CRL file $DIR/absent does not exist

@@ -63,7 +63,8 @@ public record MemberList(ClusterId cluster, List<ListedMember> members) {
                 .mapToInt(member -> member.peerUrls().size())
                 .sum();
         if (urls > MAX_URLS) {
-            throw new IllegalArgumentException("too many peer URLs in the list: " + urls + " (limit " + MAX_URLS + ")");
+            throw new IllegalArgumentException(
+                    "too many peer URLs in the member list: " + urls + " (limit " + MAX_URLS + ")");
         }
         return list;
     }

@@ -22,7 +22,8 @@ import org.eclipse.jetty.server.Request;
  */
 public final class PeerPaths {
     /** The rule syntax, for error messages. */
-    public static final String EXPECTED = "METHOD:/PATH or METHOD:/PATH/*, not below /raft, as in GET:/debug/pprof/*";
+    public static final String EXPECTED =
+            "METHOD:/PATH or METHOD:/PATH/* with a path outside /raft, such as GET:/debug/pprof/*";
 
     private static final String ATTRIBUTE = Route.class.getName();
     private static final Pattern PATH = Pattern.compile("/[A-Za-z0-9._~/-]*");
@@ -125,7 +126,8 @@ public final class PeerPaths {
         if (known.isEmpty()) {
             return Route.rejected(
                     RejectionReason.ofUnknownPath(path),
-                    LogText.quoted(method + " " + path) + " is neither an etcd peer endpoint nor in --forward-paths");
+                    LogText.quoted(method + " " + path)
+                            + " is not an etcd peer endpoint and is not listed in --forward-paths");
         }
         String allowed = known.get().method;
         return new Route(

@@ -118,7 +118,8 @@ final class Coupling {
             } else {
                 reader = request;
                 if (hasSource()) {
-                    closeBoth(new PeerUnreachableException("the reader of " + link + " requested a new stream"));
+                    closeBoth(new PeerUnreachableException(
+                            "stream " + link + " closed: the reader requested a new stream"));
                 }
             }
         });
@@ -154,7 +155,8 @@ final class Coupling {
                 offer.reject(rejection);
                 if (source != Source.CLOSED) {
                     // The other relay detected the failure of the previous stream before this relay did.
-                    closeBoth(new PeerUnreachableException("the writer of " + link + " offered a new stream"));
+                    closeBoth(new PeerUnreachableException(
+                            "stream " + link + " closed: the writer offered a new stream"));
                 }
             }
         });
@@ -270,7 +272,7 @@ final class Coupling {
 
     private void closeIfHalfOpen() {
         if (isHalfOpen()) {
-            closeBoth(new PeerUnreachableException("timed out waiting for a stream of " + link + " to open"));
+            closeBoth(new PeerUnreachableException("timed out waiting for stream " + link + " to open"));
         }
     }
 
@@ -324,10 +326,10 @@ final class Coupling {
     }
 
     private PeerUnreachableException notReopened() {
-        return new PeerUnreachableException("failed to reopen a stream of " + link);
+        return new PeerUnreachableException("failed to reopen stream " + link);
     }
 
     private PeerUnreachableException removed() {
-        return new PeerUnreachableException("an endpoint of link " + link + " has been removed");
+        return new PeerUnreachableException("link " + link + " closed: one of its members has been removed");
     }
 }

@@ -193,7 +193,7 @@ final class Couplings {
     private void forwardRemoval(Link link, RemovedMemberException cause) {
         Removal removal = Removal.reported(link.to(), cause);
         if (removals.putIfAbsent(link.to(), removal) == null) {
-            LOG.warn("member {} was rejected as removed from the cluster: {}", link.to(), cause.getMessage());
+            LOG.warn("a peer reported that member {} was removed from the cluster: {}", link.to(), cause.getMessage());
             events.memberRemoved(removal);
         }
         if (topology.isDirect(link.to())) {

@@ -142,7 +142,7 @@ public final class MemberProxies implements AutoCloseable {
     private PeerUnreachableException misrouted(RelayMember member) {
         RejectionReason reason = RejectionReason.TO_FIELD_MISMATCH;
         return new PeerUnreachableException(
-                "cannot forward to member " + member.id() + ": another member listens at " + member.nextHop(),
+                "cannot forward to member " + member.id() + ": a different member is listening on " + member.nextHop(),
                 new RejectionResponse(
                         reason.status(),
                         Map.of(Protocol.CLUSTER_ID, List.of(topology.cluster().toString())),
@@ -362,7 +362,7 @@ public final class MemberProxies implements AutoCloseable {
         all.put("thread pool", threads.pool());
         all.put("timer", task -> timer.schedule(task, 0));
         proxies.forEach((id, proxy) ->
-                proxy.threads().forEach((name, thread) -> all.put(name + " of the proxy of member " + id, thread)));
+                proxy.threads().forEach((name, thread) -> all.put(name + " (proxy for member " + id + ")", thread)));
         return all;
     }
 

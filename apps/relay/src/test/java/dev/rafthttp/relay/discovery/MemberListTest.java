@@ -32,7 +32,7 @@ class MemberListTest {
                 .collect(Collectors.joining(",", "[{\"id\":1,\"peerURLs\":[", "]}]"));
 
         assertThatThrownBy(() -> MemberList.parse(Relays.CLUSTER, json.getBytes(StandardCharsets.UTF_8)))
-                .hasMessage("too many peer URLs in the list: 513 (limit 512)");
+                .hasMessage("too many peer URLs in the member list: 513 (limit 512)");
     }
 
     @Test

@@ -209,9 +209,9 @@ class CouplingTest {
 
         assertThat(events)
                 .containsExactly(
-                        "detached a → b (msgapp): the reader of a → b (msgapp) requested a new stream",
+                        "detached a → b (msgapp): stream a → b (msgapp) closed: the reader requested a new stream",
                         "attached a → b (msgapp)",
-                        "detached a → b (msgapp): an endpoint of link a → b (msgapp) has been removed");
+                        "detached a → b (msgapp): link a → b (msgapp) closed: one of its members has been removed");
     }
 
     @Test

@@ -115,7 +115,7 @@ class MemberProxiesTest {
 
             await().untilAsserted(() -> assertThat(ran)
                     .isEqualTo(proxies.threads().keySet())
-                    .contains("thread pool", "timer", "frontend loop of the proxy of member a"));
+                    .contains("thread pool", "timer", "frontend loop (proxy for member a)"));
         }
     }
 }

@@ -275,7 +275,7 @@ public final class CallbackPoster implements NodeLink {
         } else if (status(result) == 0) {
             detach(describe(result));
         } else {
-            warnings.warn("the node rejected a post at {}: {}", redactedUrl, describe(result));
+            warnings.warn("the node at {} rejected a POST request: {}", redactedUrl, describe(result));
             probe();
         }
     }
@@ -286,7 +286,7 @@ public final class CallbackPoster implements NodeLink {
         }
         inbox = null;
         if (!warned && !closed) {
-            warned = warnings.warn("cannot post to the node at {}: {}; retrying", redactedUrl, reason);
+            warned = warnings.warn("failed to send POST request to the node at {}: {}; retrying", redactedUrl, reason);
         }
         schedule(PROBE_INTERVAL_MILLIS, this::probe);
     }

@@ -95,9 +95,9 @@ public final class NodeEvents {
         long replica = snapshot.message().getTo();
         LOG.atLevel(group == Envelope.NO_GROUP ? Level.INFO : Level.DEBUG)
                 .log(
-                        "snapshot{} to peer {} completed with status {}",
-                        MessageText.ofGroup(group),
+                        "snapshot to peer {}{} completed with status {}",
                         names.displayName(peer),
+                        MessageText.ofGroup(group),
                         status);
         Optional<String> inGroup = Documents.group(group);
         snapshots.add(

@@ -85,7 +85,7 @@ public final class NodeInbox {
         } else {
             counters.discarded.increment();
             dropLog.warn(
-                    "dropped a proposal from peer {}: the node is slow and the memory budget is exhausted",
+                    "dropped a proposal from peer {}: the node is not keeping up and the memory budget is exhausted",
                     envelope.peer());
         }
     }

@@ -31,7 +31,8 @@ public record NodePath(
     public void cut(Message message) {
         MemberId peer = new MemberId(direction == Direction.OUTBOUND ? routed.to() : routed.from());
         StreamType type = routed.lane() == Lane.MSGAPP ? StreamType.MSGAPP : StreamType.MESSAGE;
-        transport.closeStream(peer, type, direction, new IOException("cut by a fault rule in " + FaultsApi.PATH));
+        transport.closeStream(
+                peer, type, direction, new IOException("stream closed by fault injection (" + FaultsApi.PATH + ")"));
     }
 
     @Override

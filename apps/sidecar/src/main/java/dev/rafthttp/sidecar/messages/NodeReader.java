@@ -236,7 +236,7 @@ final class NodeReader extends IteratingCallback implements NodeInbox.Listener {
         onEnd.accept(this);
         watch.stop();
         exchange.succeeded();
-        LOG.debug("response to the reader at {} ended", address);
+        LOG.debug("finished writing to the reader at {}", address);
     }
 
     @Override

@@ -193,8 +193,8 @@ final class ObjectSplitter {
     private void chargeHeap(long heapBytes) {
         long maxHeapBytes = (TEXT_COPIES + 1L) * maxBytes + Quota.FREE_BYTES;
         if (heapBytes > maxHeapBytes) {
-            throw tooLarge("has too many values: parsing them needs at least " + heapBytes
-                    + " bytes, which exceeds the memory limit of " + maxHeapBytes + " bytes");
+            throw tooLarge("contains too many values: parsing requires at least " + heapBytes
+                    + " bytes of memory (limit " + maxHeapBytes + " bytes)");
         }
         charge.use(heapBytes);
         chargedBytes = heapBytes;

@@ -101,8 +101,8 @@ final class PostedMessages {
         dropped++;
         reasons.computeIfAbsent(
                 "not_queued",
-                any -> "cannot queue the message" + MessageText.ofGroup(message.group()) + " for peer "
-                        + Long.toHexString(message.to()) + "; see the drop counters in GET /v1/status");
+                any -> "cannot queue message for peer " + Long.toHexString(message.to())
+                        + MessageText.ofGroup(message.group()) + "; see the drop counters in GET /v1/status");
     }
 
     /** Starts spooling a MsgSnap of the given encoded size to disk. */
@@ -137,7 +137,7 @@ final class PostedMessages {
         if (message.getType() != MessageType.MsgSnap
                 || message.getTo() != outline.message().getTo()) {
             snapshot.close();
-            unreadable(DropReason.MALFORMED, outline, "invalid MsgSnap: it must start with its type and recipient");
+            unreadable(DropReason.MALFORMED, outline, "invalid MsgSnap: the type and recipient fields must come first");
         } else if (!validate(routed)) {
             snapshot.close();
         } else if (snapshot.send(routed)) {
@@ -209,7 +209,7 @@ final class PostedMessages {
         } else {
             reject(
                     HttpStatus.SERVICE_UNAVAILABLE_503,
-                    "the sidecar was suspended, so the remaining messages are stale");
+                    "rejected the remaining messages as stale because the sidecar was suspended");
         }
     }
 

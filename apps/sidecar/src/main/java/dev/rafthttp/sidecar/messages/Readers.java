@@ -114,7 +114,7 @@ public final class Readers implements NodeLink {
 
     @Override
     public String attachCondition() {
-        return "a reader of GET /v1/messages";
+        return "a GET /v1/messages request";
     }
 
     @Override

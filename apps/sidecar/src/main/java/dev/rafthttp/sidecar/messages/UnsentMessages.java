@@ -78,7 +78,7 @@ public final class UnsentMessages {
         explanations.add(reason, new Drop(type, routed.from(), routed.to(), routed.group(), error), later);
         logs.computeIfAbsent(reason, any -> new RateLimitedLogger(UnsentMessages.class))
                 .warn(
-                        "dropped {} from the node to member {} ({}): {}",
+                        "dropped outgoing {} for member {} ({}): {}",
                         type + MessageText.ofGroup(routed.group()),
                         Long.toHexString(routed.to()),
                         reason.label(),

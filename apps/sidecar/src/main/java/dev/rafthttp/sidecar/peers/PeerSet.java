@@ -22,7 +22,7 @@ record PeerSet(List<NodePeer> peers, Set<MemberId> removed) {
      */
     static PeerSet parse(JsonObject json, Dialect defaultDialect) {
         JsonFields fields = new JsonFields(json).only("peers", "removed");
-        JsonObject byId = fields.field("peers", "an object of peers by ID", JsonElement::isJsonObject)
+        JsonObject byId = fields.field("peers", "an object that maps member IDs to peers", JsonElement::isJsonObject)
                 .map(JsonElement::getAsJsonObject)
                 .orElseGet(JsonObject::new);
         List<NodePeer> peers = new ArrayList<>();

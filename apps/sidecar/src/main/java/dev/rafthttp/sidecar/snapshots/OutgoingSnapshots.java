@@ -95,8 +95,8 @@ public final class OutgoingSnapshots implements LargeSnapshot.Factory {
             post.reject(
                     HttpStatus.BAD_REQUEST_400,
                     message.getType() == MessageType.MsgSnap
-                            ? "cannot send snapshot: the MsgSnap has no snapshot field"
-                            : "cannot send snapshot: message is " + MessageText.type(message) + ", not MsgSnap");
+                            ? "cannot send snapshot: MsgSnap is missing the snapshot field"
+                            : "cannot send snapshot: message type is " + MessageText.type(message) + ", not MsgSnap");
             return false;
         }
         DropReason reason = outgoing.check(routed);

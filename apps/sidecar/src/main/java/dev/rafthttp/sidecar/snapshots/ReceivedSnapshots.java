@@ -156,9 +156,9 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
             }
             List<Stored> evictable = evictable();
             if (evictable.isEmpty()) {
-                throw new IOException("snapshot storage limit exceeded: the node has not deleted " + stored
+                throw new IOException("snapshot storage limit exceeded: already storing " + stored
                         + " bytes from member " + sender + "; the remaining " + free
-                        + " bytes are reserved for other members");
+                        + " bytes are reserved for other members; delete snapshot data that is no longer needed");
             }
             discard(evictable.get(0), "evicted to free space");
         }
@@ -179,9 +179,10 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
             }
         }
         if (!hasRoomForFile(sender)) {
-            throw new IOException("snapshot file limit exceeded: the node has not deleted " + filesFrom(sender)
+            throw new IOException("snapshot file limit exceeded: already storing " + filesFrom(sender)
                     + " files from member " + sender + "; the remaining " + Math.max(0, maxFiles - references.size())
-                    + " of " + maxFiles + " files are reserved for other members");
+                    + " of " + maxFiles + " files are reserved for other members;"
+                    + " delete snapshot data that is no longer needed");
         }
     }
 

@@ -98,7 +98,7 @@ final class SnapshotDownload {
                         response,
                         callback,
                         HttpStatus.RANGE_NOT_SATISFIABLE_416,
-                        "range " + requested.get() + " is not satisfiable: the snapshot data has " + version.size
+                        "range " + requested.get() + " is not satisfiable: the snapshot data size is " + version.size
                                 + " bytes");
                 return;
             }

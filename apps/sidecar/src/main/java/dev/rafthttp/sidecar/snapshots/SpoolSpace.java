@@ -36,8 +36,8 @@ final class SpoolSpace {
     synchronized void reserve(long bytes) throws IOException {
         long free = Math.max(0, store.freeBytes() - reserved);
         if (bytes > free) {
-            throw new IOException(
-                    "not enough space: " + bytes + " bytes needed, " + free + " available within the disk and quota");
+            throw new IOException("not enough space: " + bytes + " bytes needed, " + free
+                    + " bytes available (limited by free disk space and the quota)");
         }
         reserved += bytes;
     }

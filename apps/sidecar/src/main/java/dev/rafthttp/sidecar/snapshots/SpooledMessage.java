@@ -175,7 +175,7 @@ final class SpooledMessage implements AutoCloseable {
         long valueStart = start + in.getTotalBytesRead();
         if (length < 0 || length > limit - valueStart) {
             throw new InvalidProtocolBufferException(
-                    "the field at byte " + start + " extends beyond the end of its message");
+                    "field at offset " + start + " extends beyond the end of the enclosing message");
         }
         return new Field(tag, start, valueStart, valueStart + length);
     }

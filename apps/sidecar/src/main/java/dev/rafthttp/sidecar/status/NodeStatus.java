@@ -148,7 +148,7 @@ public final class NodeStatus implements AdminApi.Subject {
         return List.of(
                 Collectors.gauge(
                         "rafthttp_node_attached",
-                        "1 while a node is attached, otherwise 0",
+                        "Whether a node is attached (1) or not (0)",
                         () -> attachment.isAttached() ? 1 : 0),
                 Collectors.gauge(
                         "rafthttp_node_waiting_messages",
@@ -156,7 +156,7 @@ public final class NodeStatus implements AdminApi.Subject {
                         () -> attachment.status().messages()),
                 Collectors.gauge(
                         "rafthttp_node_backpressured_messages",
-                        "Received messages waiting for queue space, each pausing its stream or post",
+                        "Number of received messages blocking a stream or POST request until queue space is available",
                         () -> attachment.status().backpressured()),
                 Collectors.counter(
                         "rafthttp_node_taken_messages_total",
@@ -164,11 +164,11 @@ public final class NodeStatus implements AdminApi.Subject {
                         () -> attachment.status().taken()),
                 Collectors.counter(
                         "rafthttp_node_in_doubt_messages_total",
-                        "Messages being written when the node's connection was lost",
+                        "Number of messages in flight when the connection to the node was lost",
                         () -> attachment.status().inDoubt()),
                 Collectors.counter(
                         "rafthttp_node_rejected_messages_total",
-                        "Messages dropped because their post to the node failed",
+                        "Number of messages dropped because a POST request to the node failed",
                         () -> attachment.status().rejected()),
                 Collectors.counter(
                         "rafthttp_node_discarded_messages_total",

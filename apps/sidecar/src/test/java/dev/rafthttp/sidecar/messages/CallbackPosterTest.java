@@ -113,7 +113,8 @@ class CallbackPosterTest {
 
             await().atMost(TIMEOUT).until(() -> !log.warnings().isEmpty());
             assertThat(log.warnings().get(0))
-                    .startsWith("cannot post to the node at " + node + ": ConnectException: Connection refused;");
+                    .startsWith("failed to send POST request to the node at " + node
+                            + ": ConnectException: Connection refused;");
             assertThat(poster.attachCondition()).doesNotContain("secret");
         }
     }

@@ -77,7 +77,7 @@ class ReceivedSnapshotsTest {
 
         assertThatThrownBy(() -> receive(snapshotStore, other, 7))
                 .isInstanceOf(IOException.class)
-                .hasMessage("cannot replace the snapshot with term 7 and index 1200: member a already sent it");
+                .hasMessage("cannot overwrite snapshot (term 7, index 1200): already received from member a");
 
         assertThat(snapshotStore.path(key(INDEX))).hasSize(100);
         assertOneDeleteRemovesFile(snapshotStore);
@@ -116,8 +116,8 @@ class ReceivedSnapshotsTest {
         receive(snapshotStore, snapshot(0xa, 2), 100);
 
         assertThatThrownBy(() -> receive(snapshotStore, snapshot(0xa, 3), 100))
-                .hasMessageEndingWith(
-                        "200 bytes from member a; the remaining 150 bytes are reserved for other members");
+                .hasMessageEndingWith("200 bytes from member a; the remaining 150 bytes are reserved for other members;"
+                        + " delete snapshot data that is no longer needed");
 
         receive(snapshotStore, snapshot(0xb, 3), 100);
         assertThat(snapshotStore.path(key(3))).hasSize(100);
@@ -203,7 +203,8 @@ class ReceivedSnapshotsTest {
 
         assertThatThrownBy(() -> receive(snapshotStore, snapshot(0xa, 3), 0))
                 .hasMessageEndingWith(
-                        "2 files from member a; the remaining 2 of 4 files are reserved for other members");
+                        "2 files from member a; the remaining 2 of 4 files are reserved for other members;"
+                                + " delete snapshot data that is no longer needed");
 
         receive(snapshotStore, snapshot(0xb, 3), 0);
         assertThat(indexes(snapshotStore)).containsExactly(1L, 2L, 3L);

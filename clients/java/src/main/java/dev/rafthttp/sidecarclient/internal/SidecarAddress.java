@@ -18,7 +18,7 @@ public final class SidecarAddress {
     public static final int MAX_UNIX_PATH_BYTES = 102;
 
     /** The Unix socket address syntax, for use in error messages. */
-    public static final String EXPECTED_UNIX = "unix:/PATH of at most " + MAX_UNIX_PATH_BYTES + " bytes";
+    public static final String EXPECTED_UNIX = "unix:/PATH with a path of at most " + MAX_UNIX_PATH_BYTES + " bytes";
 
     private SidecarAddress() {}
 

@@ -30,19 +30,19 @@ public final class DemoCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
-    @Option(names = "--members", paramLabel = "N", description = "Number of members, 3 to 9.")
+    @Option(names = "--members", paramLabel = "N", description = "Number of members (3 to 9).")
     private int members = 3;
 
-    @Option(names = "--seconds", paramLabel = "N", description = "Duration of the write load, 1 to 3600.")
+    @Option(names = "--seconds", paramLabel = "N", description = "Duration of the write load in seconds (1 to 3600).")
     private int seconds = 10;
 
-    @Option(names = "--writers", paramLabel = "N", description = "Number of concurrent writers, 1 to 4096.")
+    @Option(names = "--writers", paramLabel = "N", description = "Number of concurrent writers (1 to 4096).")
     private int writers = 64;
 
-    @Option(names = "--keep", description = "Keep the members running until Ctrl-C, and serve PUT and GET /kv/{key}.")
+    @Option(names = "--keep", description = "Keep the cluster running and serving /kv/{key} until interrupted.")
     private boolean keep;
 
-    @Option(names = "--seed", paramLabel = "N", description = "Random seed, to repeat a run.")
+    @Option(names = "--seed", paramLabel = "N", description = "Random seed for reproducing a run.")
     private @Nullable Long seed;
 
     public DemoCommand(PrintStream out, StopSignal stop) {

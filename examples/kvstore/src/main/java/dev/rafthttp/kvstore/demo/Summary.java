@@ -67,7 +67,7 @@ record Summary(
         line(
                 out,
                 "replicas",
-                "%d, %s: %,d keys at index %,d, digest %.16s",
+                "%d (%s), %,d keys at index %,d, digest %.16s",
                 replicas.size(),
                 problems.isEmpty() ? "equal" : "INCONSISTENT",
                 first.entries().size(),

@@ -60,7 +60,11 @@ final class KvHandler extends Handler.Abstract {
                 Json.respond(response, callback, HttpStatus.OK_200, json(node.replica()));
             } else {
                 response.getHeaders().put(HttpHeader.ALLOW, "GET");
-                respond(response, callback, HttpStatus.METHOD_NOT_ALLOWED_405, "only GET is allowed without a key");
+                respond(
+                        response,
+                        callback,
+                        HttpStatus.METHOD_NOT_ALLOWED_405,
+                        "method not allowed without a key; use GET");
             }
         } else if (HttpMethod.PUT.is(request.getMethod())) {
             readValue(request, response, callback, value -> put(key, value, request, response, callback));
@@ -68,7 +72,7 @@ final class KvHandler extends Handler.Abstract {
             get(key, response, callback);
         } else {
             response.getHeaders().put(HttpHeader.ALLOW, "GET, PUT");
-            respond(response, callback, HttpStatus.METHOD_NOT_ALLOWED_405, "only GET and PUT are allowed here");
+            respond(response, callback, HttpStatus.METHOD_NOT_ALLOWED_405, "method not allowed; use GET or PUT");
         }
         return true;
     }

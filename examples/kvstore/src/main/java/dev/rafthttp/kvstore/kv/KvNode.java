@@ -265,7 +265,7 @@ public final class KvNode implements KvStore, AutoCloseable {
 
     @Override
     public String toString() {
-        return "member " + id() + " in term " + term() + ", applied " + appliedIndex()
+        return "member " + id() + " in term " + term() + ", applied index " + appliedIndex()
                 + (isConnected() ? ", connected" : ", not connected");
     }
 }

@@ -58,7 +58,7 @@ public final class KvServer implements AutoCloseable {
             connector.open();
         } catch (IOException e) {
             Throwable reason = e.getCause() == null ? e : e.getCause();
-            throw new FatalException("cannot serve keys at " + url + ": " + reason.getMessage(), e);
+            throw new FatalException("cannot listen for client requests on " + url + ": " + reason.getMessage(), e);
         }
     }
 
@@ -72,7 +72,7 @@ public final class KvServer implements AutoCloseable {
         try {
             server.start();
         } catch (Exception failure) {
-            throw new IllegalStateException("failed to start the HTTP server of member " + member, failure);
+            throw new IllegalStateException("failed to start the HTTP server for member " + member, failure);
         }
     }
 
@@ -83,7 +83,7 @@ public final class KvServer implements AutoCloseable {
             // Jetty does not close a connector that was bound but never started.
             connector.close();
         } catch (Exception failure) {
-            throw new IllegalStateException("failed to stop the HTTP server of member " + member, failure);
+            throw new IllegalStateException("failed to stop the HTTP server for member " + member, failure);
         }
     }
 }

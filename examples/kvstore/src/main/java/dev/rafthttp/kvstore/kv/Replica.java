@@ -44,14 +44,14 @@ public record Replica(MemberId member, long appliedIndex, NavigableMap<String, B
         Replica first = replicas.get(0);
         for (Replica other : replicas.subList(1, replicas.size())) {
             if (other.appliedIndex() != first.appliedIndex()) {
-                differences.add("member " + other.member() + " is at index " + other.appliedIndex() + ", member "
-                        + first.member() + " at " + first.appliedIndex());
+                differences.add("member " + other.member() + " is at index " + other.appliedIndex() + ", but member "
+                        + first.member() + " is at index " + first.appliedIndex());
             }
             if (!other.entries().equals(first.entries())) {
                 addKeyDifferences(differences, first, other);
             } else if (!other.digest().equals(first.digest())) {
                 differences.add("members " + first.member() + " and " + other.member()
-                        + " have equal maps but different digests, " + first.digest() + " and " + other.digest());
+                        + " have the same data but different digests: " + first.digest() + " and " + other.digest());
             }
         }
         return differences;

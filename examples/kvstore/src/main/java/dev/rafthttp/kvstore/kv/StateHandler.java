@@ -38,7 +38,7 @@ final class StateHandler extends Handler.Abstract {
         }
         if (!HttpMethod.GET.is(request.getMethod())) {
             response.getHeaders().put(HttpHeader.ALLOW, "GET");
-            error(response, callback, HttpStatus.METHOD_NOT_ALLOWED_405, "only GET is allowed here");
+            error(response, callback, HttpStatus.METHOD_NOT_ALLOWED_405, "method not allowed; use GET");
             return true;
         }
         switch (path) {

@@ -99,8 +99,8 @@ final class Writer {
             Optional<ByteString> expected = Optional.ofNullable(acknowledged.get(key));
             Optional<ByteString> actual = Optional.ofNullable(entries.get(key));
             if (!actual.equals(expected)) {
-                missing.add("lost write for key " + key + ": found " + describe(actual) + ", last acknowledged "
-                        + describe(expected));
+                missing.add("lost write for key " + key + ": found " + describe(actual)
+                        + ", but the last acknowledged value was " + describe(expected));
             }
         }
         return missing;
@@ -173,8 +173,9 @@ final class Writer {
         Optional<ByteString> before = Optional.ofNullable(acknowledged.get(write.key));
         boolean consistent = replaced.equals(before) || (write.isRetry && replaced.equals(Optional.of(write.value)));
         if (!consistent) {
-            stats.violated("lost write for key " + write.key + ": put of " + describe(Optional.of(write.value))
-                    + " replaced " + describe(replaced) + ", last acknowledged " + describe(before));
+            stats.violated("lost write for key " + write.key + ": the write of " + describe(Optional.of(write.value))
+                    + " returned previous value " + describe(replaced) + ", but the last acknowledged value was "
+                    + describe(before));
         }
     }
 

@@ -25,7 +25,7 @@ import picocli.CommandLine.Spec;
 /** The {@code kvstore node} command, which runs a single member. */
 @Command(
         name = "node",
-        description = "Run one member, which reaches its peers through a sidecar.",
+        description = "Run one member that connects to its peers through a sidecar.",
         exitCodeListHeading = "%nExit status:%n",
         exitCodeList = {
             "0:Clean shutdown.",
@@ -47,13 +47,13 @@ public final class NodeCommand implements Callable<Integer> {
             paramLabel = "NAME=URL",
             split = ",",
             required = true,
-            description = "Peer URLs of all members. Must match the sidecar's.")
+            description = "Peer URLs of all members. Must match the sidecar's --initial-cluster.")
     private List<String> initialCluster;
 
     @Option(
             names = "--initial-cluster-token",
             paramLabel = "TOKEN",
-            description = "Cluster token. Must match the sidecar's.")
+            description = "Cluster token. Must match the sidecar's --initial-cluster-token.")
     private String clusterToken = "etcd-cluster";
 
     @Option(names = "--node", paramLabel = "URL", description = "The sidecar's --listen-node address.")
@@ -108,10 +108,11 @@ public final class NodeCommand implements Callable<Integer> {
         Map<String, MemberId> ids = memberIds();
         MemberId self = ids.get(name);
         if (self == null) {
-            throw invalid("--name " + name + " is not in --initial-cluster " + ids.keySet());
+            throw invalid("--name " + name + " is not listed in --initial-cluster (members: " + ids.keySet() + ")");
         }
         if (!kvUrls.keySet().equals(ids.keySet())) {
-            throw invalid("--kv-urls members " + kvUrls.keySet() + " do not match --initial-cluster " + ids.keySet());
+            throw invalid("--kv-urls and --initial-cluster list different members: " + kvUrls.keySet() + " and "
+                    + ids.keySet());
         }
         if (!"http".equals(listenKv.getScheme()) || listenKv.getPort() < 0) {
             throw invalid("invalid --listen-kv " + listenKv + ": expected http://HOST:PORT");

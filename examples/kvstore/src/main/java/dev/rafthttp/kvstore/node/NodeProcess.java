@@ -75,7 +75,7 @@ final class NodeProcess implements AutoCloseable {
         node.start();
         server.start();
         LOG.info(
-                "started member {} ({}) in cluster {}: sidecar {}, data directory {}, keys at {}{}",
+                "started member {} ({}) in cluster {}: sidecar {}, data directory {}, client URL {}{}",
                 options.name(),
                 options.member(),
                 options.group().id(),
@@ -110,7 +110,8 @@ final class NodeProcess implements AutoCloseable {
 
     private void onWrongSidecar(WrongSidecarException cause) {
         fail(new FatalException(
-                cause.getMessage() + "; --name, --initial-cluster and --initial-cluster-token must match the sidecar's",
+                cause.getMessage() + "; --name, --initial-cluster and --initial-cluster-token must match the"
+                        + " sidecar's configuration",
                 cause));
     }
 

@@ -20,7 +20,7 @@ class SummaryTest {
         Summary summary = summary(List.of());
 
         assertThat(summary.exitStatus()).isZero();
-        assertThat(printed(summary)).contains("1, equal", "none lost").doesNotContain("PROBLEM");
+        assertThat(printed(summary)).contains("1 (equal)", "none lost").doesNotContain("PROBLEM");
     }
 
     @Test

@@ -47,7 +47,8 @@ class ReplicaTest {
     void shouldReportIndexWhenReplicaLags() {
         List<Replica> replicas = List.of(replica(1, 10, ENTRIES), replica(2, 9, ENTRIES));
 
-        assertThat(Replica.differences(replicas)).containsExactly("member 2 is at index 9, member 1 at 10");
+        assertThat(Replica.differences(replicas))
+                .containsExactly("member 2 is at index 9, but member 1 is at index 10");
     }
 
     @Test

@@ -124,8 +124,8 @@ public final class ClientTls {
             implements Connector.Certificates {
         @Override
         public String toString() {
-            return "this member's certificate " + (own.hasCertificate() ? nameOf(own.certificate()) : "(none)")
-                    + " and the peer's " + presented;
+            return "local certificate " + (own.hasCertificate() ? nameOf(own.certificate()) : "(none)")
+                    + " and peer certificate " + presented;
         }
     }
 

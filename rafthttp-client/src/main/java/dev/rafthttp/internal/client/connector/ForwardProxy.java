@@ -72,16 +72,16 @@ public final class ForwardProxy extends HttpProxy {
     private String likelyCause(int status, Origin.Address server) {
         if (status == HttpStatus.PROXY_AUTHENTICATION_REQUIRED_407 || status == HttpStatus.UNAUTHORIZED_401) {
             return authorization.isPresent()
-                    ? "wrong user or password, or Basic authentication is not supported"
+                    ? "incorrect username or password, or the proxy does not support Basic authentication"
                     : "credentials required; add them to the proxy URL (http://USER:PASSWORD@HOST:PORT)";
         }
         if (status == HttpStatus.FORBIDDEN_403) {
-            return "its rules must allow CONNECT to port " + server.getPort()
-                    + " from this host (Squid allows only 443 by default; see its acl SSL_ports)";
+            return "the proxy must allow CONNECT to port " + server.getPort()
+                    + " from this host (Squid allows only port 443 by default; see the SSL_ports ACL)";
         }
         return HttpStatus.isServerError(status) && status != HttpStatus.NOT_IMPLEMENTED_501
-                ? "it probably cannot resolve or reach the peer"
-                : "it may not support CONNECT";
+                ? "the proxy probably cannot resolve or reach the peer"
+                : "the proxy may not support CONNECT";
     }
 
     @Override

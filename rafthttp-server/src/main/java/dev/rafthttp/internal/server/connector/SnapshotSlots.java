@@ -73,7 +73,7 @@ public final class SnapshotSlots {
         }
         long due = Math.max(0, sender.dueNanos - now);
         if (due >= BURST * INTERVAL_NANOS) {
-            return Optional.of("limit of one snapshot per second exceeded by " + name(peer));
+            return Optional.of(name(peer) + " exceeded the limit of one snapshot per second");
         }
         sender.dueNanos = now + due + INTERVAL_NANOS;
         sender.inUse++;

@@ -33,8 +33,9 @@ class HandshakeFailureLogTest {
             value = {
                 "Empty client certificate chain | no client certificate from a trusted CA",
                 "(certificate_required) Empty client certificate chain | no client certificate from a trusted CA",
-                "the certificate of CN=a was issued by CA CN=b, which is not trusted | client certificate is not trusted",
-                "(certificate_unknown) the certificate of CN=a failed validation: no path | client certificate is not trusted",
+                "certificate for CN=a was issued by CA CN=b, which is not trusted | client certificate is not trusted",
+                "(certificate_unknown) certificate for CN=a failed validation:"
+                        + " no path | client certificate is not trusted",
                 "Received fatal alert: certificate_unknown | client rejected the server certificate",
                 "Unrecognized SSL message, plaintext connection? | client sent plaintext",
                 "Broken pipe | client closed the connection",
@@ -54,7 +55,7 @@ class HandshakeFailureLogTest {
     void shouldRateLimitEachReasonSeparately() {
         for (int i = 0; i < 3; i++) {
             failHandshake("Empty client certificate chain");
-            failHandshake("the certificate of CN=a is refused");
+            failHandshake("certificate for CN=a is refused");
         }
         scheduler.advance(Duration.ofSeconds(5));
         failHandshake("Empty client certificate chain");
@@ -72,7 +73,7 @@ class HandshakeFailureLogTest {
 
     @Test
     void shouldSanitizeAndTruncateErrorText() {
-        failHandshake("the certificate of CN=evil\n2026 ERROR \u001b[31mforged" + "x".repeat(10_000));
+        failHandshake("certificate for CN=evil\n2026 ERROR \u001b[31mforged" + "x".repeat(10_000));
 
         assertThat(log.warnings())
                 .singleElement()

@@ -49,7 +49,7 @@ class SnapshotSlotsTest {
             assertThat(slots.acquire(peer(1))).isEmpty();
             slots.release(peer(1));
         }
-        assertRejected(peer(1), "limit of one snapshot per second exceeded by peer 1");
+        assertRejected(peer(1), "peer 1 exceeded the limit of one snapshot per second");
 
         nanos.addAndGet(SnapshotSlots.INTERVAL_NANOS);
         assertThat(slots.acquire(peer(1))).isEmpty();

@@ -78,8 +78,8 @@ public final class Comparison {
                 continue;
             }
             if (values.isEmpty()) {
-                throw new IllegalArgumentException(
-                        program + " printed no " + metric.title() + " in " + scenario + ": " + lines);
+                throw new IllegalArgumentException(program + " did not report " + metric.title() + " for scenario "
+                        + scenario + "; output: " + lines);
             }
             rounds.computeIfAbsent(new Source(program, carrier), source -> new EnumMap<>(Metric.class))
                     .computeIfAbsent(metric, name -> new ArrayList<>())

@@ -76,7 +76,7 @@ public enum GoPeer {
     public Optional<String> unavailableReason(Path module) throws IOException, InterruptedException {
         Path source = source(module);
         if (!Files.isDirectory(source)) {
-            return Optional.of(source + " not found; run from a checkout");
+            return Optional.of(source + " not found; run the benchmark from a source checkout");
         }
         boolean hasGo = Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator))
                 .anyMatch(directory -> Files.isExecutable(Path.of(directory, "go")));
@@ -99,12 +99,12 @@ public enum GoPeer {
     /** Returns the etcd version. */
     String etcd(Path source) throws IOException {
         Matcher matcher = ETCD.matcher(Files.readString(source.resolve("go.mod")));
-        return matcher.find() ? matcher.group(1) : "of unknown version";
+        return matcher.find() ? matcher.group(1) : "(unknown version)";
     }
 
     /** Returns a description for table captions. */
     public String description(Path module) throws IOException, InterruptedException {
-        return label + " is etcd " + etcd(source(module)) + " with " + goVersion();
+        return label + " uses etcd " + etcd(source(module)) + " with " + goVersion();
     }
 
     private static int minor(String text) {

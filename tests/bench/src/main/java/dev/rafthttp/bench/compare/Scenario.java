@@ -6,26 +6,32 @@ import java.util.List;
 public enum Scenario {
     THROUGHPUT_128(
             "throughput-128",
-            "128 B, 1 entry, window 2,048",
+            "128 B entries, 1 per message, 2,048 messages in flight",
             "throughput --size 128 --entries 1 --count 1500000 --window 2048 --warm-up 7"),
     THROUGHPUT_128X64(
             "throughput-128x64",
-            "128 B, 64 entries per message, window 2,048",
+            "128 B entries, 64 per message, 2,048 messages in flight",
             "throughput --size 128 --entries 64 --count 80000 --window 2048 --warm-up 7"),
     THROUGHPUT_1M(
             "throughput-1m",
-            "1 MiB, window 32",
+            "1 MiB entries, 32 messages in flight",
             "throughput --size 1048576 --entries 1 --count 3000 --window 32 --warm-up 7"),
     RANDOM_4K(
             "random-4k",
-            "random 4 KiB with zstd, window 2,048",
+            "random 4 KiB entries with zstd, 2,048 messages in flight",
             "throughput --size 4096 --random --count 200000 --window 2048 --warm-up 7"),
-    REPLAY("replay", "captured stream with zstd, window 2,048", "replay --count 100000 --window 2048 --warm-up 6"),
+    REPLAY(
+            "replay",
+            "captured stream with zstd, 2,048 messages in flight",
+            "replay --count 100000 --window 2048 --warm-up 6"),
     REPLAY_100MBIT(
             "replay-100mbit",
-            "captured stream with zstd over 100 Mbit/s",
+            "captured stream with zstd over a 100 Mbit/s link",
             "replay --count 20000 --window 2048 --warm-up 6"),
-    PACED("paced", "128 B at 2,000/s, all processes", "paced --size 128 --rate 2000 --seconds 6 --warm-up 10"),
+    PACED(
+            "paced",
+            "128 B entries at 2,000 messages/s, all processes",
+            "paced --size 128 --rate 2000 --seconds 6 --warm-up 10"),
     MIXED(
             "mixed",
             "200 heartbeats/s under a load of 1 MiB MsgApps",

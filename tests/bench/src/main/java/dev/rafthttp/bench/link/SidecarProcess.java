@@ -85,7 +85,7 @@ public final class SidecarProcess implements AutoCloseable {
         HttpRequest status = HttpRequest.newBuilder(node.resolve("/v1/status"))
                 .timeout(START_TIMEOUT)
                 .build();
-        await(description + " of the sidecar at " + node)
+        await("sidecar " + description + " to be ready at " + node)
                 .atMost(START_TIMEOUT)
                 .failFast(process + " exited unexpectedly", () -> !process.isAlive())
                 .ignoreExceptionsInstanceOf(IOException.class)

@@ -14,7 +14,7 @@ public enum Metric {
     CPU("CPU µs per message", "cpu ([\\d.]+) us/msg"),
     WIRE("wire bytes per message", "wire ([\\d.]+) B/msg"),
     RESIDENT("peak resident MiB", "^resident ([\\d.]+) MiB"),
-    SIDECAR_RESIDENT("peak resident MiB of a sidecar", "^sidecar resident ([\\d.]+) MiB"),
+    SIDECAR_RESIDENT("peak resident memory per sidecar, MiB", "^sidecar resident ([\\d.]+) MiB"),
     P50("p50 µs", "p50=([\\d.]+)us"),
     P99("p99 µs", "p99=([\\d.]+)us"),
     MAX("max µs", "max=([\\d.]+)us"),
@@ -23,10 +23,10 @@ public enum Metric {
     SIDECARS_SWITCHES(
             "context switches per message (sidecars only)", "sidecars cpu [\\d.]+ us/msg  ([\\d.]+) switches/msg"),
     PEERS_MESSAGES("messages/s", "(\\d+) messages per second in total"),
-    PEERS_CPU("CPU µs per message", "at ([\\d.]+) us of CPU each"),
-    CPU_GROWTH("CPU per message ÷ one peer's", "([\\d.]+) x the CPU"),
+    PEERS_CPU("CPU µs per message", "([\\d.]+) us of CPU per message"),
+    CPU_GROWTH("CPU per message relative to one peer", "([\\d.]+) x the CPU"),
     THREAD_GROWTH("additional threads", "(-?\\d+) additional threads"),
-    PEER_HEAP("KiB of heap per peer at rest", "(\\d+) KiB of heap per peer");
+    PEER_HEAP("idle heap per peer, KiB", "(\\d+) KiB of heap per peer");
 
     private final String title;
     private final Pattern pattern;

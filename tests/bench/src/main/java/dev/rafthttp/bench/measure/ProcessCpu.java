@@ -20,8 +20,8 @@ public final class ProcessCpu {
     public static long nanos(ProcessHandle process) {
         return process.info()
                 .totalCpuDuration()
-                .orElseThrow(
-                        () -> new IllegalStateException("cannot read the CPU time of exited process " + process.pid()))
+                .orElseThrow(() ->
+                        new IllegalStateException("cannot read CPU time: process " + process.pid() + " has exited"))
                 .toNanos();
     }
 }

@@ -57,7 +57,7 @@ public record Page(String template, String run, List<Chart> charts) {
         int start = page.indexOf(opening);
         int end = page.indexOf("<!--/" + name + "-->");
         if (start < 0 || end < start) {
-            throw new IllegalStateException(file + " has no section " + opening.strip());
+            throw new IllegalStateException("missing or unterminated section " + opening.strip() + " in " + file);
         }
         Files.writeString(file, page.substring(0, start) + opening + "\n" + text + "\n" + page.substring(end));
     }

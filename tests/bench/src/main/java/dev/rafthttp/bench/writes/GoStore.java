@@ -166,7 +166,8 @@ final class GoStore implements Store {
             String logs = Stream.concat(proxies.stream(), nodes.stream())
                     .map(process -> process + " output:\n" + process.output())
                     .collect(Collectors.joining("\n"));
-            throw new IllegalStateException("no leader within " + ELECTION_TIMEOUT.toSeconds() + " s\n" + logs, e);
+            throw new IllegalStateException(
+                    "no leader elected within " + ELECTION_TIMEOUT.toSeconds() + " s\n" + logs, e);
         }
     }
 

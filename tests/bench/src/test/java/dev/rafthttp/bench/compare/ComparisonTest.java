@@ -27,8 +27,10 @@ class ComparisonTest {
 
         assertThat(comparison.rows().lines())
                 .containsExactly(
-                        "| 128 B, 1 entry, window 2,048: messages/s | 4,000 | 1,000 | 4.00 × |  |",
-                        "| 128 B, 1 entry, window 2,048: CPU µs per message | 0.50 | 2.00 | 0.25 × |  |");
+                        "| 128 B entries, 1 per message, 2,048 messages in flight:"
+                                + " messages/s | 4,000 | 1,000 | 4.00 × |  |",
+                        "| 128 B entries, 1 per message, 2,048 messages in flight:"
+                                + " CPU µs per message | 0.50 | 2.00 | 0.25 × |  |");
     }
 
     @Test
@@ -65,7 +67,7 @@ class ComparisonTest {
 
         assertThatThrownBy(() -> comparison.add("go-3.4", List.of("lost 3 messages")))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("go-3.4 printed no MB/s")
+                .hasMessageContaining("go-3.4 did not report MB/s")
                 .hasMessageContaining("lost 3 messages");
     }
 
@@ -89,15 +91,15 @@ class ComparisonTest {
                 List.of(
                         "rafthttp peers=1 size=128 window=2048 n=9  7 msg/s  8.5 MB/s  cpu 9.99 us/msg  threads 9  heap 9 KiB/peer",
                         "rafthttp 256 peers vs. 1: 1.60 x the CPU per message, -2 additional threads, 93 KiB of heap per peer,"
-                                + " 2100000 messages per second in total, at 0.890 us of CPU each"));
+                                + " 2100000 messages per second in total, 0.890 us of CPU per message"));
 
         assertThat(comparison.rows().lines())
                 .containsExactly(
                         "| 256 peers in one process: messages/s | 2,100,000 |  |  |  |",
                         "| 256 peers in one process: CPU µs per message | 0.89 |  |  |  |",
-                        "| 256 peers in one process: CPU per message ÷ one peer's | 1.60 |  |  |  |",
+                        "| 256 peers in one process: CPU per message relative to one peer | 1.60 |  |  |  |",
                         "| 256 peers in one process: additional threads | -2.00 |  |  |  |",
-                        "| 256 peers in one process: KiB of heap per peer at rest | 93.00 |  |  |  |");
+                        "| 256 peers in one process: idle heap per peer, KiB | 93.00 |  |  |  |");
     }
 
     private static List<String> paced(double p50, double cpu, double sidecarsCpu) {
@@ -118,7 +120,7 @@ class ComparisonTest {
         comparison.add("go-3.4", paced(40, 80, 0));
         comparison.add("tcp", paced(20, 50, 0));
 
-        String title = "| 128 B at 2,000/s, all processes";
+        String title = "| 128 B entries at 2,000 messages/s, all processes";
         assertThat(comparison.rows().lines())
                 .contains(
                         title + ": CPU µs per message | 60.00 | 80.00 | 0.75 × | 50.00 | 1.20 × |  |",

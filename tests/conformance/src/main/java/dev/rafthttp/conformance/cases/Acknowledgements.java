@@ -29,7 +29,8 @@ final class Acknowledgements {
     private Acknowledgements() {}
 
     static List<Case> all() {
-        String alive = "A receiver acknowledges at least every 500 ms and is unreachable after 1.5 s of silence.";
+        String alive = "A receiver sends an acknowledgement at least every 500 ms"
+                + " and is considered unreachable after 1.5 s of silence.";
         return List.of(
                 Case.of(
                         "ack.idle",
@@ -99,7 +100,8 @@ final class Acknowledgements {
         while (System.nanoTime() < end) {
             long count = next(subject, feed);
             if (count > atMost) {
-                throw new ProtocolViolationException("acknowledged message count " + count + " exceeds " + atMost);
+                throw new ProtocolViolationException(
+                        "acknowledged message count " + count + " exceeds the expected maximum of " + atMost);
             }
         }
     }
@@ -109,7 +111,7 @@ final class Acknowledgements {
         try {
             return feed.acknowledged(subject.limit(SILENCE_TIMEOUT));
         } catch (SocketTimeoutException e) {
-            throw new ProtocolViolationException("no acknowledgement within 1.5 s");
+            throw new ProtocolViolationException("no acknowledgement received within 1.5 s");
         }
     }
 
@@ -125,7 +127,8 @@ final class Acknowledgements {
             Duration elapsed = Duration.ofNanos(System.nanoTime() - start);
             if (elapsed.compareTo(subject.limit(Duration.ofSeconds(5))) >= 0) {
                 throw new ProtocolViolationException(
-                        "20 link heartbeat round trips took " + elapsed.toMillis() + " ms");
+                        "link heartbeats were acknowledged too slowly: 20 round trips took " + elapsed.toMillis()
+                                + " ms");
             }
         }
     }
@@ -137,7 +140,8 @@ final class Acknowledgements {
             if (last > count
                     || System.nanoTime() - start
                             > 10 * subject.limit(SILENCE_TIMEOUT).toNanos()) {
-                throw new ProtocolViolationException("acknowledged " + last + " messages instead of " + count);
+                throw new ProtocolViolationException(
+                        "acknowledged message count is " + last + " (expected " + count + ")");
             }
         }
     }
@@ -173,7 +177,7 @@ final class Acknowledgements {
             long last = rest.length < Long.BYTES ? 0 : ByteBuffer.wrap(rest).getLong(rest.length - Long.BYTES);
             if (last != MESSAGE_COUNT) {
                 throw new ProtocolViolationException(
-                        "final acknowledgement counted " + last + " messages instead of " + MESSAGE_COUNT);
+                        "final acknowledged message count is " + last + " (expected " + MESSAGE_COUNT + ")");
             }
             subject.awaitDelivery(mark);
         }

@@ -37,7 +37,8 @@ final class BatchedStream {
         Checks.expect(response, 204, "");
         String ack = response.headers().field("x-rafthttp-ack");
         if (!ack.equals(numbers)) {
-            throw new ProtocolViolationException("acknowledgement was `" + ack + "` instead of `" + numbers + "`");
+            throw new ProtocolViolationException(
+                    "unexpected X-Rafthttp-Ack header `" + ack + "` (expected `" + numbers + "`)");
         }
     }
 

@@ -33,13 +33,13 @@ final class Batches {
 
     static List<Case> all() {
         String joined = "A stream is the concatenation of its batch bodies.";
-        String limit = "A batch is at most 524,288 bytes.";
+        String limit = "The maximum batch size is 524,288 bytes.";
         String newest = "A new stream replaces an existing stream of the same kind, batched or not.";
         String corrupt = "A corrupt frame closes the stream.";
         return List.of(
                 of(
                         "batch.counts",
-                        "A response counts delivered messages, rejected messages and link heartbeats.",
+                        "A response reports the number of delivered messages, rejected messages and link heartbeats.",
                         "one valid message, two misaddressed messages and three link heartbeats",
                         "204 with `X-Rafthttp-Ack: 1 2 3`; the message is delivered",
                         Batches::counts),
@@ -103,14 +103,14 @@ final class Batches {
                         "the invalid stream name `a_b`",
                         request -> request.with(BatchedStream.NAME, "a_b")),
                 invalid("batch.no-offset", "no offset", request -> request.without(BatchedStream.OFFSET)),
-                invalid("batch.invalid-offset", "the offset -1", request -> request.with(BatchedStream.OFFSET, "-1")),
+                invalid("batch.invalid-offset", "an offset of -1", request -> request.with(BatchedStream.OFFSET, "-1")),
                 invalid(
                         "batch.invalid-position",
-                        "the position `middle`",
+                        "the position header set to `middle`",
                         request -> request.with(BatchedStream.POSITION, "middle")),
                 invalid(
                         "batch.first-with-body",
-                        "the position `first`",
+                        "the position header set to `first`",
                         request -> request.with(BatchedStream.POSITION, "first")),
                 rejected(
                         "batch.other-cluster",
@@ -122,13 +122,13 @@ final class Batches {
                         "batch.replaced",
                         newest,
                         "an opening batch for a new stream, then a batch for the old stream",
-                        "409 `no such stream`; the new stream works",
+                        "409 `no such stream`; the new stream is usable",
                         Batches::replaced),
                 of(
                         "batch.changed",
                         newest,
                         "a batched stream, a plain stream, then another batched stream",
-                        "each stream replaces the previous one and works",
+                        "each stream replaces the previous one and delivers messages",
                         Batches::changed),
                 of(
                         "batch.corrupt",
@@ -145,9 +145,9 @@ final class Batches {
                 Case.of(
                         "batch.unknown-extension",
                         Section.NEGOTIATION,
-                        "The first batch negotiates extensions, and unknown ones are ignored.",
+                        "Extensions are negotiated in the first batch. Unknown extensions are ignored.",
                         "an opening batch that offers the unknown extension `no-such`",
-                        "204 with no extensions; the stream works",
+                        "204 with no extensions; the stream is usable",
                         Batches::negotiated,
                         Precondition.PUSH),
                 Case.of(

@@ -36,14 +36,14 @@ final class BlockStreams {
                 passes(
                         "cut",
                         CRC32C,
-                        "frames that each span two blocks",
+                        "frames split across two blocks",
                         (blocks, frame) -> Frames.join(
                                 blocks.plain(Arrays.copyOf(frame, 5)),
                                 blocks.plain(Arrays.copyOfRange(frame, 5, frame.length)))),
                 passes(
                         "zstd",
                         ZSTD,
-                        "compressed blocks that share a window",
+                        "compressed blocks that share one zstd window",
                         (blocks, frame) -> blocks.compressed(Blocks.SMALL, frame)),
                 passes(
                         "mixed",
@@ -69,7 +69,7 @@ final class BlockStreams {
                         "missing",
                         "The checksum is cumulative over all blocks.",
                         CRC32C,
-                        "a block whose preceding block was dropped",
+                        "a block that follows a dropped block",
                         (blocks, frame) -> {
                             blocks.plain(MESSAGE.linkHeartbeat());
                             return blocks.plain(frame);
@@ -78,14 +78,14 @@ final class BlockStreams {
                         "unknown-kind",
                         wrong,
                         CRC32C,
-                        "a block of the undefined kind 3",
+                        "a block with an undefined kind (3)",
                         (blocks, frame) -> blocks.block(3, frame)),
                 closesStream("empty", wrong, CRC32C, "an empty block", (blocks, frame) -> blocks.plain(Checks.EMPTY)),
                 closesStream(
                         "too-long",
                         wrong,
                         CRC32C,
-                        "the header of a plain block of 131,073 bytes",
+                        "a plain block header that declares 131,073 bytes",
                         (blocks, frame) -> Blocks.header(Blocks.PLAIN, Blocks.MAX_BYTES + 1)),
                 closesStream(
                         "not-negotiated",
@@ -103,7 +103,7 @@ final class BlockStreams {
                         "bomb",
                         wrong,
                         ZSTD,
-                        "a block of kind 1 that decompresses to more than 16,384 bytes",
+                        "a small compressed block (kind 1) that decompresses to more than 16,384 bytes",
                         (blocks, frame) -> blocks.compressed(
                                 Blocks.SMALL,
                                 Frames.join(Collections.nCopies(Blocks.SMALL_BYTES / frame.length + 1, frame)

@@ -24,7 +24,7 @@ final class Echoes {
                 Case.of(
                         "echo.bytes",
                         Section.ECHO,
-                        "Each byte is echoed immediately, and the response ends when the request does.",
+                        "Each byte is echoed immediately, and the response ends when the request body ends.",
                         "16 bytes, each sent after the previous one is echoed, then the last chunk",
                         "the same bytes, then the end of the response",
                         Echoes::echoed,
@@ -81,7 +81,9 @@ final class Echoes {
             int returned = body.read();
             if (returned != i) {
                 throw new ProtocolViolationException(
-                        returned < 0 ? "response ended before byte " + i : "byte " + i + " was echoed as " + returned);
+                        returned < 0
+                                ? "echo response ended before byte " + i
+                                : "echo mismatch: sent byte " + i + ", received " + returned);
             }
         }
         return body;
@@ -103,7 +105,9 @@ final class Echoes {
             connection.writeChunk(new byte[1]);
             try {
                 throw new ProtocolViolationException(
-                        rest.read() < 0 ? "response completed instead of being aborted" : "byte 17 was echoed");
+                        rest.read() < 0
+                                ? "oversized echo request completed normally instead of being aborted"
+                                : "echo response exceeded the 16-byte limit");
             } catch (EOFException | SocketException expected) {
                 // Expected: the implementation closed the connection.
             }

@@ -60,17 +60,17 @@ final class Extensions {
                 Case.of(
                         "extension.full-acks-heartbeat",
                         Section.ACKNOWLEDGEMENTS,
-                        "An acknowledgement identifies its link heartbeat and counts all earlier messages.",
-                        "20 pairs of a message and a link heartbeat, with `full-acks`",
-                        "the nth link heartbeat is acknowledged with heartbeat count n and message count n",
+                        "Each acknowledgement identifies a link heartbeat and counts all messages sent before it.",
+                        "20 messages, each followed by a link heartbeat, with `full-acks`",
+                        "the acknowledgement for link heartbeat N reports N heartbeats and N messages",
                         Extensions::acknowledged,
                         Precondition.PUSH),
                 Case.of(
                         "extension.quiet",
                         Section.NEGOTIATION,
                         "With the `quiet` extension, an idle msgapp stream remains open and is still acknowledged.",
-                        "a message and a link heartbeat, then silence, then a message",
-                        "an acknowledgement within 3 s of silence; both messages are delivered",
+                        "a message and a link heartbeat, an idle period, then another message",
+                        "an acknowledgement within 3 s while the stream is idle; both messages are delivered",
                         Extensions::quiet,
                         Precondition.PUSH));
     }
@@ -104,7 +104,8 @@ final class Extensions {
             feed.write(MESSAGE.linkHeartbeat());
             long next = feed.acknowledged(subject.limit(Acknowledgements.SILENCE_TIMEOUT));
             if (next != 1) {
-                throw new ProtocolViolationException("acknowledged count changed from 1 to " + next);
+                throw new ProtocolViolationException(
+                        "acknowledged message count changed unexpectedly from 1 to " + next);
             }
         }
     }

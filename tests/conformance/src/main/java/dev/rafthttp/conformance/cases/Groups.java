@@ -40,7 +40,7 @@ final class Groups {
                         "group.repeat",
                         Section.NEGOTIATION,
                         "Each repeated heartbeat is delivered and acknowledged.",
-                        "a stored heartbeat in each of two groups, then a REPEAT frame for both",
+                        "a stored heartbeat in each of two groups, then a REPEAT frame for both groups",
                         "four heartbeats are delivered and acknowledged",
                         Groups::repeated,
                         Precondition.PUSH),
@@ -48,7 +48,7 @@ final class Groups {
                         "group.append",
                         Section.NEGOTIATION,
                         "Each group slot has its own msgappv2 codec state.",
-                        "a full MsgApp in each of two groups, then an AppEntries frame in the first",
+                        "a full MsgApp in each of two groups, then an AppEntries frame in the first group",
                         "the last message is delivered with the first group's replica IDs and term",
                         Groups::appended,
                         Precondition.PUSH),
@@ -129,8 +129,8 @@ final class Groups {
             ack = feed.acknowledgement(28, limit);
         } while (ack.getLong(0) < delivered && ack.getInt(24) == 0 && System.nanoTime() < end);
         if (ack.getLong(0) != delivered || ack.getInt(24) != 0) {
-            throw new ProtocolViolationException("unexpected acknowledgement: " + ack.getLong(0) + " messages, "
-                    + ack.getInt(24) + " dropped groups");
+            throw new ProtocolViolationException("unexpected counts in acknowledgement: " + ack.getLong(0)
+                    + " delivered messages, " + ack.getInt(24) + " dropped groups");
         }
     }
 }

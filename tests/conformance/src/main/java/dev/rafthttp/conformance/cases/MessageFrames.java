@@ -29,7 +29,7 @@ final class MessageFrames {
                 Case.of(
                         "message.heartbeat",
                         Section.MESSAGE_FRAMES,
-                        "A MsgHeartbeat from 0 to 0 is a link heartbeat, which never reaches Raft.",
+                        "A link heartbeat (a MsgHeartbeat with sender and recipient 0) is not delivered to Raft.",
                         "a link heartbeat",
                         DISCARDED,
                         Checks.ignores(MESSAGE, ignored -> MESSAGE.linkHeartbeat())),
@@ -45,7 +45,7 @@ final class MessageFrames {
                         Section.LIMITS,
                         "A truncated frame is not delivered.",
                         "a message truncated at various offsets, each followed by a disconnect",
-                        "nothing is delivered and a new stream works",
+                        "nothing is delivered and a new stream is usable",
                         MessageFrames::cut),
                 Case.of(
                         "message.corrupt",
@@ -121,7 +121,7 @@ final class MessageFrames {
                         "message.short-context",
                         Section.MESSAGES,
                         "The transport treats the message context as opaque.",
-                        "a MsgHeartbeatResp with a context of one byte",
+                        "a MsgHeartbeatResp with a one-byte context",
                         "the message is delivered and the process does not crash",
                         Checks.delivers(
                                 MESSAGE,

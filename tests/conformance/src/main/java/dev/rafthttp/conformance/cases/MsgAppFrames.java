@@ -43,7 +43,7 @@ final class MsgAppFrames {
                         "msgapp.entries",
                         Section.MSGAPP_FRAMES,
                         "An AppEntries frame continues from the term and index of the previous frame.",
-                        "a MsgApp with two entries, and an AppEntries frame with two more",
+                        "a MsgApp with two entries, then an AppEntries frame with two more entries",
                         "both messages are delivered; the second continues from the term and index of the first",
                         MsgAppFrames::continued,
                         Precondition.MESSAGES),
@@ -58,8 +58,8 @@ final class MsgAppFrames {
                 Case.of(
                         "msgapp.large",
                         Section.LIMITS,
-                        "A message can be up to 512 MiB.",
-                        "a MsgApp with an entry of 4 MiB",
+                        "The maximum message size is 512 MiB.",
+                        "a MsgApp with a 4 MiB entry",
                         "the message is delivered",
                         Checks.delivers(
                                 MSGAPP,
@@ -78,7 +78,7 @@ final class MsgAppFrames {
                         "msgapp.gap",
                         Section.MESSAGES,
                         "The transport does not validate Raft semantics.",
-                        "a MsgApp whose entries have the out-of-order indexes 9 and 5",
+                        "a MsgApp with out-of-order entries (index 9, then index 5)",
                         "the message is delivered and the process does not crash",
                         Checks.delivers(MSGAPP, MsgAppFrames::unordered)),
                 Case.of(
@@ -86,13 +86,13 @@ final class MsgAppFrames {
                         Section.LIMITS,
                         "A truncated frame is not delivered.",
                         "MsgApp and AppEntries frames truncated at various offsets, each followed by a" + " disconnect",
-                        "nothing is delivered and a new stream works",
+                        "nothing is delivered and a new stream is usable",
                         MsgAppFrames::cut),
                 Case.of(
                         "msgapp.unknown-frame",
                         Section.LIMITS,
                         CORRUPT,
-                        "a frame of the undefined type 3",
+                        "a frame with an unknown type (3)",
                         "the stream is closed",
                         Checks.closesStream(MSGAPP, ignored -> Frames.join(new byte[] {3}, Frames.u64(0)))),
                 Case.of(
@@ -149,7 +149,7 @@ final class MsgAppFrames {
                         "msgapp.empty-entries",
                         Section.LIMITS,
                         "Decoding cost is bounded.",
-                        "an AppEntries frame of 4,000,000 empty entries",
+                        "an AppEntries frame with 4,000,000 empty entries",
                         "the other stream still delivers messages; this stream may be closed",
                         CostlyFrames.of(
                                 MSGAPP,

@@ -30,7 +30,7 @@ final class Posts {
                 Case.of(
                         "post.chunked",
                         Section.POSTS,
-                        "A body may be chunked.",
+                        "The request body may use chunked transfer encoding.",
                         "a MsgHeartbeat in a chunked body",
                         "204; the message is delivered",
                         Posts::deliveredChunked),
@@ -83,7 +83,7 @@ final class Posts {
                 Case.of(
                         "post.cut",
                         Section.POSTS,
-                        "A truncated body is not delivered.",
+                        "A message is not delivered if the request body is truncated.",
                         "a truncated body, then a disconnect",
                         "the message is not delivered",
                         Posts::cut),
@@ -131,8 +131,8 @@ final class Posts {
                 Case.of(
                         "post.link-heartbeat",
                         Section.POSTS,
-                        "A MsgHeartbeat from 0 to 0 is valid only on the message stream.",
-                        "a MsgHeartbeat from 0 to 0",
+                        "A link heartbeat is valid only on the message stream.",
+                        "a link heartbeat (a MsgHeartbeat with sender and recipient 0)",
                         "a 4xx status",
                         Posts::linkHeartbeat),
                 Case.of(

@@ -48,7 +48,7 @@ final class Probes {
                         Section.PROBES,
                         "A joining member fetches the member list.",
                         "`GET /members`",
-                        "200 with a list that includes this member's decimal ID and peer URLs",
+                        "200 with a member list that includes this member's ID (in decimal) and peer URLs",
                         json("/members", Probes::containsSelf),
                         Precondition.MEMBER),
                 Case.of(

@@ -28,7 +28,8 @@ final class Sending {
                 Case.of(
                         "send.headers",
                         Section.HEADERS,
-                        "Each request identifies its sender and recipient. A malformed version crashes etcd.",
+                        "Each request must identify its sender and recipient and include valid version headers,"
+                                + " because etcd crashes on a malformed version.",
                         "nothing; the suite waits for the implementation to dial a stream",
                         "`X-Server-From`, `X-Raft-To`, `X-Etcd-Cluster-ID`, `X-PeerURLs` and well-formed versions",
                         Sending::headers,
@@ -37,7 +38,7 @@ final class Sending {
                 Case.of(
                         "send.malformed-response",
                         Section.ETCD_DIALECT,
-                        "A malformed version in a response fails only that stream.",
+                        "A malformed version in a response affects only that stream.",
                         "a response with `X-Server-Version: x` to the implementation's stream request",
                         "the implementation redials without crashing",
                         Sending::malformedResponse,
@@ -46,7 +47,7 @@ final class Sending {
                         "send.msgapp",
                         Section.MSGAPP_FRAMES,
                         "Messages arrive unchanged, even if an AppEntries frame cannot represent them.",
-                        "two consecutive MsgApps, one MsgApp with a context and one with a new term",
+                        "four MsgApps: two with consecutive entries, one with a context, and one with a new term",
                         "the peer receives the messages unchanged",
                         Sending::exact,
                         Precondition.NODE),
@@ -135,7 +136,7 @@ final class Sending {
 
     private static void inBlocks(Subject subject) throws IOException, ProtocolViolationException, InterruptedException {
         if (!subject.peer().switchToBlocks(subject.limit(TIMEOUT))) {
-            throw new UnsupportedFeatureException("the checksum or compression extensions");
+            throw new UnsupportedFeatureException("stream checksums or compression");
         }
         exact(subject);
     }

@@ -43,7 +43,7 @@ final class Snapshots {
                 Case.of(
                         "snapshot.cut",
                         Section.SNAPSHOTS,
-                        "A chunked body is incomplete without its last chunk.",
+                        "A snapshot is not delivered if the last chunk of the body is missing.",
                         "a MsgSnap with data, then a disconnect before the last chunk",
                         "the message is not delivered",
                         Snapshots::cut),

@@ -40,7 +40,7 @@ final class Streams {
                         "stream.heartbeat-msgapp",
                         Section.TIMEOUTS,
                         alive,
-                        "a request for the msgapp stream, then silence",
+                        "a request for the msgapp stream, then no further data",
                         "a link heartbeat (a zero byte) within 5 s",
                         heartbeat(StreamKind.MSGAPP),
                         Precondition.ETCD),
@@ -48,8 +48,8 @@ final class Streams {
                         "stream.heartbeat-message",
                         Section.TIMEOUTS,
                         alive,
-                        "a request for the message stream, then silence",
-                        "a link heartbeat (a MsgHeartbeat from 0 to 0) within 5 s",
+                        "a request for the message stream, then no further data",
+                        "a link heartbeat (a MsgHeartbeat with sender and recipient 0) within 5 s",
                         heartbeat(StreamKind.MESSAGE),
                         Precondition.ETCD),
                 Case.of(
@@ -65,14 +65,14 @@ final class Streams {
                         Section.STREAMS,
                         newest,
                         "two `POST /raft/stream/message` requests",
-                        "the first stream is closed, and the second one works",
+                        "the first stream is closed, and the second is usable",
                         Streams::replacedPush,
                         Precondition.PUSH),
                 Case.of(
                         "stream.silent",
                         Section.TIMEOUTS,
                         alive,
-                        "an open stream, then silence",
+                        "no data on an open stream",
                         "the stream is closed within 8 s",
                         Streams::silent),
                 Case.of(
@@ -115,7 +115,8 @@ final class Streams {
                 while (frames.next().length > 0) {
                     if (System.nanoTime() - start
                             > 2 * subject.limit(SILENCE_TIMEOUT).toNanos()) {
-                        throw new ProtocolViolationException("received other messages but no link heartbeat");
+                        throw new ProtocolViolationException(
+                                "timed out waiting for a link heartbeat; only other messages were received");
                     }
                 }
             } catch (SocketTimeoutException e) {

@@ -78,14 +78,14 @@ final class Upload implements AutoCloseable {
         Checks.expect(response, 201, "");
         String url = response.headers().field("location");
         if (!url.matches(".*" + PATH + "/[A-Za-z0-9-]{1,64}") || (!location.isEmpty() && url.endsWith(location))) {
-            throw new ProtocolViolationException("`Location: " + url + "` does not contain a new upload ID");
+            throw new ProtocolViolationException("Location header does not contain a new upload ID: " + url);
         }
         location = url.substring(url.lastIndexOf(PATH));
         String offset = response.headers().field("upload-offset");
         String digest = response.headers().field("x-rafthttp-stored-digest");
         if (!offset.equals(Integer.toString(stored)) || !digest.contains(sha256(bytes(0, stored)))) {
-            throw new ProtocolViolationException("offer response does not match the " + stored
-                    + " stored bytes: offset " + offset + ", digest `" + digest + "`");
+            throw new ProtocolViolationException("upload offer returned an incorrect offset or digest: offset " + offset
+                    + " (expected " + stored + "), digest `" + digest + "`");
         }
         return response;
     }
@@ -163,7 +163,7 @@ final class Upload implements AutoCloseable {
         while (response.status() == 202) {
             if (System.nanoTime() - start > subject.limit(PROCESSING_TIMEOUT).toNanos()) {
                 throw new ProtocolViolationException(
-                        "request still returned 202 after " + PROCESSING_TIMEOUT.toSeconds() + " s");
+                        "upload request timed out: status is still 202 after " + PROCESSING_TIMEOUT.toSeconds() + " s");
             }
             response = subject.exchange(request, Checks.EMPTY);
         }

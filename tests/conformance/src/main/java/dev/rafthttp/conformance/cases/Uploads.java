@@ -73,13 +73,13 @@ final class Uploads {
                                 "not enough space for the snapshot")),
                 of(
                         "resumed",
-                        "A new offer returns the stored length and digest and invalidates the old upload ID.",
+                        "A new offer invalidates the old upload ID and returns the stored length and digest.",
                         "an upload resumed by a new offer, plus a late part for the old upload ID",
                         "404 `no such upload` for the old ID; " + DELIVERED,
                         Uploads::resumed),
                 of(
                         "other-sender",
-                        "An upload belongs to its sender.",
+                        "Only the member that started an upload can append to it.",
                         "a part from another member",
                         "404 `no such upload`",
                         upload -> {
@@ -93,7 +93,7 @@ final class Uploads {
                 of(
                         "overtaken",
                         inOrder,
-                        "the second part, and then the first on another connection",
+                        "the second part, then the first part on another connection",
                         DELIVERED,
                         Uploads::overtaken),
                 of(
@@ -120,7 +120,7 @@ final class Uploads {
                         Uploads::cut),
                 of(
                         "long-part",
-                        "A part is at most `max-append-size` bytes, which must be at least 16,384.",
+                        "A part must not exceed `max-append-size`. This limit must be at least 16,384 bytes.",
                         "the headers of a part that exceeds the limit by one byte",
                         "413 before the body is sent",
                         Uploads::tooLong),
@@ -135,7 +135,7 @@ final class Uploads {
                         }),
                 of(
                         "wrong-digest",
-                        "Content that does not match its digest is deleted and not delivered.",
+                        "An upload that fails digest verification is deleted and not delivered.",
                         "a completion request with a wrong digest, then a new offer",
                         "400 `digest mismatch`; the new upload starts at offset 0",
                         Uploads::wrongDigest),
@@ -161,7 +161,7 @@ final class Uploads {
                                 upload, upload.subject.ids().member(), upload.term + 1, 400, "invalid upload")),
                 of(
                         "canceled",
-                        "A cancellation deletes the stored bytes.",
+                        "Canceling an upload deletes the stored data.",
                         "a part, a `DELETE` request, then a new offer",
                         "204; the new upload starts at offset 0",
                         upload -> {
@@ -172,7 +172,7 @@ final class Uploads {
                 of(
                         "zstd",
                         "Each part may be compressed independently. Offsets refer to uncompressed content.",
-                        "a compressed part, a new offer, another compressed part, and a plain one",
+                        "a compressed part, a new offer, another compressed part, and an uncompressed part",
                         DELIVERED,
                         upload -> {
                             upload.beginWithZstd();
@@ -259,7 +259,7 @@ final class Uploads {
         long limit = found.find() ? Long.parseLong(found.group(1)) : 0;
         if (limit < PART) {
             throw new ProtocolViolationException(
-                    "`Upload-Limit: " + header + "` does not allow parts of " + PART + " bytes");
+                    "part size limit is missing or less than " + PART + " bytes (Upload-Limit: " + header + ")");
         }
         Request part = upload.part(0).with(Request.LENGTH, Long.toString(limit + 1));
         Checks.expect(upload.subject.exchange(part, Checks.EMPTY), 413, "");

@@ -62,7 +62,7 @@ public final class NodeRaft implements Raft {
                         .with(Request.LENGTH, Integer.toString(frame.length)),
                 frame);
         if (response.status() != 200) {
-            throw new IOException("sidecar rejected the node's message: " + response);
+            throw new IOException("failed to send message through the sidecar: " + response);
         }
     }
 

@@ -191,7 +191,8 @@ public final class SimulatedMember implements AutoCloseable {
         try {
             return hasBlocks.get(limit.toNanos(), TimeUnit.NANOSECONDS);
         } catch (ExecutionException | TimeoutException e) {
-            throw new IOException("no valid block received on a new msgapp stream within " + limit, e);
+            throw new IOException(
+                    "no valid block received on a new msgapp stream within " + limit.toMillis() + " ms", e);
         }
     }
 
@@ -219,7 +220,8 @@ public final class SimulatedMember implements AutoCloseable {
         while (true) {
             PulledFeed feed = dialedStreams(kind).poll(end - System.nanoTime(), TimeUnit.NANOSECONDS);
             if (feed == null) {
-                throw new IOException("the implementation did not dial its " + kind + " stream within " + limit);
+                throw new IOException(
+                        "the implementation did not dial its " + kind + " stream within " + limit.toMillis() + " ms");
             }
             if (feed.claim()) {
                 return feed;

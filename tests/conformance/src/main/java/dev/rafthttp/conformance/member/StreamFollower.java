@@ -93,7 +93,7 @@ final class StreamFollower implements AutoCloseable {
         while (connection == null) {
             long remaining = (end - System.nanoTime()) / 1_000_000;
             if (remaining <= 0) {
-                throw new IOException("no successful response to " + request + " within " + limit);
+                throw new IOException("no successful response to " + request + " within " + limit.toMillis() + " ms");
             }
             wait(remaining);
         }

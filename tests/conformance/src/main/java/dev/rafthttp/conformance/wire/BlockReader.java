@@ -43,10 +43,10 @@ public final class BlockReader extends InputStream {
             int fields = ByteBuffer.allocate(4).put(1, header).getInt() >>> 4;
             int kind = fields >>> 18;
             byte[] payload = new byte[fields % (1 << 18)];
-            require(Arrays.equals(header, Blocks.header(kind, payload.length)), "header check bits mismatch");
+            require(Arrays.equals(header, Blocks.header(kind, payload.length)), "incorrect check bits in header");
             require(
                     payload.length > 0 && kind <= (hasZstd ? Blocks.LARGE : Blocks.PLAIN),
-                    "kind " + kind + " with length " + payload.length + " is not allowed");
+                    "unsupported kind or empty payload (kind " + kind + ", " + payload.length + " bytes)");
             in.readFully(payload);
             checksum.update(header);
             checksum.update(payload);
@@ -54,7 +54,7 @@ public final class BlockReader extends InputStream {
             frames = kind == Blocks.PLAIN ? ByteBuffer.wrap(payload) : decompress(ByteBuffer.wrap(payload));
             require(
                     frames.remaining() <= (kind == Blocks.SMALL ? Blocks.SMALL_BYTES : Blocks.MAX_BYTES),
-                    "decoded size exceeds the limit");
+                    "decoded size exceeds the limit for block kind " + kind);
         }
         return frames;
     }

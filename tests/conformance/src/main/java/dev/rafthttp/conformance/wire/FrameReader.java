@@ -92,7 +92,7 @@ public final class FrameReader {
         }
         byte[] bytes = in.readNBytes(Math.toIntExact(length));
         if (bytes.length < length) {
-            throw new IOException("stream ended in the middle of a frame of " + length + " bytes");
+            throw new IOException("stream ended in the middle of a " + length + "-byte frame");
         }
         return bytes;
     }

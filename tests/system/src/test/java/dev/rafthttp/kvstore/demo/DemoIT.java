@@ -36,7 +36,7 @@ class DemoIT {
         assertThat(text())
                 .containsPattern("killed member \\d \\(the leader\\)")
                 .containsPattern("member \\d installed a snapshot")
-                .contains("3, equal: 4,096 keys", "none lost");
+                .contains("3 (equal), 4,096 keys", "none lost");
         assertTransportsAreClosed();
     }
 

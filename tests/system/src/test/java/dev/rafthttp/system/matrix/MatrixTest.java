@@ -102,7 +102,7 @@ class MatrixTest {
 
         assertThatThrownBy(() -> Scenario.run(row, directory))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage("cannot require checksums: etcd's dialect has none");
+                .hasMessage("cannot require checksums: the etcd dialect does not support them");
     }
 
     /** Uses PEM files, because this combination cannot be expressed with an SSLContext. */
