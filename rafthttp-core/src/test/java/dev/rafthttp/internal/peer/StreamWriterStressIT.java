@@ -275,7 +275,7 @@ class StreamWriterStressIT {
 
         @Override
         public void detached(StreamType type, Throwable cause) {
-            if (String.valueOf(cause.getMessage()).startsWith("acknowledges")) {
+            if (String.valueOf(cause.getMessage()).startsWith("invalid acknowledgement")) {
                 violations.add(cause.getMessage());
             }
         }

@@ -25,7 +25,7 @@ final class Snapshots {
 
     /** Substrings of the error messages that the simulation is expected to trigger. */
     private static final List<String> ERRORS =
-            List.of("not enough space", "cannot rewind", "may or may not", "no progress", "was removed", "single post");
+            List.of("not enough space", "cannot rewind", "was removed", "single post");
 
     private final World world;
     private final Checker checker;
