@@ -106,7 +106,7 @@ class SidecarGroupsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldDeliverGroupAndUngroupedMessagesAsJson() throws Exception {
+    void shouldDeliverGroupedAndUngroupedMessagesAsJson() throws Exception {
         BufferedReader atB = lines(nodeB.resolve("/v1/messages"), "Accept", JSON);
         awaitStreams();
 

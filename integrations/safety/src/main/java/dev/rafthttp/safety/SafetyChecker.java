@@ -19,7 +19,7 @@ import java.util.function.Consumer;
  * <p>Pass messages exactly as they were sent, before any modification. Thread-safe.
  */
 public final class SafetyChecker {
-    /** The default number of recent log entries to retain for comparison. This many entries use about 16 MB. */
+    /** The default number of recent log entries to retain for comparison. The default requires about 16 MB. */
     public static final int DEFAULT_ENTRIES = 1_000_000;
 
     private final GroupChecker.Limits singleLimits;

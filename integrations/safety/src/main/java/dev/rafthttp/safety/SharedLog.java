@@ -36,7 +36,7 @@ final class SharedLog {
         private final long term;
         private final long previousTerm;
 
-        /** The first message that contained an entry with this origin. Each entry has its own timestamp. */
+        /** The first message that contained an entry with this origin. Timestamps are stored per entry. */
         private final Seen seen;
 
         /** The number of entries with this origin. */

@@ -152,7 +152,7 @@ final class OutageLog {
         return failure.isPermanent();
     }
 
-    /** Starts an outage, unless one is ongoing. */
+    /** Records the start of an outage, unless an ongoing outage has already been logged. */
     synchronized void failed(String line) {
         if (!isOngoing() || state == State.UNLOGGED) {
             begin(line);

@@ -25,7 +25,7 @@ class SystemSchedulerTest {
     }
 
     @Test
-    void shouldRunTasksInDueOrderOnSchedulerThread() throws InterruptedException {
+    void shouldRunTasksInDeadlineOrderOnSchedulerThread() throws InterruptedException {
         Queue<String> ran = new ConcurrentLinkedQueue<>();
         CountDownLatch done = new CountDownLatch(1);
         scheduler.schedule(() -> ran.add("in an hour"), TimeUnit.HOURS.toNanos(1));

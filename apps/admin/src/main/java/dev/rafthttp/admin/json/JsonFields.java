@@ -127,7 +127,7 @@ public final class JsonFields {
         return json.has(name);
     }
 
-    /** Returns whether no errors have been recorded. */
+    /** Returns true if no errors have been recorded. */
     public boolean isValid() {
         return errors.isEmpty();
     }

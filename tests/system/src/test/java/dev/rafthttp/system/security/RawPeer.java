@@ -16,7 +16,7 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
 
 /**
- * A raw HTTP client that poses as a peer of member a. Opens a new connection for each request.
+ * A raw HTTP client that impersonates a peer of member {@code a}. Opens a new connection for each request.
  *
  * @param tls the TLS context for https URLs
  * @param version the only TLS version to offer
