@@ -53,7 +53,7 @@ func (s *session[M]) readEvents(subscribed func()) error {
 	for {
 		line, err := lines.ReadString('\n')
 		if err != nil {
-			return fmt.Errorf("failed to read GET /v1/events: %w", err)
+			return fmt.Errorf("failed to read the response to GET /v1/events: %w", err)
 		}
 		field, value, _ := strings.Cut(line, ":")
 		value = strings.TrimSpace(value)

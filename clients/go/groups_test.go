@@ -25,7 +25,7 @@ func TestSingleGroupNodeDropsGroupMessages(t *testing.T) {
 	f := connected(t)
 	// The Raft field is nil, so Step would panic if it delivered the message instead of dropping it.
 	oneGroup[message]{log: f.log}.Step(context.Background(), Envelope[message]{Group: 8})
-	f.await(f.logged, "requires StartGroups")
+	f.await(f.logged, "not started with StartGroups")
 }
 
 func TestBlockedGroupOverflowsWithoutDelayingOthers(t *testing.T) {

@@ -53,7 +53,7 @@ func (s *session[M]) read(body io.ReadCloser) error {
 			_, err = io.ReadFull(in, message)
 		}
 		if err != nil {
-			return fmt.Errorf("failed to read GET %s: %w", messagesPath, err)
+			return fmt.Errorf("failed to read the response to GET %s: %w", messagesPath, err)
 		}
 		s.deliver(h, message)
 		if len(message) > maxReusedBytes || isLargeSnapshot(message) {
@@ -186,7 +186,7 @@ type oneGroup[M any] struct {
 
 func (n oneGroup[M]) Step(ctx context.Context, envelope Envelope[M]) error {
 	if envelope.Group != 0 {
-		n.log.warn("dropped a received message: group delivery requires StartGroups",
+		n.log.warn("dropped a message addressed to a Raft group: the client was not started with StartGroups",
 			"peer", hexID(envelope.Member), "group", envelope.Group)
 		return nil
 	}

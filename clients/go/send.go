@@ -109,5 +109,5 @@ func (s *session[M]) write() error {
 		return fmt.Errorf("POST %s failed: %w", messagesPath, err)
 	}
 	response.Body.Close()
-	return errors.New("POST " + messagesPath + " request closed by the sidecar")
+	return errors.New("the sidecar closed the POST " + messagesPath + " stream")
 }

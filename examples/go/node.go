@@ -174,7 +174,7 @@ func (n *node) readEvents() error {
 			n.handleEvent(name, data)
 		}
 	}
-	return fmt.Errorf("response closed by the sidecar: %v", lines.Err())
+	return fmt.Errorf("event stream from the sidecar ended (read error: %v)", lines.Err())
 }
 
 func retryForever(name string, do func() error) {

@@ -131,7 +131,7 @@ class Node {
                 frames.flush();
             }
         } catch (IOException | InterruptedException e) {
-            System.err.println("frame writer stopped: " + e);
+            System.err.println("failed to write messages to the sidecar: " + e);
         }
     }
 
@@ -161,7 +161,7 @@ class Node {
                 }
             }
         }
-        throw new EOFException("response closed by the sidecar");
+        throw new EOFException("event stream closed by the sidecar");
     }
 
     private interface Work {

@@ -200,7 +200,7 @@ def parse_options():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--id", type=hexadecimal, default=1, help="member ID in hexadecimal")
     parser.add_argument("--cluster", type=hexadecimal, default=1, help="cluster ID in hexadecimal")
-    parser.add_argument("--members", type=members, required=True, help="peer URLs of all sidecars: ID=URL,ID=URL")
+    parser.add_argument("--members", type=members, required=True, help="peer URLs of all members (ID=URL,...)")
     parser.add_argument("--node", default="http://127.0.0.1:2381", help="the sidecar's --listen-node URL (http only)")
     parser.add_argument("--data", type=Path, default="data", help="data directory")
     parser.add_argument("--listen", default="127.0.0.1:8080", help="address to listen on for client requests")

@@ -162,7 +162,7 @@ class Sidecar:
             except FAILURES as error:
                 session.end(error)
                 if not is_outage:
-                    log.warning("cannot connect to the sidecar; retrying: %s", session.error)
+                    log.warning("cannot connect to the sidecar: %s; retrying", session.error)
             else:
                 if is_outage:
                     log.info("connected to the sidecar")
@@ -172,7 +172,7 @@ class Sidecar:
                     session.run(readers)
                     self.changed.wait_for(lambda: session.error)
                     self._session = None
-                log.warning("lost the connection to the sidecar; reconnecting: %s", session.error)
+                log.warning("lost the connection to the sidecar: %s; reconnecting", session.error)
                 if time.monotonic() - start_time > MAX_BACKOFF_SECONDS:
                     backoff = MIN_BACKOFF_SECONDS
             if session.is_final:
@@ -297,7 +297,7 @@ class _Session:
             return False
         if message.type == "MsgSnap":
             if len(self._pending_snapshots) >= MAX_PENDING_SNAPSHOTS:
-                self._client.warn("dropped a snapshot to %x: the snapshot queue is full", message.to)
+                self._client.warn("dropped a snapshot to peer %x: the snapshot queue is full", message.to)
                 return False
             self._unsent_snapshots.append(message)
             self._pending_snapshots.append(message)
@@ -306,7 +306,7 @@ class _Session:
             queues = self._bulk if message.type in ("MsgApp", "MsgProp") else self._urgent
             queue = queues.setdefault(message.to, _Queue())
             if not queue.has_room(len(frame)):
-                self._client.warn("dropped a message to %x: the send queue is full; limit Raft's in-flight data"
+                self._client.warn("dropped a message to peer %x: the send queue is full; limit Raft's in-flight data"
                                   " (MAX_BYTES_IN_FLIGHT) to 8 MiB per follower", message.to)
                 return False
             queue.push(frame, len(frame))
@@ -338,7 +338,7 @@ class _Session:
 
         def watch(sock):
             sock.recv(1)  # Returns when the sidecar responds or disconnects, which an idle writer would not notice.
-            raise SidecarError("POST /v1/messages request closed by the sidecar")
+            raise SidecarError("the sidecar closed the POST /v1/messages stream")
 
         connection = self._connect(timeout=None)
         self._spawn(watch, connection.sock)
@@ -357,7 +357,7 @@ class _Session:
                 if counts["accepted"] + counts["dropped"] != 1:
                     raise SidecarError("the sidecar closed the request before reading the snapshot")
             except FAILURES as error:
-                self._client.warn("failed to send a snapshot to %x: %s", message.to, error)
+                self._client.warn("failed to send a snapshot to peer %x: %s", message.to, error)
                 self._complete_snapshot(message, succeeded=False)
             message = parts = None
 
@@ -408,7 +408,7 @@ class _Session:
                 case "snapshot-status":
                     peer, succeeded = int(data["peer"], 16), data["status"] == "finish"
                     if not succeeded:
-                        self._client.warn("failed to send a snapshot to %x: %s", peer, data.get("error"))
+                        self._client.warn("failed to send a snapshot to peer %x: %s", peer, data.get("error"))
                     with self._changed:
                         oldest = next((m for m in self._pending_snapshots if m.to == peer), None)
                         self._complete_snapshot(oldest, succeeded)
@@ -438,7 +438,7 @@ class _Session:
                 self._call("PUT", "/v1/peers", json.dumps(body), {"Content-Type": "application/json"})
             except FAILURES as error:
                 if getattr(error, "status", None) not in INVALID_PEERS_STATUSES:
-                    client.warn("failed to update peers; retrying: %s", error)
+                    client.warn("failed to update peers: %s; retrying", error)
                     time.sleep(backoff)
                     backoff = min(2 * backoff, MAX_BACKOFF_SECONDS)
                     continue
@@ -503,7 +503,7 @@ def _read(response, length):
     # hold the GIL for so long that the client would mistake the pause for a process suspension.
     buffer = mmap.mmap(-1, length) if length > MAX_QUEUED_BYTES else bytearray(length)
     if length and response.readinto(buffer) < length:
-        raise SidecarError("GET /v1/messages request closed by the sidecar")
+        raise SidecarError("the sidecar closed the GET /v1/messages stream")
     return buffer
 
 
@@ -515,7 +515,7 @@ def _parse_events(response):
             name = value.strip()
         elif key == "data":
             yield name, json.loads(value)
-    raise SidecarError("GET /v1/events request closed by the sidecar")
+    raise SidecarError("the sidecar closed the GET /v1/events stream")
 
 
 def _remove(items, item):

@@ -88,7 +88,8 @@ impl Client {
                 self.group_warning.call_once(|| {
                     warn!(
                         self.shared.log,
-                        "dropped a message for group {group} from member {member:x}: use take_arrivals to receive group messages"
+                        "dropped a message for group {group} from member {member:x}; \
+                         call Client::take_arrivals to receive group messages"
                     );
                 });
             }

@@ -132,8 +132,9 @@ fn text<'a>(data: &'a Value, name: &str) -> &'a str {
 
 /// Parses a member or cluster ID.
 fn id(data: &Value, name: &str) -> Result<u64, Error> {
-    u64::from_str_radix(text(data, name), 16)
-        .map_err(|_| io::Error::other(format!("invalid {name} in {data}: expected a hexadecimal ID")).into())
+    u64::from_str_radix(text(data, name), 16).map_err(|_| {
+        io::Error::other(format!("invalid field {name:?} in sidecar response {data}: expected a hexadecimal ID")).into()
+    })
 }
 
 /// Parses a group or replica ID. Returns 0 if the ID is absent.

@@ -143,7 +143,8 @@ impl Inbox {
         });
         if !is_queued {
             self.proposal_log.warn(format_args!(
-                "dropped a proposal from member {from:x}: proposal queue is full ({MAX_MESSAGES} messages or {} MiB)",
+                "dropped a proposal from member {from:x}: the proposal queue is full \
+                 (capacity: {MAX_MESSAGES} messages or {} MiB)",
                 MAX_PROPOSAL_BYTES >> 20
             ));
         }

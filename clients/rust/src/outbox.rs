@@ -149,8 +149,8 @@ impl Outbox {
         let Some(dropped) = dropped else { return self.report_drop(to, is_snapshot, true) };
         for message in dropped {
             self.drop_log.warn(format_args!(
-                "send queue for peer {:x} is full ({MAX_MESSAGES} messages or {} MiB); dropping messages. \
-                 Limit max_inflight_msgs times max_size_per_msg to 8 MiB",
+                "dropped a message to peer {:x}: the send queue is full (capacity: {MAX_MESSAGES} messages or {} MiB); \
+                 limit max_inflight_msgs * max_size_per_msg to 8 MiB",
                 message.to.member,
                 BULK_BYTES >> 21
             ));

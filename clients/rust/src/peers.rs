@@ -123,7 +123,7 @@ impl Peers {
                     set.complete(Err(reason));
                 }
                 Err(reason) => {
-                    self.retry_log.warn(format_args!("failed to update peers; retrying: {reason}"));
+                    self.retry_log.warn(format_args!("failed to update peers: {reason}; retrying"));
                     drop(timeout(RETRY_DELAY, self.changed.notified()).await);
                 }
             }

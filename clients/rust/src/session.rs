@@ -96,9 +96,9 @@ impl Shared {
                 return self.inbox.stop(stop);
             }
             if was_connected {
-                warn!(self.log, "lost the connection to the sidecar; reconnecting: {reason}");
+                warn!(self.log, "lost the connection to the sidecar: {reason}; reconnecting");
             } else if !is_outage {
-                warn!(self.log, "cannot connect to the sidecar; retrying: {reason}");
+                warn!(self.log, "cannot connect to the sidecar: {reason}; retrying");
             }
             is_outage = true;
             // Reset the backoff only after a long-lived session. Otherwise, two nodes connected to
@@ -178,7 +178,7 @@ impl Shared {
         }
         error!(
             self.log,
-            "dropped a received snapshot (data at {path}): the Config::separate_snapshots channel is full or not set"
+            "dropped received snapshot {path}: the Config::separate_snapshots channel is full, closed or not configured"
         );
         if let Err(reason) = self.api.call(Method::DELETE, &path, "").await {
             warn!(self.log, "failed to delete {path}: {reason}");
@@ -187,7 +187,7 @@ impl Shared {
 
     async fn write_messages(self: Arc<Self>) -> Result<Infallible, Error> {
         self.api.request(Method::POST, MESSAGES, &[], OutboxBody(self.outbox.clone())).await?;
-        Err(io::Error::other("POST /v1/messages request closed by the sidecar").into())
+        Err(io::Error::other("the sidecar closed the POST /v1/messages stream").into())
     }
 
     /// Posts large snapshots one at a time, so that only one encoded copy is in memory.
@@ -209,8 +209,10 @@ impl Shared {
         let counts = events::parse(&response.text().await?)?;
         match ["accepted", "dropped"].iter().filter_map(|name| counts[name].as_u64()).sum() {
             1u64 => Ok(()),
-            _ => Err(io::Error::other(format!("the sidecar closed the request before reading the snapshot: {counts}"))
-                .into()),
+            _ => Err(io::Error::other(format!(
+                "the sidecar closed the request before reading the snapshot (response: {counts})"
+            ))
+            .into()),
         }
     }
 }

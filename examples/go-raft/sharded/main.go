@@ -14,7 +14,7 @@ import (
 )
 
 func main() {
-	groups := flag.Uint64("groups", 64, "number of Raft groups; must be the same on all members and cannot be changed")
+	groups := flag.Uint64("groups", 64, "number of Raft groups; must be the same on all members and cannot be changed after the first start")
 	electionTimeout := flag.Duration("election-timeout", time.Second, "minimum time without a heartbeat before a follower starts an election")
 	options := must(server.ParseOptions())
 	if *electionTimeout < 2*tick {

@@ -81,7 +81,7 @@ func (s *store) propose(ctx context.Context, group uint64, c command) error {
 			if err != nil {
 				return fmt.Errorf("proposal rejected by group %d: %w", group, err)
 			}
-			return fmt.Errorf("proposal outcome unknown in group %d: %w", group, ctx.Err())
+			return fmt.Errorf("proposal outcome unknown for group %d: %w", group, ctx.Err())
 		}
 	}
 }

@@ -171,7 +171,7 @@ func (s *store) ReportSnapshot(_, group, replica uint64, received bool) {
 
 func (s *store) report(group uint64, call func(*raft.RawNode)) {
 	if err := s.with(group, func(node *raft.RawNode) error { call(node); return nil }); err != nil {
-		log.Print("failed to pass a sidecar report to Raft: ", err)
+		log.Print("failed to report peer or snapshot status to Raft: ", err)
 	}
 }
 

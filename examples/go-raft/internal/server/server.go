@@ -32,7 +32,7 @@ func ParseOptions() (Options, error) {
 	}}}
 	id := flag.String("id", "1", "member ID in hexadecimal; must match the sidecar's member ID")
 	cluster := flag.String("cluster", "1", "cluster ID in hexadecimal")
-	members := flag.String("members", "", "peer URLs of all sidecars: ID=URL,ID=URL,...")
+	members := flag.String("members", "", "peer URLs of all members (ID=URL,...)")
 	flag.StringVar(&o.Sidecar.URL, "node", "http://127.0.0.1:2381", "the sidecar's --listen-node address")
 	flag.StringVar(&o.Data, "data", "data", "data directory")
 	flag.StringVar(&o.Listen, "listen", "127.0.0.1:8080", "address to listen on for client requests")

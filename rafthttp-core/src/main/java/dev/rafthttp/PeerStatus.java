@@ -136,7 +136,7 @@ public record PeerStatus(
         public String toString() {
             return String.format(
                     Locale.ROOT,
-                    "latency %.1f ms (baseline %.1f ms), %d streams lost with unacknowledged messages in the last 30 s",
+                    "latency %.1f ms (baseline %.1f ms), %d stream failures with messages in doubt in the last 30 s",
                     delayNanos / 1e6,
                     baselineNanos / 1e6,
                     lostStreams);

@@ -30,8 +30,8 @@ public record AllowedPeers(List<String> commonNames, List<String> hostnames) {
                     "allowed CNs " + commonNames + " and allowed host names " + hostnames + " are mutually exclusive");
         }
         if (commonNames.contains("") || hostnames.contains("")) {
-            throw new IllegalArgumentException(
-                    "allowed CNs and host names must not be empty strings: " + commonNames + ", " + hostnames);
+            throw new IllegalArgumentException("allowed CNs and host names must not be empty strings (CNs: "
+                    + commonNames + ", host names: " + hostnames + ")");
         }
     }
 

@@ -52,11 +52,12 @@ public record PeerTls(
                     + " otherwise any certificate from a public CA would be accepted");
         }
         if (!clientCertAuth && !allowed.isAny()) {
-            throw new IllegalArgumentException("allowed CNs " + allowed.commonNames() + " and host names "
-                    + allowed.hostnames() + " require client certificate authentication");
+            throw new IllegalArgumentException("restricting peers by CN or host name requires client certificate"
+                    + " authentication (allowed CNs: " + allowed.commonNames() + ", allowed host names: "
+                    + allowed.hostnames() + ")");
         }
         if (renewal.isZero() || renewal.isNegative()) {
-            throw new IllegalArgumentException("the renewal period must be positive, but is " + renewal);
+            throw new IllegalArgumentException("renewal period must be positive: " + renewal);
         }
     }
 

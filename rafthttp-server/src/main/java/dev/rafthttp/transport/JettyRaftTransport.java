@@ -456,7 +456,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         public Builder maxMessageBytes(long bytes) {
             check(
                     bytes >= MIN_MESSAGE_BYTES,
-                    "message size limit must be at least " + MIN_MESSAGE_BYTES + " bytes: " + bytes);
+                    "message size limit must be at least " + MIN_MESSAGE_BYTES + " bytes, but is " + bytes);
             maxMessageBytes = bytes;
             return this;
         }
@@ -473,7 +473,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
             check(
                     bytes >= MIN_MEMORY_BYTES && bytes <= max,
                     "memory budget must be between " + LogText.size(MIN_MEMORY_BYTES)
-                            + " and the default for this heap size (" + LogText.size(max) + "), but is " + bytes
+                            + " and " + LogText.size(max) + " (the default for this heap size), but is " + bytes
                             + " bytes");
             memory = new MemoryBudget(bytes);
             return this;
@@ -526,7 +526,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
          */
         public JettyRaftTransport build(RaftCallback callback) {
             requireNonNull(callback, "callback");
-            check(!(listensWithTls && onlyDialsWithTls), "dialTls cannot be combined with tls or sslContext");
+            check(!(listensWithTls && onlyDialsWithTls), "dialTls() cannot be combined with tls() or sslContext()");
             check(tlsFiles == null || tlsContext == null, "TLS files cannot be combined with an SSLContext");
             check(
                     checksums != Checksums.ON || peerDialect != Dialect.ETCD,

@@ -122,7 +122,7 @@ class TlsRotationIT {
         assertThat(closed.warnings())
                 .isNotEmpty()
                 .allSatisfy(line -> assertThat(line)
-                        .contains("because its certificate is no longer trusted: certificate for \"CN=three\"")
+                        .contains("because the peer certificate is no longer trusted: certificate for \"CN=three\"")
                         .contains(" was revoked at "));
         assertThat(areAttached(one, two) && areAttached(two, one)).isTrue();
         assertThat(one.statusOf(two.id()).activeSince()).contains(since);

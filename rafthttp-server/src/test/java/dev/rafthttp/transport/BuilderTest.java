@@ -128,9 +128,9 @@ class BuilderTest {
                         b -> b.forwardProxy(URI.create("user:secret@proxy:3128")),
                         "forward proxy \"user:xxxxx@proxy:3128\" is not of the form"
                                 + " http://[user:password@]host:port: unsupported scheme"),
-                error(b -> b.maxMessageBytes(1023), "message size limit must be at least 1024 bytes: 1023"),
+                error(b -> b.maxMessageBytes(1023), "message size limit must be at least 1024 bytes, but is 1023"),
                 error(b -> b.maxMessageBytes(1L << 40), "message size limit of 1099511627776 bytes exceeds the "),
-                error(b -> b.maxMemoryBytes(0), "memory budget must be between 1 MiB and the default"),
+                error(b -> b.maxMemoryBytes(0), "memory budget must be between 1 MiB and "),
                 error(
                         b -> b.maxMessageBytes(2 << 20).maxMemoryBytes(4 << 20),
                         "message size limit of 2097152 bytes exceeds the maximum of 1048576 bytes for a"

@@ -213,7 +213,7 @@ class DialingIT {
 
         assertRejected(builder -> builder.dialTls(mutual), "cannot require client certificates with dialTls");
         assertRejected(builder -> builder.tls(trusting), "cannot listen with TLS without a certificate");
-        assertRejected(builder -> builder.tls(mutual).dialTls(trusting), "dialTls cannot be combined with tls");
+        assertRejected(builder -> builder.tls(mutual).dialTls(trusting), "dialTls() cannot be combined with tls()");
         assertRejected(
                 builder -> builder.forwardProxy(URI.create("https://proxy:3128")),
                 "forward proxy \"https://proxy:3128\" is not of the form http://[user:password@]host:port");

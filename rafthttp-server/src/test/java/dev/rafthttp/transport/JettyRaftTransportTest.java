@@ -72,7 +72,7 @@ class JettyRaftTransportTest {
 
                 assertThatThrownBy(transport::start)
                         .isInstanceOf(IllegalStateException.class)
-                        .hasMessage("the transport of member 1 is already started");
+                        .hasMessage("transport for member 1 is already started");
 
                 assertThat(transport.urls()).isEqualTo(urls);
                 transport.addPeer(new MemberId(2), List.of(URI.create("http://127.0.0.1:1")));
@@ -110,7 +110,7 @@ class JettyRaftTransportTest {
 
         assertThat(transport.urls()).isEmpty();
         new ServerSocket(port, 1, InetAddress.getLoopbackAddress()).close();
-        assertThatThrownBy(transport::start).hasMessage("the transport of member 1 is already closed");
+        assertThatThrownBy(transport::start).hasMessage("transport for member 1 is already closed");
     }
 
     @Test

@@ -77,7 +77,7 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
     private RaftRelay(List<String> names) {
         List<URI> free = LoopbackUrls.free(3 * names.size() + 1);
         if (names.isEmpty() || Set.copyOf(names).size() < names.size()) {
-            throw new IllegalArgumentException("at least one member is required and names must be unique: " + names);
+            throw new IllegalArgumentException("invalid member list " + names + ": specify one or more unique names");
         }
         for (int i = 0; i < names.size(); i++) {
             members.put(names.get(i), new MemberUrls(free.get(3 * i), free.get(3 * i + 1), free.get(3 * i + 2)));

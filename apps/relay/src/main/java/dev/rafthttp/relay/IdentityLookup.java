@@ -73,7 +73,7 @@ public record IdentityLookup(
                 } catch (RetryableException e) {
                     String reason = String.valueOf(e.getMessage());
                     if (!reason.equals(logged)) {
-                        LOG.warn("cannot discover the cluster; retrying: {}", reason);
+                        LOG.warn("cannot discover the cluster: {}; retrying", reason);
                     }
                     logged = reason;
                 }
@@ -149,7 +149,7 @@ public record IdentityLookup(
         URI target = discovery.targetsOf(name, member).stream()
                 .findFirst()
                 .orElseThrow(() -> new RetryableException(
-                        "cannot derive a valid target port from --target-port-offset and peer URLs "
+                        "cannot derive a target URL: --target-port-offset yields no valid port for peer URLs "
                                 + member.peerUrls()));
         return new Identity(
                 list.cluster(),

@@ -105,7 +105,7 @@ final class MemberRouter {
         if (topology.isDirect(id)) {
             return known.or(() -> targetsOf(name, member).stream().findFirst())
                     .orElseThrow(() -> new NoRouteException(
-                            "no unused target URL found in --targets or at --target-port-offset" + remedy));
+                            "neither --targets nor --target-port-offset provides an unused target URL" + remedy));
         }
         return discovery
                 .uplinkOf(name, id)

@@ -291,7 +291,7 @@ final class Membership {
     private void checkCapacity(RelayMember added) {
         String prefix = "cannot add member " + added.id() + ": ";
         if (state.members.size() >= ApiSettings.MAX_PEERS) {
-            throw RejectedRequestException.conflict(prefix + "the limit is " + ApiSettings.MAX_PEERS + " members");
+            throw RejectedRequestException.conflict(prefix + "too many members (limit " + ApiSettings.MAX_PEERS + ")");
         }
         try {
             proxies.checkPeerLimit(List.of(added));

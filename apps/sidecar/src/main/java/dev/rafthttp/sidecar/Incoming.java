@@ -71,7 +71,7 @@ final class Incoming implements IncomingSnapshots.Node {
                 .faults()
                 .filter(faults -> faults.dropsSnapshot(routed, path(routed, () -> RaftCallback.ACCEPTED)))
                 .isPresent()) {
-            snapshot.fail(new IOException("dropped by a fault rule"));
+            snapshot.fail(new IOException("snapshot dropped by fault injection"));
             return snapshot.delivery();
         }
         return attachment.put(snapshot);

@@ -99,7 +99,7 @@ class NodeHttpTest extends SidecarFixture {
             HttpResponse<String> response = request(
                     "POST", path, new byte[] {0x1f, (byte) 0x8b}, "Content-Type", octets, "Content-Encoding", "gzip");
             assertThat(response.statusCode()).as(path).isEqualTo(415);
-            assertThat(response.body()).contains("Content-Encoding gzip");
+            assertThat(response.body()).contains("Content-Encoding \\\"gzip\\\"");
         }
         assertThat(request("POST", "/v1/messages", frames(1, 1), "Content-Encoding", "identity")
                         .statusCode())

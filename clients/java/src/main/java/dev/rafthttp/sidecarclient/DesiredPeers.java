@@ -127,7 +127,7 @@ final class DesiredPeers {
                 set.result()
                         .completeExceptionally(new IllegalArgumentException("invalid peers: " + failure.getMessage()));
             } catch (IOException failure) {
-                retryLog.warn("failed to update peers; retrying: {}", failure.getMessage());
+                retryLog.warn("failed to update peers: {}; retrying", failure.getMessage());
                 Thread.sleep(RETRY_MILLIS);
             }
         }

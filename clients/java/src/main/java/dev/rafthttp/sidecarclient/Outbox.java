@@ -109,7 +109,8 @@ final class Outbox {
         batchReady.signal();
         for (Envelope each : envelopes(dropped)) {
             dropLog.warn(
-                    "send queue for peer {} is full ({} messages or {} MiB); dropping messages; limit Raft's"
+                    "dropped a message to peer {}: the send queue is full (capacity:"
+                            + " {} messages or {} MiB); limit Raft's"
                             + " MaxInflightBytes to 8 MiB per follower",
                     each.peer(),
                     MAX_MESSAGES,

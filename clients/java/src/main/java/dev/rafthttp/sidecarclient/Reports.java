@@ -87,7 +87,7 @@ final class Reports {
             try {
                 report.accept(callback);
             } catch (RuntimeException failure) {
-                LOG.warn("the Raft callback failed to process a report", failure);
+                LOG.warn("Raft callback threw an exception while handling a report", failure);
             }
         });
     }

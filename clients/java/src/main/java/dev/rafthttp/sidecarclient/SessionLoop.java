@@ -98,10 +98,10 @@ final class SessionLoop implements AutoCloseable {
             if (TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos) > MAX_BACKOFF_MILLIS) {
                 backoffMillis = MIN_BACKOFF_MILLIS;
             }
-            logOutage("lost the connection to the sidecar at {}; reconnecting: {}", cause);
+            logOutage("lost the connection to the sidecar at {}: {}; reconnecting", cause);
         } catch (IOException | RuntimeException failure) {
             if (!isOutage) {
-                logOutage("cannot connect to the sidecar at {}; retrying: {}", failure);
+                logOutage("cannot connect to the sidecar at {}: {}; retrying", failure);
             }
         }
     }

@@ -21,7 +21,7 @@ import picocli.CommandLine.ScopeType;
 /** The command-line entry point for {@code kvstore demo} and {@code kvstore node}. */
 @Command(
         name = "kvstore",
-        description = "A replicated key-value store on MicroRaft and rafthttp.",
+        description = "A replicated key-value store built on MicroRaft and rafthttp.",
         footer = "%nOptions can also be set with environment variables, such as RAFTHTTP_DATA_DIR for --data-dir.",
         scope = ScopeType.INHERIT,
         showDefaultValues = true,

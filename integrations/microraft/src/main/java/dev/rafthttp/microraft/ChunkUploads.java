@@ -146,7 +146,7 @@ final class ChunkUploads {
         for (int count = data.read(buffer); count >= 0; count = data.read(buffer)) {
             if ((long) chunk.size() + count > MAX_BYTES) {
                 throw new IOException("snapshot chunk from member " + Long.toHexString(announcement.getFrom())
-                        + " exceeds the limit of " + MAX_BYTES + " bytes (a quarter of the heap)");
+                        + " exceeds the limit of " + MAX_BYTES + " bytes (25% of the maximum heap size)");
             }
             chunk.write(buffer, 0, count);
         }

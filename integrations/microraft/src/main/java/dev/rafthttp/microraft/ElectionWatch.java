@@ -54,7 +54,7 @@ final class ElectionWatch {
                 && state.preCandidateState() != null
                 && raft.isLeaderHeartbeatTimeoutElapsed()) {
             LOG.info(
-                    "member {}: leader {} of group {} timed out during a stale pre-vote; starting an election",
+                    "member {}: leader {} of group {} timed out with a pre-vote still pending; starting a new pre-vote",
                     raft.getLocalEndpoint(),
                     state.leader(),
                     raft.getGroupId());

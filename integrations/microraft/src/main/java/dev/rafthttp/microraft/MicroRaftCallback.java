@@ -104,7 +104,7 @@ public final class MicroRaftCallback implements RaftCallback {
      */
     @Override
     public void reportUnreachable(MemberId id) {
-        LOG.debug("member {}: member {} is unreachable", member, id);
+        LOG.debug("member {}: peer {} is unreachable", member, id);
     }
 
     /**
@@ -114,7 +114,7 @@ public final class MicroRaftCallback implements RaftCallback {
     @Override
     public void reportSnapshot(Envelope snapshot, SnapshotStatus status) {
         LOG.debug(
-                "member {}: snapshot chunk transfer to member {} ended with status {}",
+                "member {}: snapshot chunk transfer to peer {} finished with status {}",
                 member,
                 snapshot.peer(),
                 status);
@@ -123,7 +123,7 @@ public final class MicroRaftCallback implements RaftCallback {
     /** Terminates the node. */
     @Override
     public void reportRemoved(RemovedMemberException cause) {
-        LOG.error("member {} was removed from the cluster; stopping: {}", member, cause.getMessage());
+        LOG.error("member {} was removed from the cluster: {}; stopping", member, cause.getMessage());
         node().terminate();
         removed.accept(cause);
     }
@@ -131,7 +131,7 @@ public final class MicroRaftCallback implements RaftCallback {
     private RaftNode node() {
         RaftNode attached = node;
         if (attached == null) {
-            throw new IllegalStateException("no Raft node is attached to the callback of member " + member);
+            throw new IllegalStateException("no Raft node is attached for member " + member);
         }
         return attached;
     }

@@ -302,7 +302,7 @@ public final class MicroRaftGroups implements AutoCloseable {
          */
         public Builder threads(int count) {
             if (count < 1) {
-                throw new IllegalArgumentException("threads must be positive: " + count);
+                throw new IllegalArgumentException("thread count must be positive: " + count);
             }
             threads = count;
             return this;

@@ -92,7 +92,7 @@ public final class MicroRaftTransport implements Transport {
             send.accept(raftpb);
         } catch (IOException | RuntimeException failure) {
             // MicroRaft requires that a transport never throws.
-            LOG.error("cannot send {} to member {}", message, target, failure);
+            LOG.error("failed to send {} to member {}", message, target, failure);
         }
     }
 

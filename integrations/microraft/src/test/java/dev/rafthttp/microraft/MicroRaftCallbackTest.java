@@ -137,7 +137,7 @@ class MicroRaftCallbackTest {
         try (LogLines log = LogLines.of(MicroRaftCallback.class)) {
             callback.reportRemoved(cause);
 
-            assertThat(log.texts()).containsExactly("member 1 was removed from the cluster; stopping: no more");
+            assertThat(log.texts()).containsExactly("member 1 was removed from the cluster: no more; stopping");
         }
         assertThat(calls).containsExactly("terminate", cause);
     }

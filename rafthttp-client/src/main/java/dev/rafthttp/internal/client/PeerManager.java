@@ -324,7 +324,7 @@ public class PeerManager implements RaftTransport, StreamControl {
                     .dialFailed(
                             type,
                             new PeerUnreachableException(
-                                    "member " + id + " is not a peer, or the transport is not running"));
+                                    "cannot dial member " + id + ": it is not a peer or the transport is not running"));
         }
     }
 

@@ -434,6 +434,7 @@ public final class PeerTable implements PeerRegistry {
 
     @Override
     public String toString() {
-        return "peers of member " + config.memberId() + ", " + state + ": " + new TreeSet<>(peers.keySet());
+        return "PeerTable[member=" + config.memberId() + ", state=" + state + ", peers=" + new TreeSet<>(peers.keySet())
+                + "]";
     }
 }

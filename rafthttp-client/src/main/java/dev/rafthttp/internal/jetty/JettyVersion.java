@@ -50,7 +50,7 @@ final class JettyVersion {
         }
         if (support == Support.UNTESTED && !WARNED.getAndSet(true)) {
             LOG.warn(
-                    "Jetty {} is newer than the latest tested version, {}.{}",
+                    "Jetty {} is newer than the latest tested version ({}.{})",
                     version,
                     MINOR_VERSION,
                     NEWEST_TESTED_PATCH);

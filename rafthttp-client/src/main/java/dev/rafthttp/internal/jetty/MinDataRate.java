@@ -45,9 +45,9 @@ public final class MinDataRate {
         bytes += count;
         double seconds = (waitedNanos - GRACE_NANOS) / SECOND_NANOS;
         if (bytes < seconds * minBytesPerSecond) {
-            throw new IOException("request body is too slow: " + bytes + " bytes in "
+            throw new IOException("request body is below the minimum data rate: received " + bytes + " bytes in "
                     + TimeUnit.NANOSECONDS.toSeconds(waitedNanos) + " s (minimum " + minBytesPerSecond
-                    + " bytes per second after " + AccessLimits.BODY_GRACE_PERIOD.toSeconds() + " s)");
+                    + " bytes per second, grace period " + AccessLimits.BODY_GRACE_PERIOD.toSeconds() + " s)");
         }
     }
 }

@@ -133,7 +133,7 @@ public final class TransportRuntime implements AutoCloseable {
      */
     public synchronized void start() {
         if (started || deadline != null) {
-            throw new IllegalStateException("the transport of member " + config.memberId() + " is already "
+            throw new IllegalStateException("transport for member " + config.memberId() + " is already "
                     + (deadline == null ? "started" : "closed"));
         }
         started = true;

@@ -73,7 +73,7 @@ public final class TrustSweep implements Consumer<TlsMaterial> {
                 : Optional.empty();
         if (reason.isPresent()) {
             LOG.warn(
-                    "closed connection {} {} because its certificate is no longer trusted: {}",
+                    "closed connection {} {} because the peer certificate is no longer trusted: {}",
                     outbound ? "to" : "from",
                     connection.getRemoteSocketAddress(),
                     reason.get());

@@ -232,7 +232,7 @@ class CoupledDialTest {
         awaitEvents("refused message");
         assertThat(coupler.causes())
                 .singleElement()
-                .satisfies(cause -> assertThat(cause).hasMessageContaining(id + " is not a peer"));
+                .satisfies(cause -> assertThat(cause).hasMessageContaining(id + ": it is not a peer"));
     }
 
     @Test

@@ -164,7 +164,7 @@ public final class GroupDecoder implements FrameDecoder {
     private boolean repeats() {
         Envelope kept = slots.get(number).kept;
         if (kept == null) {
-            throw corrupt("cannot repeat slot " + number + ": no cached heartbeat");
+            throw corrupt("no cached heartbeat to repeat for slot " + number);
         }
         number++;
         repeatsLeft--;
@@ -202,8 +202,8 @@ public final class GroupDecoder implements FrameDecoder {
             if (type == GroupFrames.KEEP) {
                 if (encodedBytes - Long.BYTES > GroupFrames.MAX_KEPT_BYTES || !GroupFrames.mayBeKept(message)) {
                     throw corrupt("cannot cache " + message.getType() + " of " + (encodedBytes - Long.BYTES)
-                            + " bytes: expected a plain heartbeat or response of at most "
-                            + GroupFrames.MAX_KEPT_BYTES + " bytes");
+                            + " bytes: only plain heartbeats and heartbeat responses of up to "
+                            + GroupFrames.MAX_KEPT_BYTES + " bytes can be cached");
                 }
                 slot.kept = envelope;
             }

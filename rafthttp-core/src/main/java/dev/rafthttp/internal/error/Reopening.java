@@ -7,6 +7,6 @@ package dev.rafthttp.internal.error;
  */
 public final class Reopening extends RuntimeException {
     public Reopening() {
-        super("stream closed for reopening", null, false, false);
+        super("stream closed so that it can be reopened", null, false, false);
     }
 }

@@ -200,8 +200,9 @@ public final class MessageSize {
     private void add(long more) {
         bytes += more;
         if (bytes > limit) {
-            throw new FrameTooLargeException("decoded message would exceed the limit of " + limit + " bytes (" + bytes
-                    + " bytes after reading " + in.getTotalBytesRead() + " encoded bytes)");
+            throw new FrameTooLargeException(
+                    "decoded message would exceed the limit of " + limit + " bytes (estimated size: " + bytes
+                            + " bytes after reading " + in.getTotalBytesRead() + " encoded bytes)");
         }
     }
 

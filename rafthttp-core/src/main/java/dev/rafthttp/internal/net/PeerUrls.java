@@ -30,7 +30,7 @@ public final class PeerUrls {
      */
     public static List<URI> check(List<URI> urls) {
         if (urls.isEmpty()) {
-            throw new IllegalArgumentException("a peer needs at least one URL");
+            throw new IllegalArgumentException("at least one URL is required for a peer");
         }
         for (URI url : urls) {
             errorIn(url).ifPresent(error -> {

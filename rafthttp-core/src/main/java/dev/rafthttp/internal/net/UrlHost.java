@@ -48,7 +48,7 @@ public record UrlHost(String name, int port) {
 
     private static UrlHost checked(String name, int port) {
         if (port > MAX_PORT) {
-            throw new IllegalArgumentException("port " + port + " exceeds " + MAX_PORT);
+            throw new IllegalArgumentException("port " + port + " exceeds the maximum of " + MAX_PORT);
         }
         return new UrlHost(name, port);
     }

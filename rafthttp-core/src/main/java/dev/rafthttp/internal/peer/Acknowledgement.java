@@ -36,7 +36,7 @@ public record Acknowledgement(long delivered, long rejected, long linkHeartbeats
     public static List<Long> decodeGroups(ByteBuffer in) {
         if (in.remaining() % Long.BYTES != 0) {
             throw new PeerUnreachableException(
-                    "invalid acknowledgement: group list length " + in.remaining() + " is not a multiple of 8");
+                    "invalid acknowledgement: group list length (" + in.remaining() + " bytes) is not a multiple of 8");
         }
         int count = checkedCount(in.remaining() / Long.BYTES);
         return LongStream.generate(in::getLong).limit(count).boxed().toList();

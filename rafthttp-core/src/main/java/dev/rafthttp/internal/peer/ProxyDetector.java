@@ -144,8 +144,10 @@ final class ProxyDetector {
                     peer,
                     url,
                     passage == Passage.DELAYED
-                            ? "delays streams. For HAProxy, set: option http-no-delay"
-                            : "buffers streams. For nginx, set: proxy_http_version 1.1; proxy_request_buffering off; client_max_body_size 0. Apache httpd does not support streams");
+                            ? "delays streams; for HAProxy, set 'option http-no-delay'"
+                            : "buffers streams; for nginx, set 'proxy_http_version 1.1', 'proxy_request_buffering off'"
+                                    + " and 'client_max_body_size 0'"
+                                    + " (Apache httpd cannot be configured for streaming)");
         }
     }
 }

@@ -76,7 +76,7 @@ public final class SnapshotDelivery {
         throw switch (reason) {
             case TOO_LARGE ->
                 new FrameTooLargeException(problem + "message of " + m.getSerializedSize()
-                        + " bytes (excluding data) exceeds the limit of " + peer.maxBytes(Lane.PIPELINE));
+                        + " bytes (excluding data) exceeds the limit of " + peer.maxBytes(Lane.PIPELINE) + " bytes");
             case QUEUE_FULL ->
                 new PeerUnreachableException(problem + "limit of "
                         + (inGroup >= MAX_PER_GROUP ? MAX_PER_GROUP : MAX_PER_PEER) + " concurrent snapshots reached");

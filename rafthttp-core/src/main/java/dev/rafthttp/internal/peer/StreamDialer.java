@@ -323,7 +323,8 @@ final class StreamDialer {
     void closeIfMoved() {
         if (current != null
                 && !(isConfigured(current.url) && expectedNames(current.url).equals(current.peerNames))) {
-            current.abort(new PeerUnreachableException("the peer's URL or name has changed (was " + current.url + ")"));
+            current.abort(new PeerUnreachableException(
+                    "the peer's URL or certificate name has changed (previous URL: " + current.url + ")"));
         }
     }
 

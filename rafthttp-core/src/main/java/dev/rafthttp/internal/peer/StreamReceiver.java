@@ -352,8 +352,8 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         if (mayClose && silence >= stats.detector().closeNanos(timeoutNanos)) {
             close(new PeerUnreachableException("no data for " + TimeUnit.NANOSECONDS.toMillis(silence) + " ms"));
         } else if (mayClose && nowNanos - inputMark.nanos >= stats.detector().closeNanos(SECOND_NANOS)) {
-            close(new MemoryLimitException("large message received too slowly: below " + LogText.size(minRate)
-                    + "/s while other streams were waiting for memory"));
+            close(new MemoryLimitException("large message arrived too slowly: the transfer rate fell below "
+                    + LogText.size(minRate) + "/s while other streams were waiting for memory"));
         }
     }
 

@@ -141,7 +141,11 @@ final class StreamRenewer {
         // Close the stream from this side if the reader is etcd, which never renews its streams. Also close it if this
         // member is a relay, because a renewal by the reader would close both halves of the coupled stream.
         if (peer.duplicates().isDialedByEtcd(type) || !environment.coupler().isAutoDial(peer.id(), type)) {
-            LOG.info("closing the {} stream to peer {} so that it redials using {}", type.label(), peer.id(), dialed);
+            LOG.info(
+                    "closing the {} stream to peer {} so that the peer redials; new connections use {}",
+                    type.label(),
+                    peer.id(),
+                    dialed);
             peer.writer(type).finish();
         }
     }

@@ -29,7 +29,7 @@ public final class RemovalCheck implements Predicate<MemberId> {
         } catch (RuntimeException | Error e) {
             FatalErrors.report(e);
             if (log.acquire() >= 0) {
-                LOG.error("isIdRemoved failed for member {}; assuming that it is not removed", id, e);
+                LOG.error("isIdRemoved failed for member {}; assuming the member has not been removed", id, e);
             }
             return false;
         }

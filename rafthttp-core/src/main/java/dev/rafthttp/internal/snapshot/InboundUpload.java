@@ -278,7 +278,7 @@ final class InboundUpload {
         if (announced >= 0 && file.length() + bytes > announced) {
             throw new SnapshotRejectedException(
                     RejectionReason.INVALID_UPLOAD,
-                    "part at offset " + part.offset() + " exceeds the upload length of " + announced);
+                    "part at offset " + part.offset() + " exceeds the declared upload size of " + announced + " bytes");
         }
         if (bytes > allowance) {
             allowance = directory.reserve(bytes);
@@ -367,8 +367,8 @@ final class InboundUpload {
         if (bytes < 0 || bytes > Math.min(limit, end)) {
             throw new SnapshotRejectedException(
                     RejectionReason.SNAPSHOT_NO_MESSAGE,
-                    "invalid message length " + Long.toUnsignedString(bytes) + " in an upload of " + file.length()
-                            + " bytes (limit " + limit + ")");
+                    "invalid message length: " + Long.toUnsignedString(bytes) + " bytes (upload size " + file.length()
+                            + " bytes, message size limit " + limit + " bytes)");
         }
         charge.reserve(bytes);
         Message message = parse(UnsafeByteOperations.unsafeWrap(file.readBefore(end, (int) bytes)), charge);

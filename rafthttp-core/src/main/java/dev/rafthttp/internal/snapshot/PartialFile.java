@@ -74,7 +74,8 @@ final class PartialFile implements Closeable {
             while (piece.hasRemaining()) {
                 int read = channel.read(piece, position);
                 if (read < 0) {
-                    throw new EOFException("upload file truncated at byte " + position + " of " + length);
+                    throw new EOFException(
+                            "upload file is truncated: EOF at offset " + position + " (expected " + length + " bytes)");
                 }
                 position += read;
             }
@@ -89,7 +90,8 @@ final class PartialFile implements Closeable {
     /** Flushes the file to disk. After one failure, all later calls fail too. Thread-safe. */
     synchronized void sync() throws IOException {
         if (syncFailure != null) {
-            throw new IOException("earlier fsync failed: " + syncFailure.getMessage(), syncFailure);
+            throw new IOException(
+                    "cannot sync upload file after a previous fsync failure: " + syncFailure.getMessage(), syncFailure);
         }
         try {
             channel.force(true);

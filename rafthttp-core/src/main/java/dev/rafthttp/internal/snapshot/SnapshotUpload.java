@@ -259,7 +259,7 @@ final class SnapshotUpload implements SnapshotTransfer, UploadRequests.Listener 
         long streamTimeout = environment.config().timers().streamTimeout().toNanos();
         long responseTimeout = peer.stats().detector().closeNanos(streamTimeout);
         if (environment.scheduler().nanoTime() - deadlineNanos > 0) {
-            fail(errorAfterRetries("timed out without progress at byte " + buffer.start()));
+            fail(errorAfterRetries("upload stalled and timed out at byte " + buffer.start()));
         } else if (requests.timeOut(responseTimeout)) {
             window.timedOut();
             retry(RetryReason.TIMEOUT, error("timed out waiting for a response", null));

@@ -125,7 +125,7 @@ public final class UploadHeaders {
 
     /** Parses an offer request. */
     public Offer offer() {
-        String expected = "TERM-INDEX or GROUP/TERM-INDEX, all decimal and below 2^64";
+        String expected = "TERM-INDEX or GROUP/TERM-INDEX (unsigned 64-bit decimal integers)";
         Matcher name = match(SNAPSHOT, TERM_AND_INDEX, expected);
         long length = header.apply(LENGTH) == null ? -1 : number(LENGTH);
         try {

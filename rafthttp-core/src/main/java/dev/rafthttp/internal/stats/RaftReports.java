@@ -127,7 +127,7 @@ public final class RaftReports {
         try {
             report.run();
         } catch (RuntimeException | Error e) {
-            LOG.error("Raft failed to process the report that {}", description, e);
+            LOG.error("Raft callback failed while reporting that {}", description, e);
             FatalErrors.report(e);
         }
     }

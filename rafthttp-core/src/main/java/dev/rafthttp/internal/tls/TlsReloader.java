@@ -135,7 +135,10 @@ public final class TlsReloader {
     private void warnIfInvalid() {
         Optional<String> invalidity = material.invalidity();
         if (invalidity.isPresent() && !wasInvalid) {
-            LOG.warn("peers will reject new connections because {} is not valid: {}", tls.certFile(), invalidity.get());
+            LOG.warn(
+                    "TLS certificate {} is not valid: {}; peers will reject new connections",
+                    tls.certFile(),
+                    invalidity.get());
         }
         wasInvalid = invalidity.isPresent();
     }

@@ -27,7 +27,7 @@ public record ProxyUrl(UrlHost host, Optional<String> basicAuthorization) {
             throw invalid(url, "unsupported scheme");
         }
         if (address.toString().contains("@")) {
-            throw invalid(url, "percent-encode '/', '?' and '#' in the user name and password");
+            throw invalid(url, "'/', '?' and '#' in the user name or password must be percent-encoded");
         }
         PeerUrls.validationError(address).ifPresent(reason -> {
             throw invalid(url, reason);

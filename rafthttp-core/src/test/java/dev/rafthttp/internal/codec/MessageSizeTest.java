@@ -219,7 +219,7 @@ class MessageSizeTest {
         assertThatThrownBy(() -> MessageSize.heapBytesToParse(Message.getDescriptor(), encoded, 0, 100_000))
                 .isInstanceOf(FrameTooLargeException.class)
                 .hasMessageMatching("decoded message would exceed the limit of 100000 bytes"
-                        + " \\(1000\\d\\d bytes after reading \\d{3,4} encoded bytes\\)");
+                        + " \\(estimated size: 1000\\d\\d bytes after reading \\d{3,4} encoded bytes\\)");
     }
 
     @Test

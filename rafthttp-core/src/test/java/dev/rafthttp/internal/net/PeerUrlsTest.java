@@ -42,8 +42,8 @@ class PeerUrlsTest {
         "http://a_b, missing port",
         "http://a:0, port 0 is not allowed",
         "http://a_b:0, port 0 is not allowed",
-        "http://a:65536, 'port 65536 exceeds 65535'",
-        "http://a_b:65536, 'port 65536 exceeds 65535'",
+        "http://a:65536, 'port 65536 exceeds the maximum of 65535'",
+        "http://a_b:65536, 'port 65536 exceeds the maximum of 65535'",
         "http://:2380, missing host",
         "http://a:2380/raft, a path is not allowed",
         "http://a_b:2380/raft, a path is not allowed",
@@ -78,7 +78,7 @@ class PeerUrlsTest {
     void shouldRejectEmptyList() {
         assertThatThrownBy(() -> PeerUrls.check(List.of()))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage("a peer needs at least one URL");
+                .hasMessage("at least one URL is required for a peer");
     }
 
     @Test

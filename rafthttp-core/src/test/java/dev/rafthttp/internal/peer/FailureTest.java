@@ -433,8 +433,8 @@ class FailureTest {
         assertThat(calls).filteredOn("reportSnapshot"::equals).hasSize(2);
         assertThat(failedReports.texts())
                 .contains(
-                        "Raft failed to process the report that this member was removed",
-                        "Raft failed to process the report that a snapshot to peer " + PeerBench.ID
+                        "Raft callback failed while reporting that this member was removed",
+                        "Raft callback failed while reporting that a snapshot to peer " + PeerBench.ID
                                 + " ended with FAILURE");
     }
 

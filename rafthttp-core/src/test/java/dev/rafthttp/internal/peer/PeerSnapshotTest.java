@@ -161,7 +161,7 @@ class PeerSnapshotTest {
         assertThatThrownBy(() -> SnapshotDelivery.begin(bench.peer, 0, large, 0, 0))
                 .isInstanceOf(FrameTooLargeException.class)
                 .hasMessage("cannot send snapshot to peer 2: message of " + large.getSerializedSize()
-                        + " bytes (excluding data) exceeds the limit of 1024");
+                        + " bytes (excluding data) exceeds the limit of 1024 bytes");
 
         assertDropped(DropReason.TOO_LARGE);
     }

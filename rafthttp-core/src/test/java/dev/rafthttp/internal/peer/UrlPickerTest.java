@@ -94,7 +94,7 @@ class UrlPickerTest {
     void shouldKeepUrlsWhenUpdateIsInvalid() {
         assertThatThrownBy(() -> picker.update(List.of()))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage("a peer needs at least one URL");
+                .hasMessage("at least one URL is required for a peer");
         assertThatThrownBy(() -> picker.update(List.of(URI.create("ftp://a:21"))))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("\"ftp://a:21\"");

@@ -182,7 +182,7 @@ class SnapshotUploadTest {
 
         receiver.pass(ofMinutes(11));
 
-        assertFailed(outcome, "timed out without progress");
+        assertFailed(outcome, "upload stalled and timed out");
         assertReported(FAILURE);
     }
 

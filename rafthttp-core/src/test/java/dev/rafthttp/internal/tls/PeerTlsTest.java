@@ -214,6 +214,7 @@ class PeerTlsTest {
 
         assertThatThrownBy(() -> PeerTls.of(any, any).withAllowedPeers(AllowedPeers.ofCommonNames("a", "b")))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("allowed CNs [a, b] and host names [] require client certificate authentication");
+                .hasMessageContaining(
+                        "requires client certificate authentication (allowed CNs: [a, b], allowed host names: [])");
     }
 }

@@ -49,7 +49,7 @@ final class BodyBuffer {
         if (bytes > limit) {
             throw new RejectedException(
                     RejectionReason.POST_TOO_LARGE,
-                    "body of at least " + bytes + " bytes exceeds the limit of " + limit + " bytes",
+                    "request body exceeds the limit of " + limit + " bytes (size: at least " + bytes + " bytes)",
                     "the limit is " + limit + " bytes");
         }
     }

@@ -288,7 +288,8 @@ final class ClusterGuard {
     /** Rejects a stream or post that lacks required checksums. Peers that use etcd's dialect are exempt. */
     void checkChecksums(Peer peer, boolean hasChecksums) throws RejectedException {
         if (!hasChecksums && config.checksums() == Checksums.ON && peer.dialect() == Dialect.PUSH) {
-            throw new RejectedException(RejectionReason.CHECKSUMS_REQUIRED, "request has no checksums");
+            throw new RejectedException(
+                    RejectionReason.CHECKSUMS_REQUIRED, "request does not include the required checksums");
         }
     }
 
@@ -313,7 +314,8 @@ final class ClusterGuard {
             // response as a new error.
             throw new RejectedException(
                     RejectionReason.DUPLICATE_MEMBER,
-                    "two processes claim to be member " + peer.id() + ": at " + existing.get() + " and " + origin,
+                    "two processes claim to be member " + peer.id() + ", connecting from " + existing.get() + " and "
+                            + origin,
                     "at " + existing.get().host() + " and " + origin.host());
         }
     }

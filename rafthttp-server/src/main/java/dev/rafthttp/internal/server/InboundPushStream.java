@@ -106,7 +106,7 @@ final class InboundPushStream implements ContentReader.Sink {
         // Omit Jetty's verbose state dump from the message. The dump remains available in the cause.
         finish(
                 cause instanceof IOException
-                        ? new PeerUnreachableException("the connection was lost: " + Failures.brief(cause), cause)
+                        ? new PeerUnreachableException("connection lost: " + Failures.brief(cause), cause)
                         : cause);
     }
 

@@ -82,7 +82,7 @@ final class MessagePost implements ContentReader.Sink {
             boolean isRateLimited = ConnectionLimiter.penalize(connection);
             rejectEarly(outOfMemory(e));
             if (isRateLimited) {
-                throw new IOException("stopped draining rejected body: request rate limit exceeded", e);
+                throw new IOException("request rate limit exceeded; not reading the rest of the request body", e);
             }
         }
         return true;
@@ -169,7 +169,7 @@ final class MessagePost implements ContentReader.Sink {
                 sender.ifPresent(peer -> peer.stats().checksumMismatch(Lane.PIPELINE));
                 throw new RejectedException(
                         RejectionReason.CHECKSUM_MISMATCH,
-                        "body of " + encoded.size() + " bytes does not match its digest");
+                        "request body (" + encoded.size() + " bytes) does not match its digest");
             }
             // Copy the body into a single array, so that the parsed message can refer to it without further copies.
             charge.reserve(2L * encoded.size());

@@ -98,8 +98,8 @@ class ChecksumTest {
                     new Request("POST", Protocol.PIPELINE_PATH).with("Content-Length", Integer.toString(body.length));
             assertThat(ScriptedPeer.exchange(strict, plain, body).status()).isEqualTo(412);
             assertThat(strict.processed).isEmpty();
-            await().untilAsserted(() ->
-                    assertThat(log.warnings()).anyMatch(line -> line.contains("request has no checksums")));
+            await().untilAsserted(() -> assertThat(log.warnings())
+                    .anyMatch(line -> line.contains("does not include the required checksums")));
 
             assertThat(openBatches(strict, Protocol.CRC32C_OPTIONAL)).isIn(202, 204);
             String digest = UploadHeaders.crc32c(List.of(ByteBuffer.wrap(body)));

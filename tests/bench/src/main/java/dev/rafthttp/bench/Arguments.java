@@ -9,13 +9,14 @@ final class Arguments {
 
     static void atLeast(CommandLine command, String option, long value, long min) {
         if (value < min) {
-            throw new ParameterException(command, option + " must be at least " + min + ": " + value);
+            throw new ParameterException(command, option + " must be at least " + min + " (got " + value + ")");
         }
     }
 
     static void within(CommandLine command, String option, long value, long min, long max) {
         if (value < min || value > max) {
-            throw new ParameterException(command, option + " must be between " + min + " and " + max + ": " + value);
+            throw new ParameterException(
+                    command, option + " must be between " + min + " and " + max + " (got " + value + ")");
         }
     }
 }

@@ -16,7 +16,7 @@ final class LoadOptions {
     @Mixin
     private LinkOptions link = new LinkOptions();
 
-    @Option(names = "--size", description = "data bytes per entry, at least 8 (default ${DEFAULT-VALUE})")
+    @Option(names = "--size", description = "entry payload size in bytes, at least 8 (default ${DEFAULT-VALUE})")
     private int size = 128;
 
     @Option(names = "--warm-up", description = "warm-up time in seconds (default ${DEFAULT-VALUE})")

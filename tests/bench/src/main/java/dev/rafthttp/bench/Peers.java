@@ -41,7 +41,7 @@ final class Peers implements Callable<Integer> {
     @Option(names = "--factor", description = "peer count multiplier between steps (default ${DEFAULT-VALUE})")
     private int factor = 2;
 
-    @Option(names = "--size", description = "data bytes per entry, at least 8 (default ${DEFAULT-VALUE})")
+    @Option(names = "--size", description = "entry payload size in bytes, at least 8 (default ${DEFAULT-VALUE})")
     private int size = 128;
 
     @Option(names = "--count", description = "total messages, sent round-robin (default ${DEFAULT-VALUE})")
@@ -88,15 +88,16 @@ final class Peers implements Callable<Integer> {
         Cost first = costs.get(0);
         Cost last = costs.get(costs.size() - 1);
         out.println(Lines.format(
-                "rafthttp %d peers vs. %d: %.2f x the CPU per message, %d additional threads, %d KiB of heap per peer,"
-                        + " %.0f messages per second in total, %.3f us of CPU per message",
+                "rafthttp with %d peers: %.0f messages per second in total, %.3f us of CPU per message,"
+                        + " %d KiB of heap per peer. Compared with the %d-peer run: %.2f x the CPU per message,"
+                        + " %d additional threads.",
                 last.peers(),
+                last.messagesPerSecond(),
+                last.cpuMicros(),
+                last.heapKiB(),
                 first.peers(),
                 last.cpuMicros() / first.cpuMicros(),
-                last.threads() - first.threads(),
-                last.heapKiB(),
-                last.messagesPerSecond(),
-                last.cpuMicros()));
+                last.threads() - first.threads()));
         out.flush();
     }
 

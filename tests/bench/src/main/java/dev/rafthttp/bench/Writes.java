@@ -25,7 +25,7 @@ import picocli.CommandLine.Spec;
 /** Measures the effect of the transport on the write performance of a replicated store. */
 @Command(
         name = "writes",
-        description = "Measure writes to a replicated store over different transports.",
+        description = "Measure the write performance of a replicated store over different transports.",
         mixinStandardHelpOptions = true)
 final class Writes implements Callable<Integer> {
     @Spec
@@ -63,7 +63,7 @@ final class Writes implements Callable<Integer> {
 
     @Option(
             names = "--seconds",
-            description = "duration of each warm measurement in seconds (default ${DEFAULT-VALUE})")
+            description = "duration in seconds of each measurement after warm-up (default ${DEFAULT-VALUE})")
     private int seconds = 4;
 
     @Option(

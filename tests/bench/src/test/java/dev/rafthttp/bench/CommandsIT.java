@@ -117,9 +117,9 @@ class CommandsIT {
                                         + " size=128 window=2048 n=200  .* msg/s .* cpu .* us/msg  threads [1-9]\\d*  heap \\d+ KiB/peer"))
                 .last()
                 .asString()
-                .matches(
-                        "rafthttp 2 peers vs. 1: .* x the CPU per message, -?\\d+ additional threads, \\d+ KiB of heap per peer,"
-                                + " \\d+ messages per second in total, [\\d.]+ us of CPU per message");
+                .matches("rafthttp with 2 peers: \\d+ messages per second in total, [\\d.]+ us of CPU per message,"
+                        + " \\d+ KiB of heap per peer\\. Compared with the 1-peer run:"
+                        + " .* x the CPU per message, -?\\d+ additional threads\\.");
     }
 
     @Test

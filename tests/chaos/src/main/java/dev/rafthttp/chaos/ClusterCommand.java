@@ -53,13 +53,13 @@ final class ClusterCommand implements Callable<Integer> {
             paramLabel = "microraft|go|sharded|rust|control",
             description = "node type for the kv cluster: microraft (rafthttp node), go (examples/go-raft),"
                     + " sharded (go-raft's sharded store), rust (examples/rust-raft) or control"
-                    + " (go-raft on etcd's transport); repeatable (default: microraft)."
-                    + " Implies --cluster=kv unless --cluster is set")
+                    + " (go-raft on etcd's transport); repeatable;"
+                    + " implies --cluster=kv unless --cluster is set (default: microraft)")
     private List<String> nodes = List.of();
 
     @Option(
             names = "--differential",
-            description = "compare node types in the 30 s outage scenarios (all five types unless --node is set)")
+            description = "compare node types in the 30-second outage scenarios (all types unless --node is set)")
     private boolean differential;
 
     @Option(names = "--scenario", paramLabel = "NAME", description = "scenario to run; repeatable (default: all)")

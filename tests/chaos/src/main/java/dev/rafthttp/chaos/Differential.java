@@ -118,7 +118,7 @@ final class Differential {
                 call.get();
             }
         } catch (ExecutionException e) {
-            throw new IllegalStateException("failed to start or remove a cluster", e);
+            throw new IllegalStateException("cluster setup or teardown failed", e);
         } finally {
             threads.shutdownNow();
         }

@@ -90,7 +90,7 @@ final class History {
         List<Write> all = writes.getOrDefault(key, List.of());
         Optional<Write> newest = all.stream().filter(Write::acknowledged).max(Comparator.comparingLong(Write::issued));
         if (stored.isEmpty()) {
-            return newest.map(lost -> new Violation(false, "acknowledged write to " + key + " was lost"));
+            return newest.map(lost -> new Violation(false, "acknowledged write to key " + key + " was lost"));
         }
         Optional<Write> source = all.stream()
                 .filter(write -> stored.get().equals(value(write.id, write.bytes)))
@@ -103,7 +103,7 @@ final class History {
         return newest.filter(winner::precedes)
                 .map(loser -> new Violation(
                         !winner.acknowledged,
-                        "%s write to %s overwrote a newer write issued %.1f s later"
+                        "%s write to key %s overwrote a write issued %.1f s later"
                                 .formatted(
                                         winner.acknowledged ? "acknowledged" : "abandoned",
                                         key,

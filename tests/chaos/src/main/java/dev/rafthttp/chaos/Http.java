@@ -79,7 +79,7 @@ final class Http {
      */
     static HttpResponse<String> ok(HttpResponse<String> response) throws IOException {
         if (response.statusCode() / 100 != 2) {
-            throw new IOException(response.uri() + " responded with " + response.statusCode() + ": "
+            throw new IOException(response.uri() + " responded with HTTP " + response.statusCode() + ": "
                     + response.body().strip());
         }
         return response;

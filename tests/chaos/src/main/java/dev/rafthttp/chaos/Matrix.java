@@ -51,7 +51,7 @@ final class Matrix {
         out.println("|---".repeat(kinds.size() + 1) + "|");
         rows.forEach(outage -> out.println(line(outage.label(), kind -> cell(verdicts(outage, kind)))));
         out.println();
-        out.println("Recovery times are measured from the end of the fault. n/a:"
+        out.println("Recovery times are measured from the end of the fault. n/a means that"
                 + " the store does not support membership changes.");
         for (Outage outage : rows) {
             for (Kind kind : kinds) {

@@ -23,7 +23,7 @@ class HistoryTest {
 
         assertThat(history.violation("k", fence)).isEmpty();
         assertThat(history.violation("k", old))
-                .hasValue(new Violation(true, "abandoned write to k overwrote a newer write issued 5.0 s later"));
+                .hasValue(new Violation(true, "abandoned write to key k overwrote a write issued 5.0 s later"));
     }
 
     @Test
@@ -50,9 +50,9 @@ class HistoryTest {
         Optional<String> second = acknowledge();
 
         assertThat(history.violation("k", first))
-                .hasValue(new Violation(false, "acknowledged write to k overwrote a newer write issued 0.0 s later"));
+                .hasValue(new Violation(false, "acknowledged write to key k overwrote a write issued 0.0 s later"));
         assertThat(history.violation("k", Optional.empty()))
-                .hasValue(new Violation(false, "acknowledged write to k was lost"));
+                .hasValue(new Violation(false, "acknowledged write to key k was lost"));
         assertThat(history.violation("k", second.map(value -> value + "x")))
                 .hasValue(new Violation(false, "stored value for key k does not match any client write"));
     }

@@ -19,7 +19,7 @@ abstract class LargeInterop extends ClusterScenarios {
     /** The number of puts that forces a snapshot. A leader retains only 5,000 entries for slow followers. */
     private static final int PUTS_TO_FORCE_SNAPSHOT = 6_000;
 
-    private static final Pattern CLOSED_FOR_RENEWAL = Pattern.compile("so that it redials");
+    private static final Pattern CLOSED_FOR_RENEWAL = Pattern.compile("so that the peer redials");
     private static final Pattern DIAL_TIMEOUT =
             Pattern.compile("did not (respond|accept the stream) within|failed to reopen|timed out|(?i:timeout)");
 

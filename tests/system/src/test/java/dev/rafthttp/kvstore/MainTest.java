@@ -152,7 +152,7 @@ class MainTest {
             assertThat(text(err))
                     .contains("kvstore node: member " + member + " was removed from its cluster: decommissioned");
             assertThat(log.texts())
-                    .containsExactly("member " + member + " was removed from the cluster; stopping: decommissioned");
+                    .containsExactly("member " + member + " was removed from the cluster: decommissioned; stopping");
             assertThat(log.all())
                     .allSatisfy(line -> assertThat(line.getThrowableProxy()).isNull());
         }

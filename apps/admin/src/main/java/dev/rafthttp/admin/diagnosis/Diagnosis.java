@@ -79,7 +79,9 @@ public final class Diagnosis {
 
     /** Records that a peer reported the local member as removed. */
     public void removed(Removal removal) {
-        add(Kind.REMOVED, "This member has been removed from the cluster, according to " + name(removal.reportedBy()));
+        add(
+                Kind.REMOVED,
+                "This member has been removed from the cluster (reported by " + name(removal.reportedBy()) + ")");
     }
 
     /** Records that no Raft node is attached to the sidecar. */
@@ -98,7 +100,7 @@ public final class Diagnosis {
     public void queueOverflowing(MemberId peer) {
         add(
                 Kind.QUEUE_OVERFLOWING,
-                "The send queue to " + name(peer) + " keeps overflowing: lower Raft's in-flight limits"
+                "The send queue to " + name(peer) + " keeps overflowing; lower Raft's in-flight limits"
                         + " (MaxInflightMsgs and MaxInflightBytes in etcd's Raft), or increase the heap");
     }
 
@@ -216,7 +218,7 @@ public final class Diagnosis {
                         Kind.LIMITS_DIFFER,
                         "Message size limits differ between " + name(from) + " (" + limits.local() + " bytes) and "
                                 + name(peer.id()) + " (" + limits.peer() + " bytes)"
-                                + ": set the same --max-message-bytes on both"));
+                                + "; set --max-message-bytes to the same value on both members"));
     }
 
     private void add(Kind kind, String message) {

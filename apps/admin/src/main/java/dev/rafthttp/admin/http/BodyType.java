@@ -24,8 +24,8 @@ public final class BodyType {
         String expected = String.join(" or ", supported);
         Optional<String> encoding = encoding(request);
         if (encoding.isPresent()) {
-            throw RejectedRequestException.unsupported(
-                    "unsupported Content-Encoding " + encoding.get() + ": expected unencoded " + expected);
+            throw RejectedRequestException.unsupported("unsupported Content-Encoding \"" + encoding.get()
+                    + "\"; send the request body uncompressed, as " + expected);
         }
         List<String> given = request.getHeaders().getValuesList(HttpHeader.CONTENT_TYPE);
         if (given.isEmpty()) {

@@ -106,7 +106,8 @@ public final class Health implements AutoCloseable {
                     response,
                     callback,
                     HttpStatus.SERVICE_UNAVAILABLE_503,
-                    "threads unresponsive for " + STUCK_TICKS + " s: " + String.join(", ", stuck));
+                    "health check failed: no response for more than " + STUCK_TICKS + " s from these threads: "
+                            + String.join(", ", stuck));
         }
     }
 

@@ -87,11 +87,11 @@ final class WebGuard extends Handler.Wrapper {
         }
         String origin = request.getHeaders().get(HttpHeader.ORIGIN);
         if (origin != null && (origins.isEmpty() || !lower(origin).equals(origins + lower(authority(request))))) {
-            return "cross-origin requests are not allowed: Origin \"" + origin + "\"";
+            return "cross-origin requests are not allowed (Origin \"" + origin + "\")";
         }
         String site = request.getHeaders().get(SEC_FETCH_SITE);
         if (site != null && !OWN_SITES.contains(lower(site))) {
-            return "cross-site requests are not allowed: " + SEC_FETCH_SITE + " \"" + site + "\"";
+            return "cross-site requests are not allowed (" + SEC_FETCH_SITE + " \"" + site + "\")";
         }
         return null;
     }

@@ -68,7 +68,7 @@ public final class JsonFile {
     /** Returns a required field. For use by the function passed to {@link #read}. */
     public static JsonElement required(JsonObject object, String key) {
         if (!object.has(key)) {
-            throw new IllegalArgumentException("\"" + key + "\" is missing");
+            throw new IllegalArgumentException("required field \"" + key + "\" is missing");
         }
         return object.get(key);
     }
@@ -84,7 +84,7 @@ public final class JsonFile {
             ByteBuffer bytes = ByteBuffer.wrap(Documents.text(document).getBytes(StandardCharsets.UTF_8));
             if (bytes.remaining() > MAX_BYTES) {
                 throw new IOException(
-                        "content (" + bytes.remaining() + " bytes) exceeds the limit of " + MAX_BYTES + " bytes");
+                        "content size (" + bytes.remaining() + " bytes) exceeds the limit of " + MAX_BYTES + " bytes");
             }
             Path directory = file.toAbsolutePath().resolveSibling("");
             DirectoryLock.create(directory);

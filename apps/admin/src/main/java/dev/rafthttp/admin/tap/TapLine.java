@@ -27,7 +27,7 @@ enum TapLine {
 
         @Override
         String missed(long messages) {
-            return "… " + messages + " messages missed: reader too slow";
+            return "… " + messages + " messages skipped because the reader is too slow";
         }
     },
     /** One JSON object per line, containing the entire message. */

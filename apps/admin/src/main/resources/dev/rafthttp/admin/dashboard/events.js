@@ -46,7 +46,7 @@ function isPartOf({ kind, data, at }, { member, started, ended }) {
 
 function outageLine({ member, from, started, ended, interruptions, reason }, name) {
   const lasted = span(((ended ? Date.parse(ended) : Date.now()) - Date.parse(started)) / 1000);
-  const others = `from ${list(from.map(name).sort())} for ${lasted}${interruptions > 1 ? `, disconnected ${count(interruptions)} times` : ""}`;
+  const others = `from ${list(from.map(name).sort())} for ${lasted}${interruptions > 1 ? ` (${count(interruptions)} disconnections)` : ""}`;
   // Strip the peer ID, because the line already names the member.
   const why = reason ? `: ${reason.replace(/^peer \w+ cannot be reached at (\S+): (.*)/, "$2 ($1)")}` : "";
   return {

@@ -115,7 +115,7 @@ function way(e, name) {
 }
 
 function delay(e) {
-  const lost = e.lostStreams > 0 ? `, ${count(e.lostStreams)} streams lost` : "";
+  const lost = e.lostStreams > 0 ? `, lost streams: ${count(e.lostStreams)}` : "";
   return `latency ${duration(e.delayNanos)} (baseline ${duration(e.baselineNanos)})${lost}`;
 }
 
@@ -144,7 +144,7 @@ const SENTENCES = {
     `Snapshot from ${name(e.from)} to ${name(e.to)} ${e.succeeded ? "completed" : "failed"} after ${bytes(e.bytes)}`,
   ],
   "lane-detached": (e, name) => ["warn", `The ${e.lane} stream from ${name(e.from)} to ${name(e.to)} disconnected${e.reason ? `: ${e.reason}` : ""}`],
-  "request-refused": (e, name) => ["warn", `The frontend for ${name(e.frontend)} rejected a ${e.request}${e.from ? ` from ${name(e.from)}` : ""} with status ${e.status}${e.total > 1 ? `, ${count(e.total)} times` : ""}: ${e.reason}`],
+  "request-refused": (e, name) => ["warn", `The frontend for ${name(e.frontend)} rejected a ${e.request} request${e.from ? ` from ${name(e.from)}` : ""} with status ${e.status}${e.total > 1 ? ` (${count(e.total)} times)` : ""}: ${e.reason}`],
   "safety-violation": (e) => ["bad", `Safety violation (${e.property}): ${e.description}`],
   "duplicate-member": (e, name) => ["bad", `Two processes claim to be ${name(e.from)}: ${e.reason}`],
 };

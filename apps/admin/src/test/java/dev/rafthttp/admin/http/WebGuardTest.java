@@ -92,7 +92,7 @@ class WebGuardTest {
 
         assertThat(respond("Host: 127.0.0.1", "Origin: " + origin))
                 .startsWith("HTTP/1.1 403 ")
-                .contains("not allowed: Origin \\\"" + origin + "\\\"")
+                .contains("not allowed (Origin \\\"" + origin + "\\\"")
                 .doesNotContainIgnoringCase("Access-Control");
         assertThat(reached).hasValue(0);
     }

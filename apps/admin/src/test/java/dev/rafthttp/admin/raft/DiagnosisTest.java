@@ -96,8 +96,8 @@ class DiagnosisTest extends ObserverFixture {
                 .containsExactly(new Problem(
                         "limits_differ",
                         "warning",
-                        "Message size limits differ between a (1000 bytes) and b (500 bytes): set the same"
-                                + " --max-message-bytes on both"));
+                        "Message size limits differ between a (1000 bytes) and b (500 bytes); set"
+                                + " --max-message-bytes to the same value on both members"));
     }
 
     @Test

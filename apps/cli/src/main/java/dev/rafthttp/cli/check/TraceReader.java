@@ -46,8 +46,8 @@ final class TraceReader {
                     messages.accept(
                             routed(json, message), epochMillis(json.get("time").getAsString(), number));
                 } else {
-                    throw new IOException(
-                            "line " + number + ": expected the fields \"time\" and \"message\", or \"missed\"");
+                    throw new IOException("line " + number
+                            + ": record must contain either \"missed\" or both \"time\" and \"message\"");
                 }
             } catch (JsonParseException
                     | IllegalArgumentException
@@ -79,7 +79,7 @@ final class TraceReader {
             return RoutedMessage.of(message);
         }
         if (!line.has("from") || !line.has("to")) {
-            throw new IllegalArgumentException("group record requires the fields \"from\" and \"to\"");
+            throw new IllegalArgumentException("\"from\" and \"to\" are required when \"group\" is not 0");
         }
         return new RoutedMessage(
                 group,

@@ -195,7 +195,8 @@ public final class DecodeCommand implements Callable<Integer> {
             return CaptureDecoder.ofSnapshot(printer);
         }
         if (extensions == null && response == null && !Collections.disjoint(body.extensions(), BLOCK_TOKENS)) {
-            throw new IOException("the negotiated extensions are unknown; specify " + RESPONSE + " or " + EXTENSIONS);
+            throw new IOException("the capture does not include the negotiated extensions; specify " + RESPONSE + " or "
+                    + EXTENSIONS);
         }
         List<String> tokens = new ArrayList<>(selected);
         if (body.extensions().contains(GROUPS)) {

@@ -42,7 +42,8 @@ public final class PeerTlsOptions {
     @Option(
             names = TRUSTED_CA_FILE,
             paramLabel = "FILE",
-            description = "Path to the PEM file of CAs trusted for peer certificates. Default: the JVM's trust store.")
+            description = "Path to the CA bundle (PEM) used to verify peer certificates."
+                    + " Default: the JVM's trust store.")
     private @Nullable Path trustedCaFile;
 
     @Option(
@@ -70,7 +71,8 @@ public final class PeerTlsOptions {
             names = MEMBER_NAME,
             paramLabel = "TEMPLATE,...",
             split = "\\s*,\\s*",
-            description = "Template for the name required in a member's certificate: a host, URI or CN=... containing"
+            description = "Templates for the expected name in a member's certificate: a hostname, URI or CN=NAME."
+                    + " Each template must include"
                     + " {name}, {id} or {host}. Use 'any' to disable this check. Default: {host}.")
     private @Nullable List<String> memberNames;
 

@@ -14,7 +14,8 @@ public class StorageOptions {
     @Option(
             names = Directories.STATE_DIR,
             paramLabel = "DIR",
-            description = "Directory for changes made through the API. Default: ./ID.rafthttp/state for a sidecar,"
+            description = "Directory in which changes made through the API are persisted."
+                    + " Default: ./ID.rafthttp/state for a sidecar,"
                     + " ./ID.rafthttp/relay for a relay.")
     private @Nullable Path stateDir;
 

@@ -65,7 +65,8 @@ public final class TransportOptions {
     @Option(
             names = PROXIED_STREAM_AGE,
             paramLabel = "DURATION",
-            description = "Maximum age of a stream through an HTTP proxy. Set it below the proxy's request timeout."
+            description = "Maximum lifetime of a stream that passes through an HTTP proxy."
+                    + " Set it below the proxy's request timeout."
                     + " Default: 25s.")
     private @Nullable Duration proxiedStreamAge;
 
@@ -92,7 +93,7 @@ public final class TransportOptions {
             names = SNAPSHOT_RATE,
             paramLabel = "SIZE",
             converter = Converters.Size.class,
-            description = "Rate limit for all outgoing snapshots, in bytes per second (minimum: 32KiB). Default:"
+            description = "Combined rate limit for outgoing snapshots, in bytes per second (minimum: 32KiB). Default:"
                     + " 0 (unlimited).")
     public @Nullable Long snapshotRate;
 
@@ -100,7 +101,8 @@ public final class TransportOptions {
             names = MAX_MESSAGE_BYTES,
             paramLabel = "SIZE",
             converter = Converters.Size.class,
-            description = "Maximum message size. Can only be lowered. Default: 1/8 of the heap, capped at 512MiB.")
+            description = "Maximum message size. Must not exceed the default."
+                    + " Default: 1/8 of the heap, capped at 512MiB.")
     private @Nullable Long maxMessageBytes;
 
     @Option(

@@ -97,8 +97,8 @@ final class InsertionPlan {
     List<String> lines() {
         List<String> lines = new ArrayList<>();
         lines.add("# Cluster " + cluster.cluster() + ": "
-                + (isOnOneHost ? "one relay in front of all members." : "a relay beside each member."));
-        lines.add("# Replace OPTIONS with the member's remaining etcd options.");
+                + (isOnOneHost ? "one relay in front of all members." : "one relay on each member's host."));
+        lines.add("# Replace OPTIONS with the member's other etcd options.");
         if (scheme.equals("https")) {
             lines.add("# Each relay certificate must be valid for its host"
                     + (isOnOneHost ? "." : " and " + LOOPBACK + "."));

@@ -130,7 +130,7 @@ final class RelayArguments {
         @Option(
                 names = LISTEN_UPLINK,
                 paramLabel = "URL",
-                description = "URL to listen on for other relays. Requires --local.")
+                description = "URL to listen on for traffic from other relays. Requires --local.")
         @Nullable URI listenUplink;
 
         @Option(
@@ -261,7 +261,7 @@ final class RelayArguments {
         }
         if (routes.targets.isEmpty() && (routes.uplinks.isEmpty() || routes.portOffset == null)) {
             throw OptionException.missing(
-                    TARGETS, "specify NAME=URL of a running member, or use " + INITIAL_CLUSTER + " for a new cluster");
+                    TARGETS, "specify a running member as NAME=URL, or use " + INITIAL_CLUSTER + " for a new cluster");
         }
     }
 

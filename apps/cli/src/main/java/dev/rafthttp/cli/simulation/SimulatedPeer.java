@@ -258,7 +258,7 @@ public final class SimulatedPeer {
 
     @Override
     public synchronized String toString() {
-        return "peer %x with leader %x in term %d, %d entries, %d committed"
+        return "peer %x (leader %x, term %d, last index %d, commit index %d)"
                 .formatted(id, leader, term, log.lastIndex(), log.committed());
     }
 }

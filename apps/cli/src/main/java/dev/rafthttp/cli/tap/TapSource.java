@@ -40,7 +40,8 @@ public final class TapSource {
     @Option(
             names = "--node-trusted-ca-file",
             paramLabel = "FILE",
-            description = "Path to the PEM CA certificate used to verify an https URL. Default: the JVM's trust store.")
+            description = "Path to the PEM CA certificate used to verify the HTTPS server."
+                    + " Default: the JVM's trust store.")
     private @Nullable TrustedCa trustedCa;
 
     /**

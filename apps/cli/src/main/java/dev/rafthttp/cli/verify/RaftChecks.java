@@ -170,7 +170,7 @@ final class RaftChecks {
         }
         return cluster.toFirst().get(0).getIndex() <= match
                 ? Verdict.passed("The node resent a lost entry " + description + ".")
-                : Verdict.failed("The node skipped a lost entry " + description + ".");
+                : Verdict.failed("The node skipped a lost entry instead of resending it " + description + ".");
     }
 
     /** Proposes an entry to the node. Returns true if the node replicates it in time. */

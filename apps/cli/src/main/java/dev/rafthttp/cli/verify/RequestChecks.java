@@ -80,7 +80,7 @@ final class RequestChecks {
         }
         return fixture.cluster().lead(fixture.timeout()) && requests.count(Kind.READ) == sessions + 1
                 ? Verdict.passed("The node skipped an invalid message and processed subsequent messages.")
-                : Verdict.failed("The node stopped reading messages after an invalid one.");
+                : Verdict.failed("The node stopped reading after it received an invalid message.");
     }
 
     private static List<Kind> openRequests(NodeFixture fixture) {
@@ -115,12 +115,12 @@ final class RequestChecks {
             fixture.restart();
             return Verdict.failed(
                     attempted
-                            ? "The node did not retry " + Kind.PEERS + " after status 500."
+                            ? "The node did not retry " + Kind.PEERS + " after an HTTP 500 response."
                             : "The node did not restore its peers after a sidecar restart.");
         }
         return fixture.sentToUnknownPeers() == 0
-                ? Verdict.passed("The node restored its peers after a restart and retried on status 500.")
-                : Verdict.failed("The node sent messages before the sidecar had accepted its peers.");
+                ? Verdict.passed("The node restored its peers after a sidecar restart and retried on HTTP 500.")
+                : Verdict.failed("The node sent messages before its peer update succeeded.");
     }
 
     static Verdict removal(NodeFixture fixture) throws InterruptedException {
@@ -130,7 +130,7 @@ final class RequestChecks {
                 cluster.lead(fixture.timeout()) && cluster.follow(SimulatedCluster.Follower.GOOD, fixture.timeout());
         long start = System.nanoTime();
         if (!isLeading && !cluster.await(fixture.timeout(), () -> cluster.lastNanos() > start)) {
-            return Verdict.skipped("The node had already stopped sending before it was removed.");
+            return Verdict.skipped("The node had already stopped sending messages before it was removed.");
         }
         cluster.first().removeNode();
         // Wait for the node to disconnect. A node that stays connected still passes if it has stopped sending by the
@@ -138,8 +138,8 @@ final class RequestChecks {
         boolean stopped =
                 cluster.await(fixture.timeout(), () -> !fixture.requests().isOpen() && isSilent(fixture));
         return stopped || isSilent(fixture)
-                ? Verdict.passed("The node stopped sending after it was removed from the cluster.")
-                : Verdict.failed("The node kept sending after it was removed from the cluster.");
+                ? Verdict.passed("The node stopped sending messages after it was removed from the cluster.")
+                : Verdict.failed("The node kept sending messages after it was removed from the cluster.");
     }
 
     private static boolean isSilent(NodeFixture fixture) {

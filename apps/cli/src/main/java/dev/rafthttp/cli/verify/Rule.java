@@ -26,7 +26,7 @@ enum Rule {
             "the node to skip an invalid message",
             RequestChecks::invalid),
     LARGE(
-            "A snapshot of any size reaches Raft with its data.",
+            "Snapshots are delivered to Raft with their data, regardless of size.",
             "the node to read a large snapshot",
             SnapshotChecks::large),
     UNREACHABLE(
@@ -50,7 +50,7 @@ enum Rule {
             "the node to lose its leader and its session",
             RaftChecks::stale),
     PROPOSALS(
-            "A proposal that waits for a leader does not delay other messages.",
+            "A proposal waiting for a leader does not delay other messages.",
             "the node to lose its leader and follow a new one",
             RaftChecks::proposals),
     REMOVAL("The node stops when it is removed from the cluster.", "the node to stop", RequestChecks::removal);

@@ -70,8 +70,8 @@ final class SnapshotChecks {
                 return Verdict.skipped(RaftChecks.NO_LEADER);
             }
             if (!cluster.await(timeout, () -> firstSnapshot(cluster).isPresent())) {
-                return Verdict.skipped("The node sent no snapshot to an empty follower. If it has not compacted its"
-                        + " log yet, increase " + VerifyNodeCommand.ENTRIES + ".");
+                return Verdict.skipped("The node did not send a snapshot to a follower with an empty log."
+                        + " If the node has not compacted its log yet, increase " + VerifyNodeCommand.ENTRIES + ".");
             }
             long term = cluster.term();
             Verdict verdict = whilePending(fixture);

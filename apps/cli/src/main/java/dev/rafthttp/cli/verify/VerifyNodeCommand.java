@@ -28,8 +28,8 @@ import picocli.CommandLine.Parameters;
 /** {@code rafthttp verify-node}: acts as a node's sidecar and checks the node against the client contract. */
 @Command(
         name = "verify-node",
-        description = "Run conformance checks against a node. Replaces the node's sidecar, accepts the same options,"
-                + " and simulates the peers at their URLs.",
+        description = "Run conformance checks against a node. This command replaces the node's sidecar,"
+                + " accepts the sidecar's options, and simulates the peers at their URLs.",
         exitCodeList = {
             "0:No check failed",
             "1:A check failed, no check could run, or the command was interrupted",

@@ -31,7 +31,7 @@ class InsertionTest {
     @Test
     void shouldPlanOneRelayPerMemberWhenHostsDiffer() {
         assertThat(String.join("\n", plan("b=https://[fd00::2]:2380 a=https://one:2380", 10_000)))
-                .startsWith("# Cluster ffffffffffffffff: a relay beside each member.")
+                .startsWith("# Cluster ffffffffffffffff: one relay on each member's host.")
                 .containsSubsequence(
                         "--local a --listen-uplink https://one:2480",
                         "--uplinks b=https://[fd00::2]:2480",

@@ -156,7 +156,7 @@ class RelayArgumentsTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
-        ``                                   | missing --targets: specify NAME=URL of a running member, or
+        ``                                   | missing --targets: specify a running member as NAME=URL, or
         --targets=a=http://a:1 --follow-members=false | --follow-members=false requires --initial-cluster
         --targets=a=http://a:1 --member-ids=a=1 | --member-ids requires --initial-cluster
         --local=b --listen-uplink=http://a:1 --targets=a=http://a:2 | --targets "a": only the local member b may be listed

@@ -171,7 +171,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
     private void reject(Request request, Response response, Callback callback, Route.Rejection rejection) {
         RejectionReason reason = rejection.refusal();
         rejections.warn(
-                "rejected a request from {} to member {} with \"{}\": {}",
+                "rejected a request from {} to member {}: {} ({})",
                 Request.getRemoteAddr(request),
                 member,
                 reason.text(),

@@ -263,7 +263,7 @@ final class Couplings {
         public void requested(MemberId peer, StreamType type, Direction direction, StreamRequest request) {
             if (isDialed(peer, direction)) {
                 request.reject(new PeerUnreachableException(
-                        "member " + peer + " requested a stream in the wrong dialect for this relay"));
+                        "cannot accept stream from member " + peer + ": the request uses the wrong dialect"));
             } else if (direction == Direction.OUTBOUND) {
                 getOrCreate(outbound(peer, type)).onSinkRequested(request);
             } else {

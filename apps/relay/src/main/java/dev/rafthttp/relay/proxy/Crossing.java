@@ -260,7 +260,7 @@ final class Crossing implements NonBlockingCallback, PostForwarder {
         snapshotLog.log(
                 LOG,
                 Level.INFO,
-                "snapshot from member {} to member {} ended with status {}",
+                "snapshot from member {} to member {} completed with status {}",
                 proxied,
                 snapshot.peer(),
                 status);

@@ -54,8 +54,8 @@ final class LoopGuard extends Handler.Wrapper {
             return super.handle(request, response, callback);
         }
         rejections.warn(
-                "forwarding loop detected for {} {} to member {}: the next hop is this relay;"
-                        + " set it to the member's listen address",
+                "forwarding loop detected for {} {}: the next hop for member {} is this relay;"
+                        + " set the next hop to the member's listen address",
                 request.getMethod(),
                 request.getHttpURI().getPath(),
                 proxied);

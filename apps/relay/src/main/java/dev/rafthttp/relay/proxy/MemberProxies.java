@@ -130,7 +130,8 @@ public final class MemberProxies implements AutoCloseable {
             }
             if (verdict == TargetVerifier.Verdict.NO_RESPONSE
                     || !proxy.member().nextHop().equals(member.nextHop())) {
-                throw new PeerUnreachableException("cannot verify member " + id + " at " + member.nextHop());
+                throw new PeerUnreachableException(
+                        "cannot verify the identity of member " + id + " at " + member.nextHop());
             }
         });
     }

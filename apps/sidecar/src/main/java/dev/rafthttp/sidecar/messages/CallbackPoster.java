@@ -160,7 +160,8 @@ public final class CallbackPoster implements NodeLink {
                 response,
                 callback,
                 HttpStatus.CONFLICT_409,
-                "cannot read messages: --callback-url is set, so they are posted to " + redactedUrl);
+                "cannot read messages: the sidecar is configured with --callback-url and delivers them to "
+                        + redactedUrl);
     }
 
     @Override

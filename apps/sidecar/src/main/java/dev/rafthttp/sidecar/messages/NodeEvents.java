@@ -140,7 +140,7 @@ public final class NodeEvents {
     /** Reports that a peer considers the local member removed from the cluster. The node must stop. */
     public void removed(RemovedMemberException cause) {
         LOG.error(
-                "member {} was removed from the cluster and its node must stop (reported by peer {}: {})",
+                "member {} was removed from the cluster (reported by peer {}: {}); stop the Raft node",
                 names.displayName(member),
                 names.displayName(cause.reportedBy()),
                 cause.getMessage());

@@ -154,7 +154,7 @@ public final class Outgoing {
                 Direction.OUTBOUND,
                 routed,
                 send,
-                () -> unsent.failIfSnapshot(routed, "dropped by a fault rule"));
+                () -> unsent.failIfSnapshot(routed, "snapshot dropped by fault injection"));
     }
 
     /** Applies the fault rules to a large snapshot. Returns true if the snapshot was dropped and reported as failed. */

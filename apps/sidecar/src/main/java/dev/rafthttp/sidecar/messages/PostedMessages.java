@@ -129,7 +129,7 @@ final class PostedMessages {
                 unreadable(
                         DropReason.SPOOL_FAILED,
                         outline,
-                        "cannot spool the snapshot in --snapshot-dir: " + Failures.brief(e));
+                        "cannot spool the snapshot to disk (--snapshot-dir): " + Failures.brief(e));
             }
             return;
         }

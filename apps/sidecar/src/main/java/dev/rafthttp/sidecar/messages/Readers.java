@@ -85,7 +85,7 @@ public final class Readers implements NodeLink {
             if (snapshotsOnly) {
                 inbox.removeSnapshotConsumer(reader);
             } else {
-                attachment.detach(inbox, "its connection was closed");
+                attachment.detach(inbox, "connection closed");
             }
             reader.end();
         };

@@ -197,7 +197,7 @@ public final class OutgoingSnapshots implements LargeSnapshot.Factory {
                                     DropReason.TOO_LARGE,
                                     routed,
                                     "MsgSnap of " + spooled.bytes() + " bytes exceeds the limit of " + maxPostBytes
-                                            + " bytes for a peer that is not a sidecar;"
+                                            + " bytes for non-sidecar peers;"
                                             + " send the data separately with POST /v1/snapshots");
                 } else {
                     Message.Builder message = routed.message().toBuilder();

@@ -89,7 +89,7 @@ final class SnapshotPost implements RequestBody.Sink, NodeFrameDecoder.Sink {
         try {
             UrlEncoded.decodeUtf8To(query, fields);
         } catch (IllegalArgumentException e) {
-            throw new IllegalArgumentException("invalid query: not percent-encoded UTF-8", e);
+            throw new IllegalArgumentException("invalid query string: malformed percent-encoding or UTF-8", e);
         }
         List<String> names = fields.getValuesOrEmpty("file");
         // Reject unknown parameters. Otherwise, a misspelled "file" parameter would send a snapshot without data.

@@ -94,7 +94,7 @@ public final class SnapshotsApi extends Handler.Abstract {
                     callback,
                     HttpStatus.BAD_REQUEST_400,
                     "invalid snapshot path " + path + ": expected " + PATH
-                            + "/[GROUP-]TERM-INDEX with unpadded 64-bit decimal numbers");
+                            + "/[GROUP-]TERM-INDEX (64-bit decimal integers without leading zeros)");
         } else if (!HttpMethod.DELETE.is(request.getMethod())) {
             try {
                 SnapshotDownload.open(received.path(key.get())).respond(request, response, callback);

@@ -47,7 +47,7 @@ public final class SourceDirectory {
         }
         if (!NAME.matcher(name).matches()) {
             throw new IllegalArgumentException("invalid file name \"" + name
-                    + "\": expected letters, digits, '_', '.' and '-', not starting with '.' or '-'");
+                    + "\": must contain only letters, digits, '_', '.' and '-', and must not start with '.' or '-'");
         }
         Path file = from.resolve(name);
         if (!Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {

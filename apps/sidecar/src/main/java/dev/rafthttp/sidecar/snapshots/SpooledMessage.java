@@ -156,7 +156,7 @@ final class SpooledMessage implements AutoCloseable {
             long size = field.end - field.start;
             if (message.size() + size + snapshot.size() > maxBytes) {
                 throw new FrameTooLargeException(
-                        "MsgSnap exceeds the limit of " + maxBytes + " bytes for fields other than snapshot.data");
+                        "MsgSnap exceeds the limit of " + maxBytes + " bytes (excluding snapshot.data)");
             }
             return readFully(field.start, (int) size);
         }

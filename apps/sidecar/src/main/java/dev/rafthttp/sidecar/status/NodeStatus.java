@@ -176,7 +176,7 @@ public final class NodeStatus implements AdminApi.Subject {
                         () -> attachment.status().discarded()),
                 Collectors.counter(
                         "rafthttp_node_dropped_messages_total",
-                        "Outgoing messages dropped because they are invalid or their peer is unknown",
+                        "Number of outgoing messages dropped before sending, by reason",
                         counter -> outgoing.unsent()
                                 .counts()
                                 .forEach((reason, messages) -> counter.add(messages, reason.label())),

@@ -64,7 +64,7 @@ final class KvHandler extends Handler.Abstract {
                         response,
                         callback,
                         HttpStatus.METHOD_NOT_ALLOWED_405,
-                        "method not allowed without a key; use GET");
+                        "method not allowed; use GET, or specify a key in the path");
             }
         } else if (HttpMethod.PUT.is(request.getMethod())) {
             readValue(request, response, callback, value -> put(key, value, request, response, callback));

@@ -64,7 +64,7 @@ final class RaftLoop implements RaftNodeExecutor, RaftNodeLifecycleAware, AutoCl
         thread.shutdown();
         try {
             if (!thread.awaitTermination(CLOSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
-                LOG.warn("member {}: Raft thread did not terminate within {}", member, CLOSE_TIMEOUT);
+                LOG.warn("member {}: Raft thread did not terminate within {} ms", member, CLOSE_TIMEOUT.toMillis());
                 thread.shutdownNow();
             }
         } catch (InterruptedException interrupted) {

@@ -63,8 +63,8 @@ public record Replica(MemberId member, long appliedIndex, NavigableMap<String, B
         keys.removeIf(
                 key -> Objects.equals(first.entries().get(key), other.entries().get(key)));
         for (String key : keys) {
-            differences.add("key " + key + ": " + describeValue(first, key) + " at member " + first.member() + ", "
-                    + describeValue(other, key) + " at member " + other.member());
+            differences.add("replicas differ for key " + key + ": " + describeValue(first, key) + " at member "
+                    + first.member() + ", " + describeValue(other, key) + " at member " + other.member());
         }
     }
 

@@ -173,8 +173,8 @@ final class Writer {
         Optional<ByteString> before = Optional.ofNullable(acknowledged.get(write.key));
         boolean consistent = replaced.equals(before) || (write.isRetry && replaced.equals(Optional.of(write.value)));
         if (!consistent) {
-            stats.violated("lost write for key " + write.key + ": the write of " + describe(Optional.of(write.value))
-                    + " returned previous value " + describe(replaced) + ", but the last acknowledged value was "
+            stats.violated("lost write for key " + write.key + ": writing " + describe(Optional.of(write.value))
+                    + " replaced " + describe(replaced) + ", but the last acknowledged value was "
                     + describe(before));
         }
     }

@@ -40,13 +40,13 @@ enum Metric {
             COUNTER,
             "etcd_network_peer_received_failures_total",
             Labels.FROM,
-            "Number of receive failures from the peer (dropped messages and corrupt streams)"),
+            "Number of messages from the peer that were dropped, plus the number of corrupt streams"),
     PROBE_ROUND_TRIPS(
             HISTOGRAM,
             "etcd_network_peer_round_trip_time_seconds",
             Labels.TO,
             "Round-trip time of peer health probes, in seconds"),
-    SNAPSHOTS_SENT(UNKNOWN, "etcd_network_snapshot_send_success", Labels.TO, "Snapshots sent"),
+    SNAPSHOTS_SENT(UNKNOWN, "etcd_network_snapshot_send_success", Labels.TO, "Number of snapshots sent"),
     SNAPSHOT_SEND_FAILURES(
             UNKNOWN, "etcd_network_snapshot_send_failures", Labels.TO, "Number of snapshots that could not be sent"),
     SNAPSHOTS_SENDING(
@@ -59,7 +59,7 @@ enum Metric {
             "etcd_network_snapshot_send_total_duration_seconds",
             Labels.TO,
             "Time taken to send a snapshot, in seconds"),
-    SNAPSHOTS_RECEIVED(UNKNOWN, "etcd_network_snapshot_receive_success", Labels.FROM, "Snapshots received"),
+    SNAPSHOTS_RECEIVED(UNKNOWN, "etcd_network_snapshot_receive_success", Labels.FROM, "Number of snapshots received"),
     SNAPSHOT_RECEIVE_FAILURES(
             UNKNOWN,
             "etcd_network_snapshot_receive_failures",
@@ -94,7 +94,7 @@ enum Metric {
             COUNTER,
             "rafthttp_in_doubt_messages_total",
             Labels.LANE,
-            "Number of messages sent to the peer with an unknown delivery outcome"),
+            "Number of messages sent to the peer that may not have been delivered"),
     QUEUED_MESSAGES(GAUGE, "rafthttp_queued_messages", Labels.LANE, "Number of messages waiting to be sent"),
     PROCESS_FAILURES(
             COUNTER,
@@ -145,7 +145,7 @@ enum Metric {
             GAUGE,
             "rafthttp_clock_difference_seconds",
             Labels.PEER,
-            "Peer clock offset in seconds at the last probe (positive if the peer is ahead, 0 if unknown)"),
+            "Peer clock offset at the last probe, in seconds (positive if the peer is ahead, 0 if unknown)"),
     SNAPSHOT_RATE(
             GAUGE,
             "rafthttp_snapshot_bytes_per_second",

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 public final class ClientTrust {
     private static final String CHECKED_WITH = ClientTrust.class.getName();
 
-    private static final String NO_TLS = "connection does not use TLS; if a proxy terminates TLS, use dialTls";
+    private static final String NO_TLS = "connection does not use TLS; if a proxy terminates TLS, use dialTls()";
     private static final String NO_CERTIFICATE = "no client certificate";
 
     private final @Nullable TlsReloader files;

@@ -28,13 +28,10 @@ public enum Scenario {
             "replay-100mbit",
             "captured stream with zstd over a 100 Mbit/s link",
             "replay --count 20000 --window 2048 --warm-up 6"),
-    PACED(
-            "paced",
-            "128 B entries at 2,000 messages/s, all processes",
-            "paced --size 128 --rate 2000 --seconds 6 --warm-up 10"),
+    PACED("paced", "128 B entries at 2,000 messages/s", "paced --size 128 --rate 2000 --seconds 6 --warm-up 10"),
     MIXED(
             "mixed",
-            "200 heartbeats/s under a load of 1 MiB MsgApps",
+            "200 heartbeats/s with concurrent 1 MiB MsgApp traffic",
             "mixed --size 1048576 --rate 200 --count 5000 --window 32 --warm-up 7"),
     PEERS("peers", "256 peers in one process", "peers --from 1 --to 256 --factor 256 --size 128 --warm-up 2");
 

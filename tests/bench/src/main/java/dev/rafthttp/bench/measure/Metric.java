@@ -13,7 +13,7 @@ public enum Metric {
     MEGABYTES("MB/s", "([\\d.]+) MB/s"),
     CPU("CPU µs per message", "cpu ([\\d.]+) us/msg"),
     WIRE("wire bytes per message", "wire ([\\d.]+) B/msg"),
-    RESIDENT("peak resident MiB", "^resident ([\\d.]+) MiB"),
+    RESIDENT("peak resident memory, MiB", "^resident ([\\d.]+) MiB"),
     SIDECAR_RESIDENT("peak resident memory per sidecar, MiB", "^sidecar resident ([\\d.]+) MiB"),
     P50("p50 µs", "p50=([\\d.]+)us"),
     P99("p99 µs", "p99=([\\d.]+)us"),

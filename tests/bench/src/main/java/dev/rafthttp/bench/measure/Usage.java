@@ -49,7 +49,8 @@ public final class Usage {
                 switchesOf(directory);
             }
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot read context switches from " + threads + " (Linux only)", e);
+            throw new UncheckedIOException(
+                    "cannot read context switch counts from " + threads + " (requires Linux)", e);
         }
         return switches.values().stream().mapToLong(Long::longValue).sum();
     }

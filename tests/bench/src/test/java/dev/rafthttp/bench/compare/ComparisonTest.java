@@ -90,8 +90,9 @@ class ComparisonTest {
                 "rafthttp",
                 List.of(
                         "rafthttp peers=1 size=128 window=2048 n=9  7 msg/s  8.5 MB/s  cpu 9.99 us/msg  threads 9  heap 9 KiB/peer",
-                        "rafthttp 256 peers vs. 1: 1.60 x the CPU per message, -2 additional threads, 93 KiB of heap per peer,"
-                                + " 2100000 messages per second in total, 0.890 us of CPU per message"));
+                        "rafthttp with 256 peers: 2100000 messages per second in total, 0.890 us of CPU per message,"
+                                + " 93 KiB of heap per peer. Compared with the 1-peer run:"
+                                + " 1.60 x the CPU per message, -2 additional threads."));
 
         assertThat(comparison.rows().lines())
                 .containsExactly(
@@ -120,7 +121,7 @@ class ComparisonTest {
         comparison.add("go-3.4", paced(40, 80, 0));
         comparison.add("tcp", paced(20, 50, 0));
 
-        String title = "| 128 B entries at 2,000 messages/s, all processes";
+        String title = "| 128 B entries at 2,000 messages/s";
         assertThat(comparison.rows().lines())
                 .contains(
                         title + ": CPU µs per message | 60.00 | 80.00 | 0.75 × | 50.00 | 1.20 × |  |",

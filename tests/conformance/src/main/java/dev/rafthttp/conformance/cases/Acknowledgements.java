@@ -36,7 +36,7 @@ final class Acknowledgements {
                         "ack.idle",
                         Section.ACKNOWLEDGEMENTS,
                         alive,
-                        "only link heartbeats for 3 s",
+                        "link heartbeats for 3 s, with no messages",
                         "acknowledgements with count 0, less than 1.5 s apart",
                         Acknowledgements::idle,
                         Precondition.PUSH),

@@ -34,7 +34,7 @@ final class Batches {
     static List<Case> all() {
         String joined = "A stream is the concatenation of its batch bodies.";
         String limit = "The maximum batch size is 524,288 bytes.";
-        String newest = "A new stream replaces an existing stream of the same kind, batched or not.";
+        String newest = "A new stream replaces an existing stream of the same kind, whether batched or plain.";
         String corrupt = "A corrupt frame closes the stream.";
         return List.of(
                 of(
@@ -54,14 +54,14 @@ final class Batches {
                         Section.BATCHES,
                         joined,
                         "a MsgApp frame, then an AppEntries frame in the next batch",
-                        "the second message continues from the term and index of the first",
+                        "the second message is decoded using the term and index of the first",
                         Batches::continued,
                         Precondition.PUSH,
                         Precondition.MESSAGES),
                 of(
                         "batch.repeated",
                         "A retransmitted batch is not delivered twice.",
-                        "every batch of a stream sent twice, plus an overlapping batch",
+                        "a duplicate data batch, an overlapping batch, then a duplicate closing batch",
                         "204 for every batch; each message is delivered once",
                         Batches::repeated),
                 of(

@@ -63,13 +63,13 @@ final class BlockStreams {
                         "damaged-length",
                         damaged,
                         CRC32C,
-                        "a block with a flipped bit in its length",
+                        "a block with a flipped bit in its length field",
                         (blocks, frame) -> flip(blocks.plain(frame), 0)),
                 closesStream(
                         "missing",
                         "The checksum is cumulative over all blocks.",
                         CRC32C,
-                        "a block that follows a dropped block",
+                        "a valid block, with the preceding block omitted",
                         (blocks, frame) -> {
                             blocks.plain(MESSAGE.linkHeartbeat());
                             return blocks.plain(frame);

@@ -25,8 +25,8 @@ final class Echoes {
                         "echo.bytes",
                         Section.ECHO,
                         "Each byte is echoed immediately, and the response ends when the request body ends.",
-                        "16 bytes, each sent after the previous one is echoed, then the last chunk",
-                        "the same bytes, then the end of the response",
+                        "16 bytes, each sent after the previous one is echoed, then the terminating chunk",
+                        "all 16 bytes are echoed, then the response ends",
                         Echoes::echoed,
                         Precondition.PUSH),
                 Case.of(
@@ -49,7 +49,7 @@ final class Echoes {
                         "echo.other-recipient",
                         Section.CHECKS,
                         "An echo request is validated like a stream request.",
-                        "an echo request with the ID of another member in `X-Raft-To`",
+                        "an echo request with the wrong member ID in `X-Raft-To`",
                         "412 `to field mismatch`",
                         Echoes::misaddressed,
                         Precondition.PUSH));
@@ -83,7 +83,7 @@ final class Echoes {
                 throw new ProtocolViolationException(
                         returned < 0
                                 ? "echo response ended before byte " + i
-                                : "echo mismatch: sent byte " + i + ", received " + returned);
+                                : "echoed byte does not match: sent " + i + ", received " + returned);
             }
         }
         return body;

@@ -23,7 +23,8 @@ final class Extensions {
 
     static List<Case> all() {
         String unknown = "Unknown extensions are ignored, and the response lists only the active ones.";
-        String counted = "an acknowledgement of 2 delivered messages, 1 rejected message and 3 link heartbeats";
+        String counted =
+                "an acknowledgement that reports 2 delivered messages, 1 rejected message and 3 link heartbeats";
         return List.of(
                 Case.of(
                         "extension.none",
@@ -45,7 +46,7 @@ final class Extensions {
                         "extension.full-acks",
                         Section.NEGOTIATION,
                         "The response lists the active extensions.",
-                        "two valid messages, one misaddressed message and three link heartbeats, with `full-acks`",
+                        "a `full-acks` stream with 2 valid messages, 1 misaddressed message and 3 link heartbeats",
                         "`full-acks` in the response, and " + counted,
                         subject -> full(subject, FULL_ACKS),
                         Precondition.PUSH),
@@ -61,7 +62,7 @@ final class Extensions {
                         "extension.full-acks-heartbeat",
                         Section.ACKNOWLEDGEMENTS,
                         "Each acknowledgement identifies a link heartbeat and counts all messages sent before it.",
-                        "20 messages, each followed by a link heartbeat, with `full-acks`",
+                        "a `full-acks` stream with 20 messages, each followed by a link heartbeat",
                         "the acknowledgement for link heartbeat N reports N heartbeats and N messages",
                         Extensions::acknowledged,
                         Precondition.PUSH),
@@ -70,7 +71,7 @@ final class Extensions {
                         Section.NEGOTIATION,
                         "With the `quiet` extension, an idle msgapp stream remains open and is still acknowledged.",
                         "a message and a link heartbeat, an idle period, then another message",
-                        "an acknowledgement within 3 s while the stream is idle; both messages are delivered",
+                        "the idle stream is acknowledged within 3 s and both messages are delivered",
                         Extensions::quiet,
                         Precondition.PUSH));
     }

@@ -40,7 +40,7 @@ final class Groups {
                         "group.repeat",
                         Section.NEGOTIATION,
                         "Each repeated heartbeat is delivered and acknowledged.",
-                        "a stored heartbeat in each of two groups, then a REPEAT frame for both groups",
+                        "a KEEP frame with a heartbeat for each of two groups, then a REPEAT frame for both groups",
                         "four heartbeats are delivered and acknowledged",
                         Groups::repeated,
                         Precondition.PUSH),
@@ -55,7 +55,7 @@ final class Groups {
                 closesStream("unbound", "a message in an unbound slot", "1100"),
                 closesStream("gap", "a BIND frame for slot 1 while slot 0 is unbound", "100107"),
                 closesStream("zero", "a BIND frame for group 0", "100000"),
-                closesStream("empty-slot", "a REPEAT frame for a slot without a stored heartbeat", "100007130100"),
+                closesStream("empty-slot", "a REPEAT frame for a slot without a cached heartbeat", "100007130100"),
                 closesStream("long-run", "a REPEAT frame for more slots than are bound", "1000071302"));
     }
 

@@ -29,7 +29,7 @@ final class MessageFrames {
                 Case.of(
                         "message.heartbeat",
                         Section.MESSAGE_FRAMES,
-                        "A link heartbeat (a MsgHeartbeat with sender and recipient 0) is not delivered to Raft.",
+                        "A link heartbeat (a MsgHeartbeat with `from` and `to` set to 0) is not delivered to Raft.",
                         "a link heartbeat",
                         DISCARDED,
                         Checks.ignores(MESSAGE, ignored -> MESSAGE.linkHeartbeat())),
@@ -44,7 +44,7 @@ final class MessageFrames {
                         "message.cut",
                         Section.LIMITS,
                         "A truncated frame is not delivered.",
-                        "a message truncated at various offsets, each followed by a disconnect",
+                        "messages truncated at various offsets, with a disconnect after each message",
                         "nothing is delivered and a new stream is usable",
                         MessageFrames::cut),
                 Case.of(
@@ -96,7 +96,7 @@ final class MessageFrames {
                         "message.other-to",
                         Section.MESSAGES,
                         RULES,
-                        "a MsgHeartbeat to another member",
+                        "a MsgHeartbeat addressed to another member",
                         DISCARDED,
                         Checks.ignores(
                                 MESSAGE,
@@ -108,7 +108,7 @@ final class MessageFrames {
                         "message.forwarded",
                         Section.MESSAGES,
                         "Raft forwards some messages without changing their `from` field.",
-                        "a MsgReadIndex from a third member",
+                        "a MsgReadIndex forwarded on behalf of a third member",
                         "the message is delivered",
                         Checks.delivers(
                                 MESSAGE,

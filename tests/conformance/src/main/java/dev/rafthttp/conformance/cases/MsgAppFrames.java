@@ -44,7 +44,7 @@ final class MsgAppFrames {
                         Section.MSGAPP_FRAMES,
                         "An AppEntries frame continues from the term and index of the previous frame.",
                         "a MsgApp with two entries, then an AppEntries frame with two more entries",
-                        "both messages are delivered; the second continues from the term and index of the first",
+                        "both messages are delivered; the second is decoded using the term and index of the first",
                         MsgAppFrames::continued,
                         Precondition.MESSAGES),
                 Case.of(
@@ -85,7 +85,7 @@ final class MsgAppFrames {
                         "msgapp.cut",
                         Section.LIMITS,
                         "A truncated frame is not delivered.",
-                        "MsgApp and AppEntries frames truncated at various offsets, each followed by a" + " disconnect",
+                        "MsgApp and AppEntries frames truncated at various offsets, with a disconnect after each frame",
                         "nothing is delivered and a new stream is usable",
                         MsgAppFrames::cut),
                 Case.of(
@@ -193,7 +193,7 @@ final class MsgAppFrames {
                         "msgapp.other-to",
                         Section.MESSAGES,
                         RULES,
-                        "a MsgApp to another member",
+                        "a MsgApp addressed to another member",
                         "the message is discarded and the stream remains usable",
                         Checks.ignores(
                                 MSGAPP,

@@ -72,7 +72,7 @@ final class Posts {
                 Case.of(
                         "post.two-lengths",
                         Section.HEADERS,
-                        "Ambiguous headers are rejected.",
+                        "A request with conflicting headers is rejected.",
                         "`Content-Length: 1` and `Content-Length: 2`",
                         "400",
                         subject -> Checks.expect(
@@ -91,7 +91,7 @@ final class Posts {
                         "post.other-to",
                         Section.POSTS,
                         RULES,
-                        "a MsgHeartbeat to another member",
+                        "a MsgHeartbeat addressed to another member",
                         "412 `to field mismatch`",
                         Checks.responds(
                                 Posts::request,
@@ -132,14 +132,14 @@ final class Posts {
                         "post.link-heartbeat",
                         Section.POSTS,
                         "A link heartbeat is valid only on the message stream.",
-                        "a link heartbeat (a MsgHeartbeat with sender and recipient 0)",
+                        "a link heartbeat (a MsgHeartbeat with `from` and `to` set to 0)",
                         "a 4xx status",
                         Posts::linkHeartbeat),
                 Case.of(
                         "post.digest",
                         Section.POSTS,
                         "A posted message is accepted only if it matches its checksum.",
-                        "a MsgHeartbeat with a wrong `Content-Digest`, then one with a correct digest",
+                        "a MsgHeartbeat with an incorrect `Content-Digest`, then one with the correct digest",
                         "400 `checksum mismatch`, then 204; only the second message is delivered",
                         Posts::digest,
                         Precondition.PUSH));
@@ -183,7 +183,7 @@ final class Posts {
         Checks.expect(
                 subject.exchange(request.with(Request.LENGTH, Integer.toString(message.length)), message), 204, "");
         if (!subject.awaitDelivery(mark).isEmpty()) {
-            throw new ProtocolViolationException("message with a wrong checksum was delivered");
+            throw new ProtocolViolationException("message was delivered despite a checksum mismatch");
         }
     }
 

@@ -30,7 +30,7 @@ final class Probes {
                         Section.PROBES,
                         "Members probe each other and compare clocks.",
                         "`GET /raft/probing`",
-                        "200 with `OK` and an RFC 3339 timestamp",
+                        "200 with a JSON body that contains the `OK` field and an RFC 3339 timestamp",
                         json("/raft/probing", (document, subject) -> isProbing(document))),
                 Case.of(
                         "self.version",

@@ -159,8 +159,8 @@ final class RequestHeaders {
                 Case.of(
                         "stream.other-dialect",
                         Section.CHECKS,
-                        "A member rejects `GET` stream requests for push-dialect peers, "
-                                + "so that their messages cannot be intercepted.",
+                        "A member rejects a `GET` stream request if the peer uses the push dialect, "
+                                + "so that messages for that peer cannot be intercepted.",
                         "`GET /raft/stream/message/{from}`",
                         "412 `dialect mismatch`",
                         Checks.responds(

@@ -61,7 +61,7 @@ final class Snapshots {
                 rejected(
                         "snapshot.corrupt",
                         lengths,
-                        "a message with invalid protobuf",
+                        "a malformed protobuf message",
                         subject -> Frames.message(new byte[] {-1, -1, -1})),
                 rejected(
                         "snapshot.other-type",
@@ -73,7 +73,7 @@ final class Snapshots {
                         "snapshot.other-to",
                         Section.SNAPSHOTS,
                         rules,
-                        "a MsgSnap to another member",
+                        "a MsgSnap addressed to another member",
                         "412 `to field mismatch`",
                         subject -> Checks.expect(
                                 post(

@@ -49,7 +49,7 @@ final class Streams {
                         Section.TIMEOUTS,
                         alive,
                         "a request for the message stream, then no further data",
-                        "a link heartbeat (a MsgHeartbeat with sender and recipient 0) within 5 s",
+                        "a link heartbeat (a MsgHeartbeat with `from` and `to` set to 0) within 5 s",
                         heartbeat(StreamKind.MESSAGE),
                         Precondition.ETCD),
                 Case.of(
@@ -174,7 +174,7 @@ final class Streams {
     private static void silent(Subject subject) throws IOException, ProtocolViolationException, InterruptedException {
         try (Feed feed = subject.feed(StreamKind.MSGAPP)) {
             if (!feed.endsWithin(subject.limit(SILENCE_TIMEOUT.plusSeconds(3)))) {
-                throw new ProtocolViolationException("silent stream was not closed within 8 s");
+                throw new ProtocolViolationException("stream was not closed after 8 s without data");
             }
         }
     }

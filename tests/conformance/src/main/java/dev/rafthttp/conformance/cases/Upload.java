@@ -84,7 +84,7 @@ final class Upload implements AutoCloseable {
         String offset = response.headers().field("upload-offset");
         String digest = response.headers().field("x-rafthttp-stored-digest");
         if (!offset.equals(Integer.toString(stored)) || !digest.contains(sha256(bytes(0, stored)))) {
-            throw new ProtocolViolationException("upload offer returned an incorrect offset or digest: offset " + offset
+            throw new ProtocolViolationException("incorrect offset or digest in the offer response: offset " + offset
                     + " (expected " + stored + "), digest `" + digest + "`");
         }
         return response;
@@ -162,8 +162,8 @@ final class Upload implements AutoCloseable {
         Response response = subject.exchange(request, Checks.EMPTY);
         while (response.status() == 202) {
             if (System.nanoTime() - start > subject.limit(PROCESSING_TIMEOUT).toNanos()) {
-                throw new ProtocolViolationException(
-                        "upload request timed out: status is still 202 after " + PROCESSING_TIMEOUT.toSeconds() + " s");
+                throw new ProtocolViolationException("upload request timed out: still receiving 202 responses after "
+                        + PROCESSING_TIMEOUT.toSeconds() + " s");
             }
             response = subject.exchange(request, Checks.EMPTY);
         }

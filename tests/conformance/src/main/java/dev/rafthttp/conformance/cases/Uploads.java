@@ -26,7 +26,7 @@ final class Uploads {
         String offers = "An upload offer is validated before anything is stored.";
         String inOrder = "Each byte is appended once, in order.";
         String intact = "A part is stored only if it is complete and matches its checksum.";
-        String messages = "The uploaded MsgSnap must match the recipient and snapshot in the offer.";
+        String messages = "The uploaded MsgSnap must specify the same recipient and snapshot as the offer.";
         return List.of(
                 of(
                         "whole",
@@ -74,7 +74,7 @@ final class Uploads {
                 of(
                         "resumed",
                         "A new offer invalidates the old upload ID and returns the stored length and digest.",
-                        "an upload resumed by a new offer, plus a late part for the old upload ID",
+                        "a new offer that resumes an upload, then a part with the old upload ID",
                         "404 `no such upload` for the old ID; " + DELIVERED,
                         Uploads::resumed),
                 of(
@@ -136,7 +136,7 @@ final class Uploads {
                 of(
                         "wrong-digest",
                         "An upload that fails digest verification is deleted and not delivered.",
-                        "a completion request with a wrong digest, then a new offer",
+                        "a completion request with an incorrect digest, then a new offer",
                         "400 `digest mismatch`; the new upload starts at offset 0",
                         Uploads::wrongDigest),
                 of(
@@ -148,7 +148,7 @@ final class Uploads {
                 of(
                         "other-to",
                         messages,
-                        "a MsgSnap to another member",
+                        "a MsgSnap addressed to another member",
                         "412 `to field mismatch`",
                         upload -> wrongMessage(
                                 upload, upload.subject.ids().other(), upload.term, 412, "to field mismatch")),

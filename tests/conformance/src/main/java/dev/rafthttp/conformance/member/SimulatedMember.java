@@ -221,7 +221,7 @@ public final class SimulatedMember implements AutoCloseable {
             PulledFeed feed = dialedStreams(kind).poll(end - System.nanoTime(), TimeUnit.NANOSECONDS);
             if (feed == null) {
                 throw new IOException(
-                        "the implementation did not dial its " + kind + " stream within " + limit.toMillis() + " ms");
+                        "the implementation did not open the " + kind + " stream within " + limit.toMillis() + " ms");
             }
             if (feed.claim()) {
                 return feed;

@@ -46,7 +46,8 @@ public final class BlockReader extends InputStream {
             require(Arrays.equals(header, Blocks.header(kind, payload.length)), "incorrect check bits in header");
             require(
                     payload.length > 0 && kind <= (hasZstd ? Blocks.LARGE : Blocks.PLAIN),
-                    "unsupported kind or empty payload (kind " + kind + ", " + payload.length + " bytes)");
+                    "unsupported block kind or empty payload (kind " + kind + ", payload size " + payload.length
+                            + " bytes)");
             in.readFully(payload);
             checksum.update(header);
             checksum.update(payload);

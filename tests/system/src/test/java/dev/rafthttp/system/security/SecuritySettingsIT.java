@@ -236,8 +236,7 @@ class SecuritySettingsIT {
             mutual.addPeer(B, plain.urls(), Dialect.ETCD);
 
             await().atMost(TIMEOUT)
-                    .until(() ->
-                            log.warnings().stream().anyMatch(line -> line.contains("cannot present a certificate")));
+                    .until(() -> log.warnings().stream().anyMatch(line -> line.contains("requires an https URL")));
             assertThat(plain.status().peers().get(0).lanes().values()).noneMatch(lane -> lane.attached());
         }
     }
