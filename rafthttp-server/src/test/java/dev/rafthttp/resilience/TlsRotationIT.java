@@ -159,12 +159,12 @@ class TlsRotationIT {
                     streams,
                     type.label() + " stream with peer 2 using",
                     "certificate " + one + " ",
-                    "peer's " + two + " ");
+                    "peer certificate " + two + " ");
             awaitLine(
                     streams,
                     type.label() + " stream with peer 1 using",
                     "certificate " + two + " ",
-                    "peer's " + one + " ");
+                    "peer certificate " + one + " ");
         }
     }
 

@@ -91,7 +91,7 @@ class MembershipWatcherIT {
         a.lists(listedA, listedB, added(C, frontendOfC));
         URI target = Relays.freeUrl();
 
-        relay.awaitUnrouted(C, "at --target-port-offset; set one with PUT /v1/members/c");
+        relay.awaitUnrouted(C, "unused target URL; set one with PUT /v1/members/c");
         assertThat(relay.request("GET /metrics", "")).contains("rafthttp_relay_unrouted_members 1");
         assertThat(relay.request("PUT /v1/members/c", "{\"target\":\"" + target + "\"}"))
                 .contains(" 200 ");

@@ -102,7 +102,7 @@ class RelayRotationIT {
         for (RotatingFiles each : files) {
             each.use(next.issue("new-" + each.member(), "127.0.0.1"));
         }
-        String withNew = ".* certificate CN=new-relay.* peer's CN=new-";
+        String withNew = ".* certificate CN=new-relay.* peer certificate CN=new-";
         sendUntil(() -> lines("^closing" + withNew) >= 4 && lines("^reopened" + withNew + "relay") >= uplinkStreams);
         sendBatch();
         // Trust only the new CA, which makes every member and member proxy reload its TLS files a second time.

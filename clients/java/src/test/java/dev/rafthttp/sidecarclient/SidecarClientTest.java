@@ -352,7 +352,7 @@ class SidecarClientTest {
             for (int i = 0; i < sent; i++) {
                 client.send(message);
             }
-            assertThat(log.texts()).singleElement().asString().contains("4096", "dropping");
+            assertThat(log.texts()).singleElement().asString().contains("4096", "send queue is full");
         }
 
         long dropped = client.dropped();

@@ -78,7 +78,7 @@ class SpoolTest {
         }
 
         spools.reserve(QUOTA);
-        assertThatThrownBy(() -> spools.reserve(1)).hasMessageContaining("1 bytes needed, 0 available");
+        assertThatThrownBy(() -> spools.reserve(1)).hasMessageContaining("1 bytes needed, 0 bytes available");
     }
 
     @Test
