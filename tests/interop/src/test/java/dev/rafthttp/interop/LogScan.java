@@ -68,11 +68,13 @@ final class LogScan {
             + "|^request stats$|^Running http and grpc server on single port");
 
     /**
-     * Matches the warning that the relay's identity check causes. The check sends a stream request to a member and
-     * specifies that member's own ID as the sender.
+     * Matches the warnings that the relay's identity check causes. The check sends a stream request to a member and
+     * specifies that member's own ID as the sender. If a restarted member does not list itself yet, the check uses the
+     * other members' IDs instead, and etcd rejects the request because its recipient is 0.
      */
     private static final Pattern IDENTITY_CHECK = Pattern.compile(
-            "failed to find remote peer in cluster.*\"local-member-id\":\"(\\w+)\".*\"remote-peer-id-from\":\"\\1\"");
+            "failed to find remote peer in cluster.*\"local-member-id\":\"(\\w+)\".*\"remote-peer-id-from\":\"\\1\""
+                    + "|ignored streaming request; ID mismatch.*\"remote-peer-id-header\":\"0\"");
 
     /**
      * Matches lines logged by the Raft library. They are identified by their source file up to etcd 3.5, and by their
