@@ -47,6 +47,12 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>dev.rafthttp</groupId>
+      <artifactId>rafthttp-core</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <!-- This and the next two dependencies provide the Kubernetes model classes and Jackson, without the client. -->
       <groupId>io.fabric8</groupId>
       <artifactId>kubernetes-model-apps</artifactId>

@@ -15,13 +15,16 @@ spec:
             - name: RAFTHTTP_PEER_KEY_FILE
               value: /etc/rafthttp/tls/tls.key
             - name: RAFTHTTP_PEER_TRUSTED_CA_FILE
-              value: /etc/rafthttp/tls/ca.crt
+              value: /etc/rafthttp/ca/ca.crt
             - name: RAFTHTTP_PEER_CLIENT_CERT_AUTH
               value: "true"
           volumeMounts:
-            # Mount the whole directory, because subPath mounts do not receive Secret updates.
+            # Mount the whole directories, because subPath mounts do not receive updates.
             - name: peer-tls
               mountPath: /etc/rafthttp/tls
+              readOnly: true
+            - name: peer-ca
+              mountPath: /etc/rafthttp/ca
               readOnly: true
       volumes:
         - name: peer-tls
@@ -29,3 +32,8 @@ spec:
             secretName: rafthttp-peer-tls
             # Readable by the fsGroup. The mode is octal.
             defaultMode: 0440
+        # The Secret's own ca.crt holds only the current issuer. Trusting it would cut off the first pod that receives
+        # a certificate from a new CA.
+        - name: peer-ca
+          configMap:
+            name: rafthttp-peer-ca

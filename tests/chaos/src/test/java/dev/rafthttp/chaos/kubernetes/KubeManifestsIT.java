@@ -129,7 +129,7 @@ class KubeManifestsIT {
 
     /** Returns whether the error reports a missing TLS file. These files are mounted only in a real pod. */
     private static boolean isMissingTlsFile(String error) {
-        return error.contains("/etc/rafthttp/tls/") && error.contains("does not exist");
+        return error.contains("/etc/rafthttp/") && error.contains("does not exist");
     }
 
     @Test
