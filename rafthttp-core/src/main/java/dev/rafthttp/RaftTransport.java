@@ -170,7 +170,7 @@ public interface RaftTransport extends AutoCloseable {
 
     /**
      * Replaces a peer's URLs. Closes streams and snapshot transfers to URLs that are no longer listed, and inbound
-     * streams whose certificate does not match the new URLs.
+     * streams whose certificate does not match the new URLs. The same URLs, in any order, close nothing.
      *
      * @throws IllegalArgumentException if the peer is unknown, or if {@code urls} is empty or contains an invalid URL
      */

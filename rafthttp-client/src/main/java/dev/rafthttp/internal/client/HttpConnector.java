@@ -12,12 +12,15 @@ import dev.rafthttp.internal.peer.Extensions;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import java.net.URI;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.eclipse.jetty.client.HttpClient;
+import org.eclipse.jetty.client.Request;
+import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpScheme;
 import org.eclipse.jetty.http.HttpStatus;
 import org.jspecify.annotations.Nullable;
@@ -63,7 +66,28 @@ record HttpConnector(PeerEnvironment environment, HttpClient http, RequestHeader
     @Override
     public void verifyCertificates(URI url, Consumer<Optional<RaftTransportException>> outcome) {
         ResponseText errorBody = new ResponseText();
-        http.newRequest(url)
+        newProbe(url)
+                .onResponseContent((response, content) -> errorBody.add(content))
+                .send(result -> outcome.accept(
+                        result.isSucceeded() && result.getResponse().getStatus() == HttpStatus.OK_200
+                                ? Optional.empty()
+                                : Optional.of(ResponseErrors.ofStream(
+                                        headers.cluster(), peer.id(), url, result, errorBody))));
+    }
+
+    @Override
+    public void findPeer(URI url, Consumer<Boolean> outcome) {
+        newProbe(url).send(result -> {
+            HttpFields fields = result.getResponse().getHeaders();
+            outcome.accept(result.isSucceeded()
+                    && result.getResponse().getStatus() == HttpStatus.OK_200
+                    && peer.id().toString().equals(fields.get(Protocol.SERVER_FROM))
+                    && RejectionReason.isFromMember(environment.config().clusterId(), fields::get));
+        });
+    }
+
+    private Request newProbe(URI url) {
+        return http.newRequest(url)
                 .tag(peer.id())
                 .path(Protocol.PROBING_PATH)
                 .headers(headers)
@@ -75,12 +99,6 @@ record HttpConnector(PeerEnvironment environment, HttpClient http, RequestHeader
                                         .timers()
                                         .dialTimeout()
                                         .toNanos()),
-                        TimeUnit.NANOSECONDS)
-                .onResponseContent((response, content) -> errorBody.add(content))
-                .send(result -> outcome.accept(
-                        result.isSucceeded() && result.getResponse().getStatus() == HttpStatus.OK_200
-                                ? Optional.empty()
-                                : Optional.of(ResponseErrors.ofStream(
-                                        headers.cluster(), peer.id(), url, result, errorBody))));
+                        TimeUnit.NANOSECONDS);
     }
 }

@@ -142,12 +142,17 @@ final class PeerConnections {
         }
     }
 
-    /**
-     * Closes any stream or snapshot transfer that is no longer valid after a change to the peer's URLs, its expected
-     * certificate name or the TLS configuration.
-     */
+    /** Closes the streams whose certificate no longer authenticates the peer. Has no effect if nothing has changed. */
     void closeUntrusted() {
         peer.trustChecks().runAll();
+        dialers.closeRenamed();
+    }
+
+    /**
+     * Closes the streams and snapshot transfers to URLs that are not configured. Call only if the URLs have changed,
+     * because this also ends the use of an advertised URL.
+     */
+    void closeMoved() {
         dialers.closeMoved();
         snapshots.leaveUnlisted();
     }

@@ -8,7 +8,6 @@ import dev.rafthttp.internal.net.PeerUrls;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.PeerRegistry;
-import dev.rafthttp.internal.peer.UrlPicker;
 import dev.rafthttp.internal.relay.StreamCoupler;
 import dev.rafthttp.internal.snapshot.SnapshotScheduler;
 import dev.rafthttp.internal.util.FatalErrors;
@@ -107,7 +106,8 @@ public final class PeerTable implements PeerRegistry {
         return List.copyOf(peers.values());
     }
 
-    @Nullable PeerConnections get(MemberId id) {
+    @Nullable
+    PeerConnections get(MemberId id) {
         return peers.get(id);
     }
 
@@ -238,16 +238,13 @@ public final class PeerTable implements PeerRegistry {
 
     void update(MemberId id, List<URI> urls) {
         List<URI> checked = PeerUrls.check(urls);
-        boolean changed;
+        boolean hasMoved;
         synchronized (this) {
-            UrlPicker current = require(id).urls();
-            changed = !current.urls().equals(checked);
-            if (changed) {
-                current.update(checked);
-            }
+            hasMoved = require(id).urls().update(checked);
         }
-        if (changed) {
+        if (hasMoved) {
             LOG.info("updated the URLs of peer {} to {}", id, checked);
+            Optional.ofNullable(peers.get(id)).ifPresent(PeerConnections::closeMoved);
         }
         // Recheck the connections even if the URLs are unchanged, because the peer's expected certificate name may have
         // changed.

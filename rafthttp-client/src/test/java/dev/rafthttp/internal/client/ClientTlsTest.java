@@ -12,6 +12,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.ManualRepeats;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.fixture.TestCa.Issued;
+import dev.rafthttp.internal.client.connector.ClientTls;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.internal.tls.TlsReloader;
@@ -21,10 +22,13 @@ import dev.rafthttp.tls.PeerTls;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.Certificate;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -39,6 +43,7 @@ import javax.net.ssl.SSLSocket;
 import org.eclipse.jetty.client.Request;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.util.Promise;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -136,6 +141,40 @@ class ClientTlsTest {
         assertThat(sendOnNewConnection("127.0.0.1")).isEqualTo(204);
         assertThat(presented).containsExactly(first, own());
         assertThat(first).isNotEqualTo(own());
+    }
+
+    private @Nullable Object certificatesAt(String url) {
+        return ClientTls.certificates(clients.jetty(), URI.create(url), Transports.REMOTE);
+    }
+
+    @Test
+    void shouldReportSameCertificatesForAllUrlsOfPeer() {
+        assertThat(certificatesAt("https://a:2380")).isNotNull().isEqualTo(certificatesAt("https://b:2380"));
+    }
+
+    @Test
+    void shouldReportChangeOnceWhenPeerAlternatesCertificatesOfSameAge() throws Exception {
+        Instant from = Instant.now().minusSeconds(60);
+        List<HttpsConfigurator> servers = new ArrayList<>();
+        for (String name : List.of("first", "second")) {
+            PeerTls tls = ca.mutual(directory, name, "127.0.0.1");
+            Issued issued = ca.issueValid(name, "127.0.0.1", from, from.plusSeconds(3600));
+            Files.writeString(tls.certFile(), issued.certificatePem());
+            Files.writeString(tls.keyFile(), issued.keyPem());
+            servers.add(new HttpsConfigurator(TlsMaterial.load(tls).newContext()));
+        }
+        List<@Nullable Object> reported = new ArrayList<>();
+
+        for (int i = 0; i < 4; i++) {
+            peer.stop(0);
+            peer = HttpsServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+            peer.setHttpsConfigurator(servers.get(i % 2));
+            peer.start();
+            assertThat(sendOnNewConnection("127.0.0.1")).isEqualTo(404);
+            reported.add(certificatesAt("https://127.0.0.1:2380"));
+        }
+
+        assertThat(reported.subList(1, 4)).containsOnly(reported.get(1)).doesNotContain(reported.get(0));
     }
 
     @Test

@@ -40,11 +40,15 @@ public interface Connector {
     /** Opens a separate stream to test whether the network path supports streaming, and reports the result once. */
     void tryStream(URI url, Consumer<Passage> result);
 
+    /** Probes a URL, and reports once whether the response identifies the peer and its cluster. */
+    void findPeer(URI url, Consumer<Boolean> result);
+
     /** The certificates of both ends of a connection. Two instances are equal if they contain the same certificates. */
     interface Certificates {}
 
     /** Returns the certificates that a new connection would use; null without TLS. */
-    @Nullable Certificates certificates(URI url);
+    @Nullable
+    Certificates certificates(URI url);
 
     /**
      * Opens a new connection to check whether the peer accepts the current certificates. The callback receives the

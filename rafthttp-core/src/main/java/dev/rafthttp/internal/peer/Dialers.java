@@ -38,9 +38,14 @@ public final class Dialers {
         mailbox.execute(() -> lanes.get(type.ordinal()).abandon(cause));
     }
 
-    /** Closes streams whose URL or certificate name no longer matches the peer's configuration. */
+    /** Closes streams to URLs that are not configured, including advertised ones. Call only if the URLs changed. */
     public void closeMoved() {
         mailbox.execute(() -> lanes.forEach(StreamDialer::closeIfMoved));
+    }
+
+    /** Closes streams whose certificate was checked against names that the peer no longer has. */
+    public void closeRenamed() {
+        mailbox.execute(() -> lanes.forEach(StreamDialer::closeIfRenamed));
     }
 
     /**

@@ -225,7 +225,8 @@ public final class Peer {
     }
 
     /** Returns the reason why a message cannot be sent on a lane, or null if it can be sent. */
-    @Nullable DropReason rejection(Envelope envelope, Lane lane, int bytes) {
+    @Nullable
+    DropReason rejection(Envelope envelope, Lane lane, int bytes) {
         State current = state.get();
         if (current != State.RUNNING) {
             return current == State.CLOSED ? DropReason.CLOSED : DropReason.PAUSED;
@@ -313,7 +314,7 @@ public final class Peer {
     /** Detaches a lane after a failed dial, and switches to the peer's next URL. */
     void dialFailed(StreamType type, URI url, RaftTransportException cause) {
         incarnation.requestFailed(cause);
-        urls.unreachable(url);
+        urls.dialFailed(url);
         writer(type).dialFailed();
         stats.dialFailed(type, url, cause);
     }

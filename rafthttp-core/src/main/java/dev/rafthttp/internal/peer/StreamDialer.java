@@ -42,8 +42,8 @@ final class StreamDialer {
     private static final int MAX_TIMEOUT_MULTIPLIER = 4;
 
     /**
-     * How long to use an advertised URL before retrying the configured ones. Raft usually delivers the peer's new URL
-     * before this time has passed.
+     * How often to probe the configured URLs while an advertised one is in use. Raft usually delivers the peer's new
+     * URL before the first probe.
      */
     private static final long URL_FALLBACK_NANOS = TimeUnit.MINUTES.toNanos(1);
 
@@ -208,13 +208,28 @@ final class StreamDialer {
                             peer.id(),
                             peer.urls().urls(),
                             dial.url);
-            dial.schedule(URL_FALLBACK_NANOS, () -> {
-                if (!isConfigured(dial.url)) {
-                    peer.urls().unreachable(dial.url);
-                    dial.finish();
-                }
-            });
+            scheduleReturn(dial);
         }
+    }
+
+    /** Keeps a stream to an advertised URL open until the peer responds at a configured one. */
+    private void scheduleReturn(Dial dial) {
+        dial.schedule(URL_FALLBACK_NANOS, () -> {
+            if (isConfigured(dial.url)) {
+                return;
+            }
+            scheduleReturn(dial);
+            for (URI url : peer.urls().urls()) {
+                connector.findPeer(
+                        url,
+                        isFound -> dial.post(() -> {
+                            if (isFound) {
+                                peer.urls().returnTo(url);
+                                dial.finish();
+                            }
+                        }));
+            }
+        });
     }
 
     private void onLost(Dial dial, boolean isGraceful) {
@@ -233,6 +248,7 @@ final class StreamDialer {
         } else {
             current = successor;
             closeIfMoved();
+            closeIfRenamed();
             successor.turn.complete(null);
         }
     }
@@ -319,12 +335,19 @@ final class StreamDialer {
         }
     }
 
-    /** Closes the stream if its URL or certificate name no longer matches the peer's configuration. */
+    /** See {@link Dialers#closeMoved}. */
     void closeIfMoved() {
-        if (current != null
-                && !(isConfigured(current.url) && expectedNames(current.url).equals(current.peerNames))) {
+        if (current != null && !isConfigured(current.url)) {
+            current.abort(
+                    new PeerUnreachableException("the peer's URLs have changed and do not include " + current.url));
+        }
+    }
+
+    /** See {@link Dialers#closeRenamed}. */
+    void closeIfRenamed() {
+        if (current != null && !expectedNames(current.url).equals(current.peerNames)) {
             current.abort(new PeerUnreachableException(
-                    "the peer's URL or certificate name has changed (previous URL: " + current.url + ")"));
+                    "the peer's certificate name has changed from " + String.join(" or ", current.peerNames)));
         }
     }
 

@@ -96,7 +96,7 @@ final class StreamRenewer {
      */
     void renewIfOutdated(Dial dial, Duration maxDelay) {
         renewServed();
-        Certificates latest = connector.certificates(peer.urls().pick());
+        Certificates latest = connector.certificates(dial.url);
         if (dial.state == State.OPEN && latest != null && !latest.equals(dial.certificates) && checksToSkip-- <= 0) {
             renew(dial, maxDelay);
         }

@@ -3,6 +3,7 @@ package dev.rafthttp.internal.peer;
 import dev.rafthttp.internal.net.PeerUrls;
 import java.net.URI;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
@@ -32,17 +33,40 @@ public final class UrlPicker {
 
     /** Advances to the next URL after a failure, unless the failed URL is no longer the current one. */
     public void unreachable(URI url) {
-        if (url.equals(fallback.active())) {
-            fallback.reset();
-        }
         choice.updateAndGet(
                 now -> now.url().equals(url) ? new Choice(now.urls, (now.picked + 1) % now.urls.size()) : now);
     }
 
-    /** Replaces the URLs and picks the first. */
-    public void update(List<URI> urls) {
-        choice.set(new Choice(PeerUrls.check(urls), 0));
+    /**
+     * Records a failed dial. Unlike a failed post, this also ends the use of an advertised URL, because only dials can
+     * resume it.
+     */
+    void dialFailed(URI url) {
+        if (url.equals(fallback.active())) {
+            fallback.reset();
+        }
+        unreachable(url);
+    }
+
+    /** Stops using the advertised URL, and picks a configured URL at which the peer has responded. */
+    void returnTo(URI url) {
+        choice.updateAndGet(now -> now.urls.contains(url) ? new Choice(now.urls, now.urls.indexOf(url)) : now);
         fallback.reset();
+    }
+
+    /**
+     * Replaces the URLs and picks the first, unless the list is unchanged.
+     *
+     * @return whether a URL was added or removed
+     */
+    public boolean update(List<URI> urls) {
+        List<URI> checked = PeerUrls.check(urls);
+        Choice before = choice.getAndUpdate(now -> now.urls.equals(checked) ? now : new Choice(checked, 0));
+        boolean hasMoved = !Set.copyOf(before.urls).equals(Set.copyOf(checked));
+        if (hasMoved) {
+            fallback.reset();
+        }
+        return hasMoved;
     }
 
     /** Records the URLs that the peer advertises; see {@link UrlFallback}. */

@@ -41,6 +41,7 @@ class StreamDialerTest {
     private Connector.@Nullable Certificates certificates;
     private Optional<RaftTransportException> verification = Optional.empty();
     private int verifications;
+    private final Queue<Consumer<Boolean>> probes = new ArrayDeque<>();
     private final Connector connector = new Connector() {
         @Override
         public DialedStream newStream(
@@ -56,6 +57,11 @@ class StreamDialerTest {
         @Override
         public void tryStream(URI url, Consumer<Passage> result) {
             trials.add(result);
+        }
+
+        @Override
+        public void findPeer(URI url, Consumer<Boolean> result) {
+            probes.add(result);
         }
 
         @Override
@@ -143,6 +149,32 @@ class StreamDialerTest {
         awaitRedial();
         assertThat(last().isBatched).isTrue();
         return accept(false);
+    }
+
+    @Test
+    void shouldKeepStreamToAdvertisedUrlUntilPeerRespondsAtConfiguredUrl() {
+        URI configured = bench.peer.urls().pick();
+        URI advertised = URI.create("http://moved:2380");
+        bench.peer.urls().advertised(List.of(advertised));
+        for (int i = 0; i < UrlFallback.FAILURES; i++) {
+            last().isBlockable = false;
+            last().listener.rejected(RESET);
+            awaitRedial();
+        }
+        Dial stream = accept(false);
+
+        bench.pass(90_000);
+        probes.remove().accept(false);
+        bench.pass(60_000);
+
+        assertThat(stream.isFinished).isFalse();
+        assertThat(bench.peer.urls().pick()).isEqualTo(advertised);
+
+        probes.remove().accept(true);
+        bench.pass(1);
+
+        assertThat(stream.isFinished).isTrue();
+        assertThat(bench.peer.urls().pick()).isEqualTo(configured);
     }
 
     private void endTrial(Passage passage) {

@@ -68,8 +68,21 @@ class UrlPickerTest {
         miss();
         assertThat(picker.pick()).isEqualTo(MOVED);
 
-        picker.unreachable(MOVED);
+        picker.dialFailed(MOVED);
         assertThat(picker.pick()).isEqualTo(A);
+    }
+
+    @Test
+    void shouldKeepAdvertisedUrlWhenPostFailsOrUrlsAreReordered() {
+        picker.advertised(List.of(MOVED));
+        miss();
+
+        picker.unreachable(MOVED);
+        assertThat(picker.update(List.of(C, B, A))).isFalse();
+        assertThat(picker.pick()).isEqualTo(MOVED);
+
+        assertThat(picker.update(List.of(C, B))).isTrue();
+        assertThat(picker.pick()).isEqualTo(C);
     }
 
     @Test

@@ -249,6 +249,11 @@ final class Network {
             }
 
             @Override
+            public void findPeer(URI url, Consumer<Boolean> result) {
+                throw new AssertionError("simulated members advertise no URLs");
+            }
+
+            @Override
             public void verifyCertificates(URI url, Consumer<Optional<RaftTransportException>> result) {
                 boolean isAccepted = members.apply(peer.id()).isRunning();
                 client.host.schedule(

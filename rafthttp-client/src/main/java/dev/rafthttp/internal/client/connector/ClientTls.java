@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import javax.net.ssl.SSLContext;
 import org.eclipse.jetty.client.DuplexConnectionPool;
@@ -68,7 +69,10 @@ public final class ClientTls {
     public static Connector.@Nullable Certificates certificates(HttpClient client, URI url, MemberId peer) {
         Origin origin =
                 client.getHttpClientTransport().newOrigin(client.newRequest(url).tag(peer));
-        return origin.getTag() instanceof Certificates certificates ? certificates : null;
+        // Omit the expected names, which differ between the peer's URLs although the certificates are the same.
+        return origin.getTag() instanceof Certificates tag
+                ? new Certificates(peer, List.of(), tag.own(), tag.presented())
+                : null;
     }
 
     /** Prevents new requests on connections older than {@code age}. */
@@ -136,23 +140,31 @@ public final class ClientTls {
     private static final class PeerCertificate {
         private volatile @Nullable X509Certificate certificate;
 
+        /** The presented certificates that became valid in the same second as {@link #certificate}, including it. */
+        private final Set<X509Certificate> sameAge = ConcurrentHashMap.newKeySet();
+
         /**
-         * Returns the instance to use after the peer presents {@code newest}. Older certificates are ignored, because
-         * they may come from another server behind the same URL.
+         * Returns the instance to use after the peer presents {@code newest}. Older certificates and those seen before
+         * are ignored, because they may come from another server behind the same URL.
          */
         PeerCertificate next(X509Certificate newest) {
             X509Certificate before = certificate;
-            if (before != null
-                    && !before.equals(newest)
-                    && !newest.getNotBefore()
-                            .toInstant()
-                            .isBefore(before.getNotBefore().toInstant())) {
-                return new PeerCertificate().next(newest);
-            }
             if (before == null) {
                 certificate = newest;
+                sameAge.add(newest);
+                return this;
             }
-            return this;
+            int order = newest.getNotBefore()
+                    .toInstant()
+                    .compareTo(before.getNotBefore().toInstant());
+            if (order < 0 || sameAge.contains(newest)) {
+                return this;
+            }
+            PeerCertificate successor = new PeerCertificate();
+            if (order == 0) {
+                successor.sameAge.addAll(sameAge);
+            }
+            return successor.next(newest);
         }
 
         @Override
