@@ -55,7 +55,7 @@ final class PeerHttpClient {
      */
     private static final int CONNECT_TIMEOUT_MULTIPLIER = 5;
 
-    private final HttpClient http;
+    private final AnyHostClient http;
 
     /** Creates a client, which is inactive until {@link #start} is called. */
     PeerHttpClient(TransportRuntime runtime) {
@@ -86,8 +86,7 @@ final class PeerHttpClient {
         http.setFollowRedirects(false);
         config.forwardProxy().ifPresent(url -> ForwardProxy.use(http, url));
         http.setUserAgentField(null);
-        http.setSocketAddressResolver(
-                new PeerAddresses(executor, scheduler, config.timers().dialTimeout()));
+        http.resolveWith(new PeerAddresses(executor, scheduler, config.timers().dialTimeout()));
     }
 
     HttpClient jetty() {

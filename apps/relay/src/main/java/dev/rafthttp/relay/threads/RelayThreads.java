@@ -72,11 +72,11 @@ public final class RelayThreads implements AutoCloseable {
             HttpClientTransportOverHTTP connections, Duration connectTimeout, Optional<URI> forwardProxy) {
         connections.getClientConnector().setSelectors(1);
         connections.getClientConnector().setByteBufferPool(SharedBufferPool.INSTANCE);
-        HttpClient http = new AnyHostClient(connections);
+        AnyHostClient http = new AnyHostClient(connections);
         Scheduler scheduler = newJettyScheduler();
         http.setExecutor(pool);
         http.setScheduler(scheduler);
-        http.setSocketAddressResolver(new PeerAddresses(pool, scheduler, connectTimeout));
+        http.resolveWith(new PeerAddresses(pool, scheduler, connectTimeout));
         http.setConnectTimeout(connectTimeout.toMillis());
         http.setFollowRedirects(false);
         http.setUserAgentField(null);

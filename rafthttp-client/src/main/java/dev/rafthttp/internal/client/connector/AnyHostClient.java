@@ -14,11 +14,12 @@ import org.eclipse.jetty.http.HttpCookieStore;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.util.Promise;
+import org.eclipse.jetty.util.SocketAddressResolver;
 import org.eclipse.jetty.util.component.LifeCycle;
 
 /**
  * An HTTP client that supports all host names accepted by {@link UrlHost}, including those that Jetty would reject,
- * such as {@code a_b}.
+ * such as {@code a_b}, and hosts with several addresses, of which some may not work.
  */
 public class AnyHostClient extends HttpClient {
     /** A placeholder host that passes Jetty's validation. It is replaced before the request is sent. */
@@ -30,6 +31,8 @@ public class AnyHostClient extends HttpClient {
      */
     private static final int MAX_HEADER_BYTES = 8 << 10;
 
+    private final AddressOrder order = new AddressOrder();
+
     /** Creates a client with Jetty's default transport, which supports both HTTP and HTTPS. */
     public AnyHostClient() {}
 
@@ -38,8 +41,25 @@ public class AnyHostClient extends HttpClient {
         super(transport);
     }
 
+    /**
+     * Sets the resolver, whose addresses are dialed in a {@link ConnectRace}. The client's transport must have been
+     * created by {@link ClientTls#transport}.
+     */
+    public void resolveWith(SocketAddressResolver resolver) {
+        setSocketAddressResolver((host, port, context, promise) -> resolver.resolve(
+                host,
+                port,
+                context,
+                Promise.from(
+                        found -> promise.succeeded(PeerConnector.race(order.sort(found), context)), promise::failed)));
+    }
+
     @Override
     public Request newRequest(URI url) {
+        return order.track(newRequestToAnyHost(url));
+    }
+
+    private Request newRequestToAnyHost(URI url) {
         if (url.getHost() != null || url.getRawAuthority() == null) {
             return super.newRequest(url);
         }

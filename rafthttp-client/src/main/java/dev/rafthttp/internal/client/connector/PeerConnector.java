@@ -5,6 +5,7 @@ import dev.rafthttp.internal.jetty.LoopEndPoint;
 import dev.rafthttp.internal.jetty.LoopSelector;
 import dev.rafthttp.internal.util.SelfConnection;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.SelectableChannel;
@@ -12,6 +13,7 @@ import java.nio.channels.SelectionKey;
 import java.nio.channels.SocketChannel;
 import java.security.cert.X509Certificate;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -35,10 +37,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * A connector that closes all of its sockets when it stops. Jetty leaks sockets that are still connecting: they are
  * queued for a stopped selector and remain open until garbage collected.
+ *
+ * <p>It also connects to a host with several addresses in a {@link ConnectRace}. Jetty would try them one at a time.
  */
 final class PeerConnector extends ClientConnector {
+    private static final String ADDRESSES_KEY = PeerConnector.class.getName() + ".addresses";
+    private static final String RACE_KEY = ConnectRace.class.getName();
 
     private final Set<SelectableChannel> open = ConcurrentHashMap.newKeySet();
+    private final Map<SelectableChannel, ConnectRace> racing = new ConcurrentHashMap<>();
     private final Set<EndPoint> connections = ConcurrentHashMap.newKeySet();
 
     private final BiConsumer<MemberId, X509Certificate> certificateListener;
@@ -48,6 +55,65 @@ final class PeerConnector extends ClientConnector {
     PeerConnector(BiConsumer<MemberId, X509Certificate> certificateListener) {
 
         this.certificateListener = certificateListener;
+    }
+
+    private record Addresses(List<InetSocketAddress> all) {}
+
+    /** Stores a host's addresses in the context of a new connection, and returns the only one that Jetty should see. */
+    static List<InetSocketAddress> race(List<InetSocketAddress> addresses, Map<String, Object> context) {
+        if (addresses.size() < 2) {
+            return addresses;
+        }
+        context.put(ADDRESSES_KEY, new Addresses(addresses));
+        return List.of(addresses.get(0));
+    }
+
+    @Override
+    public void connect(SocketAddress address, Map<String, Object> context) {
+        if (context.remove(ADDRESSES_KEY) instanceof Addresses addresses) {
+            new ConnectRace(addresses.all(), getScheduler(), new RaceSockets(address, context)).advance();
+        } else {
+            super.connect(address, context);
+        }
+    }
+
+    /** The sockets of one race. Each attempt has its own copy of the context, which Jetty modifies. */
+    private final class RaceSockets implements ConnectRace.Sockets {
+        private final SocketAddress first;
+        private final Map<String, Object> context;
+
+        RaceSockets(SocketAddress first, Map<String, Object> context) {
+            this.first = first;
+            this.context = context;
+        }
+
+        @Override
+        public void connect(ConnectRace race, SocketAddress address) {
+            Map<String, Object> attempt = new ConcurrentHashMap<>(context);
+            attempt.put(RACE_KEY, race);
+            attempt.put(REMOTE_SOCKET_ADDRESS_CONTEXT_KEY, address);
+            PeerConnector.super.connect(address, attempt);
+        }
+
+        @Override
+        public void close(SelectableChannel loser) {
+            discard(loser);
+        }
+
+        @Override
+        public void fail(Throwable cause) {
+            PeerConnector.super.connectFailed(null, first, cause, context);
+        }
+    }
+
+    private void discard(SelectableChannel channel) {
+        IO.close(channel);
+        racing.remove(channel);
+        open.remove(channel);
+    }
+
+    private static @Nullable ConnectRace raceIn(Object context) {
+        return (ConnectRace) ((Map<?, ?>) context).get(RACE_KEY);
     }
 
     @Override
@@ -131,9 +197,14 @@ final class PeerConnector extends ClientConnector {
             Throwable failure,
             Map<String, Object> context) {
         if (channel != null) {
-            open.remove(channel);
+            discard(channel);
         }
-        super.connectFailed(channel, address, failure, context);
+        ConnectRace race = raceIn(context);
+        if (race == null) {
+            super.connectFailed(channel, address, failure, context);
+        } else {
+            race.failed(channel, address, failure);
+        }
     }
 
     /** Returns the number of open or connecting sockets. */
@@ -165,8 +236,34 @@ final class PeerConnector extends ClientConnector {
             }
 
             @Override
+            public void connect(SelectableChannel channel, Object context) {
+                ConnectRace race = raceIn(context);
+                if (race != null) {
+                    racing.put(channel, race);
+                    if (!race.add(channel)) {
+                        discard(channel);
+                        return;
+                    }
+                }
+                super.connect(channel, context);
+            }
+
+            /** Called instead of {@link #connect} for a socket that has connected immediately. */
+            @Override
+            public void accept(SelectableChannel channel, Object context) {
+                ConnectRace race = raceIn(context);
+                if (race == null || race.claim(channel)) {
+                    super.accept(channel, context);
+                } else {
+                    discard(channel);
+                }
+            }
+
+            @Override
             protected boolean doFinishConnect(SelectableChannel channel) throws IOException {
-                return SelfConnection.finishConnect((SocketChannel) channel);
+                // Look up the race first: a loser is closed before it is removed, and then cannot finish connecting.
+                ConnectRace race = racing.remove(channel);
+                return SelfConnection.finishConnect((SocketChannel) channel) && (race == null || race.claim(channel));
             }
 
             @Override
@@ -196,6 +293,7 @@ final class PeerConnector extends ClientConnector {
     @Override
     protected void doStop() throws Exception {
         try {
+            racing.values().forEach(race -> race.abort(new ClosedChannelException()));
             super.doStop();
         } finally {
             stopped = true;
