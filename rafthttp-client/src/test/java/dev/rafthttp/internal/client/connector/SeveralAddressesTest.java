@@ -1,0 +1,208 @@
+package dev.rafthttp.internal.client.connector;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.SocketServer;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.SocketAddress;
+import java.net.SocketTimeoutException;
+import java.net.URI;
+import java.nio.channels.SocketChannel;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.eclipse.jetty.client.CompletableResponseListener;
+import org.eclipse.jetty.client.ContentResponse;
+import org.eclipse.jetty.io.ClientConnector;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Dials a host with several addresses. The connect timeout never expires, so no test can pass by waiting for it. */
+class SeveralAddressesTest {
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
+    private static final int HANG_UP = 0;
+
+    private final AnyHostClient http = new AnyHostClient(ClientTls.transport(Optional.empty()));
+    private final PeerConnector connector = (PeerConnector) http.getClientConnector();
+    private final List<SocketAddress> dialed = new CopyOnWriteArrayList<>();
+    private final List<AutoCloseable> resources = new ArrayList<>();
+
+    @AfterEach
+    void stop() throws Exception {
+        http.close();
+        for (AutoCloseable resource : resources) {
+            resource.close();
+        }
+    }
+
+    @Test
+    void shouldConnectAndCloseOtherSocketsWhenFirstAddressesAreSilent() throws Exception {
+        resolveTo(addressOf(silent()), unused(), addressOf(silent()), serve(unused(), 200));
+
+        assertThat(get()).succeedsWithin(TIMEOUT).isEqualTo(200);
+        await().until(() -> connector.sockets() == 0);
+    }
+
+    @Test
+    void shouldDialAddressFirstWhenItWorkedLast() throws Exception {
+        InetSocketAddress working = serve(unused(), 200);
+        resolveTo(addressOf(silent()), working);
+        assertThat(get()).succeedsWithin(TIMEOUT);
+        dialed.clear();
+
+        assertThat(get()).succeedsWithin(TIMEOUT);
+
+        assertThat(dialed).startsWith(working);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {412, HANG_UP})
+    void shouldDialAddressLastWhenItAcceptsConnectionsButDoesNotWork(int status) throws Exception {
+        InetSocketAddress working = unused();
+        resolveTo(serve(unused(), status), working);
+        await().until(get()::isDone);
+        serve(working, 200);
+        dialed.clear();
+
+        await().until(get()::isDone);
+
+        assertThat(dialed).startsWith(working);
+    }
+
+    @Test
+    void shouldConnectWhenSlowAddressRespondsAfterOthersWereTried() throws Exception {
+        ServerSocket slow = silent();
+        InetSocketAddress other = addressOf(silent());
+        resolveTo(addressOf(slow), other);
+        CompletableFuture<Integer> status = get();
+        await().until(() -> dialed.contains(other));
+
+        // Draining the backlog lets the retransmitted SYN through.
+        serve(slow, 200);
+
+        assertThat(status).succeedsWithin(TIMEOUT).isEqualTo(200);
+        assertThat(dialed).containsExactly(addressOf(slow), other);
+    }
+
+    @Test
+    void shouldConnectWhenPeerStartsWhileItsOtherAddressIsSilent() throws Exception {
+        InetSocketAddress restarting = unused();
+        InetSocketAddress silent = addressOf(silent());
+        resolveTo(restarting, silent);
+        CompletableFuture<Integer> status = get();
+        await().until(() -> dialed.contains(silent));
+
+        serve(restarting, 200);
+
+        assertThat(status).succeedsWithin(TIMEOUT).isEqualTo(200);
+    }
+
+    @Test
+    void shouldFailWhenEveryAddressRefuses() throws Exception {
+        resolveTo(unused(), unused());
+
+        assertThat(get()).failsWithin(TIMEOUT).withThrowableThat().withCauseInstanceOf(ConnectException.class);
+        assertThat(connector.sockets()).isZero();
+    }
+
+    @Test
+    void shouldFailWhenEveryAddressTimesOut() throws Exception {
+        InetSocketAddress[] addresses = {addressOf(silent()), addressOf(silent())};
+        resolveTo(Duration.ofMillis(400), addresses);
+
+        assertThat(get()).failsWithin(TIMEOUT).withThrowableThat().withCauseInstanceOf(SocketTimeoutException.class);
+        await().until(() -> connector.sockets() == 0);
+    }
+
+    @Test
+    void shouldAlternateAddressFamilies() {
+        List<InetSocketAddress> resolved =
+                List.of("10.0.0.1", "10.0.0.2", "10.0.0.1", "10.0.0.3", "::1", "::2").stream()
+                        .map(host -> new InetSocketAddress(host, 2380))
+                        .toList();
+
+        assertThat(new AddressOrder().sort(resolved))
+                .containsExactly(resolved.get(0), resolved.get(4), resolved.get(1), resolved.get(5), resolved.get(3));
+    }
+
+    private void resolveTo(InetSocketAddress... addresses) throws Exception {
+        resolveTo(Duration.ofHours(1), addresses);
+    }
+
+    private void resolveTo(Duration connectTimeout, InetSocketAddress... addresses) throws Exception {
+        connector.addEventListener(new ClientConnector.ConnectListener() {
+            @Override
+            public void onConnectBegin(SocketChannel channel, SocketAddress address) {
+                dialed.add(address);
+            }
+        });
+        http.setConnectTimeout(connectTimeout.toMillis());
+        http.resolveWith((host, port, context, promise) -> promise.succeeded(List.of(addresses)));
+        http.start();
+    }
+
+    private CompletableFuture<Integer> get() {
+        return new CompletableResponseListener(http.newRequest(URI.create("http://peer.test:2380/")))
+                .send()
+                .thenApply(ContentResponse::getStatus);
+    }
+
+    private static InetSocketAddress unused() {
+        return new InetSocketAddress(
+                InetAddress.getLoopbackAddress(), FreeUrls.next().getPort());
+    }
+
+    private static InetSocketAddress addressOf(ServerSocket listener) {
+        return new InetSocketAddress(listener.getInetAddress(), listener.getLocalPort());
+    }
+
+    /** Returns a listener whose backlog is full, so that the kernel drops every SYN. */
+    private ServerSocket silent() throws IOException {
+        ServerSocket listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+        resources.add(listener);
+        while (true) {
+            Socket filler = new Socket();
+            resources.add(filler);
+            try {
+                filler.connect(addressOf(listener), 100);
+            } catch (SocketTimeoutException full) {
+                return listener;
+            }
+        }
+    }
+
+    private InetSocketAddress serve(InetSocketAddress address, int status) throws IOException {
+        serve(new ServerSocket(address.getPort(), 50, address.getAddress()), status);
+        return address;
+    }
+
+    /** Responds to one request per connection. */
+    private void serve(ServerSocket listener, int status) {
+        SocketServer server = new SocketServer(listener);
+        resources.add(server);
+        server.start(socket -> {
+            try (socket) {
+                BufferedReader request = new BufferedReader(new InputStreamReader(socket.getInputStream(), US_ASCII));
+                if (request.lines().anyMatch(String::isEmpty) && status != HANG_UP) {
+                    String response = "HTTP/1.1 " + status + " \r\nConnection: close\r\nContent-Length: 0\r\n\r\n";
+                    socket.getOutputStream().write(response.getBytes(US_ASCII));
+                }
+            }
+        });
+    }
+}
