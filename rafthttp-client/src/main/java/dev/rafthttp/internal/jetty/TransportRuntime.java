@@ -3,6 +3,7 @@ package dev.rafthttp.internal.jetty;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.TransportStatus.Removal;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.memory.CgroupLimit;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.relay.StreamCoupler;
 import dev.rafthttp.internal.tls.TlsFilesException;
@@ -132,6 +133,7 @@ public final class TransportRuntime implements AutoCloseable {
      * @throws IllegalStateException if the runtime is already started or closed
      */
     public synchronized void start() {
+        CgroupLimit.checkHeap();
         if (started || deadline != null) {
             throw new IllegalStateException("transport for member " + config.memberId() + " is already "
                     + (deadline == null ? "started" : "closed"));
