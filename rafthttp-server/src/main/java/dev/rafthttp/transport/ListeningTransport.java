@@ -113,6 +113,9 @@ final class ListeningTransport extends PeerManager implements JettyRaftTransport
             if (peers().advertisedUrls().isEmpty()) {
                 peers().advertise(PeerUrls.withoutWildcards(server.boundUrls()));
             }
+            if (!server.boundUrls().isEmpty()) {
+                checkListener(server.boundUrls(), peers().advertisedUrls());
+            }
             uploads.ifPresent(Uploads::start);
             super.start();
             server.start();

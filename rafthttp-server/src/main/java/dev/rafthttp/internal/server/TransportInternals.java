@@ -4,6 +4,8 @@ import dev.rafthttp.RaftTransport;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.peer.PeerRegistry;
 import dev.rafthttp.internal.relay.StreamControl;
+import java.net.URI;
+import java.util.List;
 import java.util.UUID;
 
 /** Exposes the transport components that the relay mounts in its own server. */
@@ -16,6 +18,9 @@ public interface TransportInternals extends StreamControl {
     TransportRuntime runtime();
 
     RaftServlets servlets();
+
+    /** Logs a warning at the next dial of a remote peer if such a peer cannot reach the listen URLs. */
+    void checkListener(List<URI> listen, List<URI> advertised);
 
     /** Returns {@link PeerRegistry#instance}. */
     UUID instance();

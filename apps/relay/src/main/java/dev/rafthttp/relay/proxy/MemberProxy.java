@@ -185,7 +185,15 @@ public final class MemberProxy implements AutoCloseable {
 
     /** Binds the frontend's ports, but does not start handling requests. */
     void bind() {
-        frontend.listen(topology.listens(member));
+        listen(member);
+    }
+
+    private void listen(RelayMember proxied) {
+        List<URI> urls = topology.listens(proxied);
+        frontend.listen(urls);
+        if (topology.expectsRemoteClients(proxied.id())) {
+            internals.checkListener(urls, urls);
+        }
     }
 
     void start() {
@@ -201,7 +209,7 @@ public final class MemberProxy implements AutoCloseable {
      * @throws CannotListenException if a frontend cannot be bound, in which case nothing changes
      */
     void update(RelayMember changed) {
-        frontend.listen(topology.listens(changed));
+        listen(changed);
         boolean hasMoved = !changed.nextHop().equals(member.nextHop());
         member = changed;
         if (hasMoved) {

@@ -3,6 +3,7 @@ package dev.rafthttp.relay.proxy;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.relay.forwarding.PeerPaths;
 import dev.rafthttp.tls.MemberBinding;
 import dev.rafthttp.tls.PeerTls;
@@ -96,6 +97,20 @@ public record Topology(
     /** Returns the listen URLs of a member's proxy. */
     public List<URI> listens(RelayMember member) {
         return isLocal(member.id()) ? List.of(listenUplink.orElseThrow()) : member.frontends();
+    }
+
+    /**
+     * Returns whether the remote hosts that a member's proxy dials must also reach its listen URLs directly. Beside a
+     * local member, only the uplink has remote clients. The relay does not know the URL at which they dial it, so an
+     * uplink that is explicitly on loopback is assumed to be behind a reverse proxy.
+     */
+    boolean expectsRemoteClients(MemberId proxied) {
+        return local.isEmpty()
+                || (isLocal(proxied)
+                        && listenUplink
+                                .map(url -> UrlHost.of(url).name())
+                                .filter(host -> !UrlHost.isLiteral(host) && !host.equals("localhost"))
+                                .isPresent());
     }
 
     /** Returns whether the proxy of {@code proxied} connects to {@code other}. */

@@ -33,6 +33,21 @@ class TopologyTest {
     }
 
     @Test
+    void shouldExpectRemoteClientsOnlyAtStandaloneFrontendsAndNamedUplink() {
+        assertThat(Relays.alone().expectsRemoteClients(Relays.B)).isTrue();
+        assertThat(besideA("http://host-a:2480").expectsRemoteClients(Relays.A)).isTrue();
+        assertThat(besideA("http://host-a:2480").expectsRemoteClients(Relays.B)).isFalse();
+        assertThat(besideA("http://127.0.0.1:2480").expectsRemoteClients(Relays.A))
+                .isFalse();
+        assertThat(besideA("http://localhost:2480").expectsRemoteClients(Relays.A))
+                .isFalse();
+    }
+
+    private static Topology besideA(String uplink) {
+        return new Topology(Relays.CLUSTER, Optional.of(Relays.A), Optional.of(URI.create(uplink)), Optional.empty());
+    }
+
+    @Test
     void shouldConnectLocalProxyToUplinks() {
         assertThat(BESIDE_A.arePeers(Relays.A, Relays.B)).isTrue();
         assertThat(BESIDE_A.arePeers(Relays.A, Relays.C)).isTrue();
