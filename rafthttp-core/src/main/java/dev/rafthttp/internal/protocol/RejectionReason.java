@@ -35,6 +35,7 @@ public enum RejectionReason {
     // WIRE: certificate errors must not use 403, because an etcd member that receives 403 concludes that it has been
     // removed. These errors are considered transient, because a new URL or certificate can fix them.
     CERTIFICATE_MISMATCH(412, "certificate belongs to another member"),
+    CERTIFICATE_OF_NO_MEMBER(412, "certificate belongs to no member"),
     CERTIFICATE_NOT_TRUSTED(412, "certificate not trusted"),
     NOT_FOUND(404, "404 page not found"),
     /** The client sent a sidecar or relay API request to the peer port. */

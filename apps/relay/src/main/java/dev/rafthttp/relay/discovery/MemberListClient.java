@@ -242,7 +242,11 @@ public final class MemberListClient implements AutoCloseable {
     private static Reply reply(URI url, BufferedResponse response) {
         String cluster = response.headers().get(Protocol.CLUSTER_ID);
         if (response.status() != HttpStatus.OK_200 || cluster == null) {
-            String failure = "response is not a member list (status " + response.status() + ")";
+            String failure = RejectionReason.statedBy(
+                            response.status(), response.body().toStringUtf8().strip())
+                    .filter(RejectionReason.CERTIFICATE_OF_NO_MEMBER::equals)
+                    .map(reason -> reason.text() + "; give that relay the uplink of this one")
+                    .orElse("response is not a member list (status " + response.status() + ")");
             return new Reply(url, true, Optional.empty(), Map.of(), failure);
         }
         return new Reply(

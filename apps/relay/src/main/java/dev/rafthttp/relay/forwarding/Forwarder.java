@@ -1,7 +1,6 @@
 package dev.rafthttp.relay.forwarding;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.admin.http.Rejections;
 import dev.rafthttp.internal.client.connector.ClientTls;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.memory.MemoryBudget;
@@ -19,7 +18,9 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
+import javax.net.ssl.SSLException;
 import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.client.transport.HttpClientTransportOverHTTP;
 import org.eclipse.jetty.http.HttpFields;
@@ -88,6 +89,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
     private final LogLimiter timeouts = new LogLimiter(System::nanoTime);
     private final MemberId member;
     private final PeerPaths paths;
+    private final Predicate<Request> isFromMember;
     private final String relay;
     private final HttpClient http;
     private final InFlightRequests inFlight;
@@ -96,6 +98,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
      * @param member the destination member
      * @param nextHop supplies the member's current next hop for each request
      * @param isUplink whether the next hop is another relay
+     * @param isFromMember tests whether the client is still a member after it has sent a request body
      * @param maxAnonymous the maximum number of in-flight requests
      * @param threads the shared threads, whose lifecycle the caller manages
      * @param relay this relay's pseudonym in the {@code Via} header
@@ -107,6 +110,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
             Supplier<URI> nextHop,
             boolean isUplink,
             PeerPaths paths,
+            Predicate<Request> isFromMember,
             int maxAnonymous,
             RelayThreads threads,
             String relay,
@@ -116,6 +120,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
                 .pathQuery(paths.routeOf(request).target()));
         this.member = member;
         this.paths = paths;
+        this.isFromMember = isFromMember;
         this.inFlight = new InFlightRequests(maxAnonymous);
         this.relay = relay;
         HttpClientTransportOverHTTP connections = ClientTls.transport(tls);
@@ -139,7 +144,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
     public boolean handle(Request request, Response response, Callback callback) {
         Optional<Route.Rejection> rejection = paths.routeOf(request).rejection().or(() -> checkLength(request));
         if (rejection.isPresent()) {
-            reject(request, response, callback, rejection.get());
+            rejection.get().send(request, response, callback, member, rejections);
             return true;
         }
         if (request.getLength() <= 0) {
@@ -151,9 +156,19 @@ public final class Forwarder extends ProxyHandler.Reverse {
                 request,
                 Content.Sink.from(body),
                 Callback.from(
-                        () -> super.handle(new BufferedRequest(request, body.toByteArray()), response, callback),
+                        () -> forwardIfStillMember(
+                                new BufferedRequest(request, body.toByteArray()), response, callback),
                         failure -> closeConnection(request, callback, failure)));
         return true;
+    }
+
+    /** Without this check, a member could start requests before its removal and complete them long afterward. */
+    private void forwardIfStillMember(Request request, Response response, Callback callback) {
+        if (isFromMember.test(request)) {
+            super.handle(request, response, callback);
+        } else {
+            closeConnection(request, callback, new SSLException(RejectionReason.CERTIFICATE_OF_NO_MEMBER.text()));
+        }
     }
 
     private static Optional<Route.Rejection> checkLength(Request request) {
@@ -165,22 +180,6 @@ public final class Forwarder extends ProxyHandler.Reverse {
                 ? "Content-Length is required"
                 : "body of " + request.getLength() + " bytes exceeds the limit of " + MAX_BODY_BYTES + " bytes";
         return Optional.of(new Route.Rejection(RejectionReason.POST_TOO_LARGE, reason, Optional.empty()));
-    }
-
-    /** Responds in the format of Go's {@code http.Error}, as etcd does. */
-    private void reject(Request request, Response response, Callback callback, Route.Rejection rejection) {
-        RejectionReason reason = rejection.refusal();
-        rejections.warn(
-                "rejected a request from {} to member {}: {} ({})",
-                Request.getRemoteAddr(request),
-                member,
-                reason.text(),
-                rejection.reason());
-        response.setStatus(reason.status());
-        rejection.allow().ifPresent(method -> response.getHeaders().put(HttpHeader.ALLOW, method));
-        response.getHeaders().put(HttpHeader.CONTENT_TYPE, "text/plain;charset=utf-8");
-        response.getHeaders().put("X-Content-Type-Options", "nosniff");
-        Content.Sink.write(response, true, reason.text() + "\n", Rejections.lingering(request, response, callback));
     }
 
     /** A request with a buffered body, which isolates Jetty's client from the inbound connection. */

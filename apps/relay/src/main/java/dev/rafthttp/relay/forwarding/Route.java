@@ -1,7 +1,15 @@
 package dev.rafthttp.relay.forwarding;
 
+import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.http.Rejections;
 import dev.rafthttp.internal.protocol.RejectionReason;
+import dev.rafthttp.internal.util.RateLimitedLogger;
 import java.util.Optional;
+import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.io.Content;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Callback;
 
 /**
  * The classification of a frontend request. {@link PeerPaths} computes it once, from the same bytes that are forwarded.
@@ -24,7 +32,15 @@ public record Route(Kind kind, String target, Optional<Rejection> rejection) {
         PEER_API,
         /** A request allowed by {@code --forward-paths}. */
         EXTRA,
-        REJECTED
+        REJECTED;
+
+        /** Returns whether the request names its sender and is handled by the relay's transport. */
+        public boolean isRaftTraffic() {
+            return switch (this) {
+                case STREAM, MESSAGE, SNAPSHOT, UPLOAD -> true;
+                case PEER_API, EXTRA, REJECTED -> false;
+            };
+        }
     }
 
     /**
@@ -33,7 +49,28 @@ public record Route(Kind kind, String target, Optional<Rejection> rejection) {
      * @param reason the cause to log
      * @param allow the value of the {@code Allow} header, if the method was rejected
      */
-    public record Rejection(RejectionReason refusal, String reason, Optional<String> allow) {}
+    public record Rejection(RejectionReason refusal, String reason, Optional<String> allow) {
+        /**
+         * Logs the rejection, and responds in the format of Go's {@code http.Error}, as etcd does.
+         *
+         * @param member the member to which the request was addressed
+         */
+        public void send(
+                Request request, Response response, Callback callback, MemberId member, RateLimitedLogger log) {
+            log.warn(
+                    "rejected a request from {} to member {}: {} ({})",
+                    Request.getRemoteAddr(request),
+                    member,
+                    refusal.text(),
+                    reason);
+            response.setStatus(refusal.status());
+            allow.ifPresent(method -> response.getHeaders().put(HttpHeader.ALLOW, method));
+            response.getHeaders().put(HttpHeader.CONTENT_TYPE, "text/plain;charset=utf-8");
+            response.getHeaders().put("X-Content-Type-Options", "nosniff");
+            Content.Sink.write(
+                    response, true, refusal.text() + "\n", Rejections.lingering(request, response, callback));
+        }
+    }
 
     static Route rejected(RejectionReason refusal, String reason) {
         return new Route(Kind.REJECTED, "", Optional.of(new Rejection(refusal, reason, Optional.empty())));

@@ -49,6 +49,7 @@ public final class MemberProxy implements AutoCloseable {
     private final TransportInternals internals;
     private final Frontend frontend;
     private final Forwarder forwarder;
+    private final MemberGuard guard;
 
     /** The members that were added as peers. */
     private final Set<MemberId> peers = new HashSet<>();
@@ -96,11 +97,13 @@ public final class MemberProxy implements AutoCloseable {
         ServletContextHandler servlets = new ServletContextHandler("/");
         internals.servlets().addTo(servlets);
 
+        this.guard = new MemberGuard(member.id(), topology, paths);
         this.forwarder = new Forwarder(
                 member.id(),
                 () -> this.member.nextHop(),
                 !topology.isDirect(member.id()),
                 paths,
+                guard::isFromMember,
                 settings.access().unauthenticatedConnections(),
                 threads,
                 relay,
@@ -110,10 +113,12 @@ public final class MemberProxy implements AutoCloseable {
         Handler guarded = new LoopGuard(relay, isOwnInstance, member.id(), routed);
         Handler watched = new RejectionReporter(
                 member.id(), paths, traffic, events, sender -> markAlive(sender, traffic), guarded);
+        // The guard comes first, because the wrapper discloses the uplinks.
+        guard.setHandler(wrapper.apply(watched));
         this.frontend = new Frontend(
                 threads,
                 this::mayBeMember,
-                wrapper.apply(watched),
+                guard,
                 grace,
                 internals.runtime().tls().filter(files -> !topology.areListenersPlain()),
                 settings.access());
@@ -153,10 +158,7 @@ public final class MemberProxy implements AutoCloseable {
 
         @Override
         public boolean handle(Request request, Response response, Callback callback) throws Exception {
-            Request.Handler handler = switch (paths.routeOf(request).kind()) {
-                case STREAM, MESSAGE, SNAPSHOT, UPLOAD -> transport;
-                case PEER_API, EXTRA, REJECTED -> others;
-            };
+            Request.Handler handler = paths.routeOf(request).kind().isRaftTraffic() ? transport : others;
             return handler.handle(request, response, callback);
         }
     }
@@ -219,6 +221,7 @@ public final class MemberProxy implements AutoCloseable {
 
     /** Adds a member as a peer, or updates its URL. */
     void putPeer(RelayMember other) {
+        guard.put(other);
         if (topology.arePeers(member.id(), other.id())) {
             List<URI> urls = List.of(other.nextHop());
             if (peers.add(other.id())) {
@@ -234,6 +237,7 @@ public final class MemberProxy implements AutoCloseable {
     }
 
     void removePeer(MemberId other) {
+        guard.remove(other);
         peers.remove(other);
         transport.removePeer(other);
     }
