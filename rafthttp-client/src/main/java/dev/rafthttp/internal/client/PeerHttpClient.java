@@ -69,6 +69,9 @@ final class PeerHttpClient {
         HttpClientTransportOverHTTP transport = config.tlsContext()
                 .map(given -> ClientTls.transport(given.context()))
                 .orElseGet(() -> ClientTls.transport(runtime.tls()));
+        // Reconnect periodically to detect a change of the peer's certificate, which renews the streams.
+        runtime.tls()
+                .ifPresent(files -> ClientTls.limitAge(transport, files.files().renewalStep()));
         // Dials have their own adaptive timeout. If a connection is established after its dial has timed out, the next
         // dial uses the connection.
         Duration connectTimeout = config.timers().dialTimeout().multipliedBy(CONNECT_TIMEOUT_MULTIPLIER);

@@ -22,7 +22,6 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLException;
 import org.eclipse.jetty.client.HttpClient;
-import org.eclipse.jetty.client.transport.HttpClientTransportOverHTTP;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpURI;
@@ -63,13 +62,9 @@ public final class Forwarder extends ProxyHandler.Reverse {
      */
     private static final int MAX_CONNECTIONS = 1 << 16;
 
-    /** Connections are replaced regularly so that the next hop's host name is resolved again. */
-    private static final Duration MAX_CONNECTION_AGE = Duration.ofSeconds(2);
-
     // The idle timeout of pooled uplink connections. It keeps a connection open between etcd's probes, which are 4 s
     // apart. Reconnecting would double the cost of each probe.
     private static final Duration UPLINK_KEEP_ALIVE_TIMEOUT = Duration.ofMillis(4500);
-    private static final Duration MAX_UPLINK_CONNECTION_AGE = Duration.ofSeconds(30);
 
     /**
      * The request body limit. WIRE: some etcd versions buffer request bodies without a limit. Legitimate requests from
@@ -123,14 +118,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
         this.isFromMember = isFromMember;
         this.inFlight = new InFlightRequests(maxAnonymous);
         this.relay = relay;
-        HttpClientTransportOverHTTP connections = ClientTls.transport(tls);
-        Duration maxAge = isUplink ? MAX_UPLINK_CONNECTION_AGE : MAX_CONNECTION_AGE;
-        ClientTls.limitAge(
-                connections,
-                tls.map(files -> files.files().renewalStep())
-                        .filter(step -> step.compareTo(maxAge) < 0)
-                        .orElse(maxAge));
-        http = threads.newHttpClient(connections, CONNECT_TIMEOUT, forwardProxy);
+        http = threads.newHttpClient(ClientTls.transport(tls), CONNECT_TIMEOUT, forwardProxy);
         http.setIdleTimeout((isUplink ? UPLINK_KEEP_ALIVE_TIMEOUT : KEEP_ALIVE_TIMEOUT).toMillis());
         http.setMaxConnectionsPerDestination(MAX_CONNECTIONS);
     }

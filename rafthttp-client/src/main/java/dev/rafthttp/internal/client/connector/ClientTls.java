@@ -188,8 +188,6 @@ public final class ClientTls {
             super(connector(files, presented));
             this.files = files;
             this.presented = presented;
-            // Reconnect periodically to detect a change of the peer's certificate.
-            limitAge(this, files.files().renewalStep());
         }
 
         private static PeerConnector connector(TlsReloader files, Map<MemberId, PeerCertificate> presented) {
