@@ -53,6 +53,11 @@ final class FollowingTopology implements Topology {
     }
 
     @Override
+    public PeerCertificates certificates() {
+        return certificates;
+    }
+
+    @Override
     public List<String> options(MemberUrls member) {
         return certificates.options(member.name(), LOOPBACK);
     }
@@ -111,7 +116,8 @@ final class FollowingTopology implements Topology {
         return start(member.name(), member.host(), options);
     }
 
-    private URI uplink(MemberUrls member) {
+    /** Returns the uplink of a member's own relay. */
+    URI uplink(MemberUrls member) {
         return url(member.host().address(), 2_480);
     }
 

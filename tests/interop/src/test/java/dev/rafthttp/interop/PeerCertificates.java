@@ -62,6 +62,11 @@ final class PeerCertificates {
         return options(process, hosts);
     }
 
+    /** Issues a certificate to a client. Requires TLS. */
+    PeerTls issue(String subject, String host) {
+        return ca.orElseThrow().mutual(directory, subject, host);
+    }
+
     /** Issues a new key and certificate to each relay. */
     void renewRelayCertificates() {
         relayHosts.forEach((process, hosts) -> ca.orElseThrow().mutual(directory, process, hosts));

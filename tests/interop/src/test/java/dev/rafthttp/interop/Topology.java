@@ -116,6 +116,13 @@ interface Topology extends AutoCloseable {
                 return new FollowingTopology(token, directory, false, PeerCertificates.NONE);
             }
         },
+        /** Like {@link #FOLLOWING_RELAY}, with TLS on both sides of the relay. */
+        FOLLOWING_RELAY_TLS {
+            @Override
+            Topology open(String token, Path directory) {
+                return new FollowingTopology(token, directory, false, PeerCertificates.in(directory));
+            }
+        },
         /** One relay per member, each discovering membership changes automatically. */
         FOLLOWING_RELAY_EACH {
             @Override
