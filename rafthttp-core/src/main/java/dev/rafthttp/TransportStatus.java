@@ -1,5 +1,6 @@
 package dev.rafthttp;
 
+import dev.rafthttp.tls.TlsStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -13,9 +14,15 @@ import java.util.Optional;
  * @param peers the peers and remotes, sorted by ID
  * @param memory the memory budget, which other transports in the JVM may share
  * @param removed the report that the local member was removed from the cluster, if any
+ * @param tls the expiry times and problems of the TLS files
  */
 public record TransportStatus(
-        MemberId member, ClusterId cluster, List<PeerStatus> peers, Memory memory, Optional<Removal> removed) {
+        MemberId member,
+        ClusterId cluster,
+        List<PeerStatus> peers,
+        Memory memory,
+        Optional<Removal> removed,
+        TlsStatus tls) {
     /**
      * The state of a memory budget.
      *

@@ -5,12 +5,12 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * The TLS settings for peer connections; etcd's {@code transport.TLSInfo}. A member presents the same certificate as a
- * client and as a server. Files are reloaded when they change.
+ * The TLS settings for peer connections; etcd's {@code transport.TLSInfo}. Files are reloaded when they change, and may be as large as a sixteenth of the heap.
  *
  * @param certFile the member's PEM certificate, followed by any intermediate certificates. Its subject alternative
  *     names must include the hosts of the member's peer URLs
  * @param keyFile the unencrypted private key, in PKCS#8, PKCS#1 or SEC1 format
+ * @param clientCertificate the certificate for dialing, or empty to use {@code certFile} in both directions
  * @param trustedCaFile the CAs that issue peer certificates, or empty for the JVM's trust store
  * @param clientCertAuth whether to require client certificates. Server certificates are always verified
  * @param allowed restricts the accepted client and server certificates
@@ -23,6 +23,7 @@ import java.util.Optional;
 public record PeerTls(
         Path certFile,
         Path keyFile,
+        Optional<ClientCertificate> clientCertificate,
         Optional<Path> trustedCaFile,
         boolean clientCertAuth,
         AllowedPeers allowed,
@@ -41,10 +42,19 @@ public record PeerTls(
     public static final Path NO_FILE = Path.of("(none)");
 
     /**
+     * A separate certificate for dialing; etcd's {@code --peer-client-cert-file} and {@code --peer-client-key-file}.
+     *
+     * @param certFile the PEM certificate, followed by any intermediate certificates. It must satisfy the peers' {@link
+     *     MemberBinding}
+     * @param keyFile its unencrypted private key
+     */
+    public record ClientCertificate(Path certFile, Path keyFile) {}
+
+    /**
      * Validates the combination of settings. The files are read by the transport's builder.
      *
      * @throws IllegalArgumentException if {@code clientCertAuth} is set without a trusted CA file, if {@code allowed}
-     *     is restricted without {@code clientCertAuth}, or if {@code renewal} is not positive
+     *     is restricted without {@code clientCertAuth}, if there is a client certificate but no {@code certFile}, or if {@code renewal} is not positive
      */
     public PeerTls {
         if (clientCertAuth && trustedCaFile.isEmpty()) {
@@ -56,6 +66,10 @@ public record PeerTls(
                     + " authentication (allowed CNs: " + allowed.commonNames() + ", allowed host names: "
                     + allowed.hostnames() + ")");
         }
+        if (clientCertificate.isPresent() && certFile.equals(NO_FILE)) {
+            throw new IllegalArgumentException("a separate client certificate requires a server certificate;"
+                    + " a member that only dials passes its certificate to PeerTls.of");
+        }
         if (renewal.isZero() || renewal.isNegative()) {
             throw new IllegalArgumentException("renewal period must be positive: " + renewal);
         }
@@ -66,6 +80,7 @@ public record PeerTls(
         return new PeerTls(
                 certFile,
                 keyFile,
+                Optional.empty(),
                 Optional.empty(),
                 false,
                 AllowedPeers.ANY,
@@ -90,6 +105,7 @@ public record PeerTls(
         return new PeerTls(
                 certFile,
                 keyFile,
+                Optional.empty(),
                 Optional.of(trustedCaFile),
                 true,
                 AllowedPeers.ANY,
@@ -102,7 +118,36 @@ public record PeerTls(
     /** Returns a copy that verifies peers against the given CAs instead of the JVM's trust store. */
     public PeerTls withTrustedCa(Path file) {
         return new PeerTls(
-                certFile, keyFile, Optional.of(file), clientCertAuth, allowed, crlFile, binding, minVersion, renewal);
+                certFile,
+                keyFile,
+                clientCertificate,
+                Optional.of(file),
+                clientCertAuth,
+                allowed,
+                crlFile,
+                binding,
+                minVersion,
+                renewal);
+    }
+
+    /**
+     * Returns a copy that dials with a {@linkplain ClientCertificate separate certificate}.
+     *
+     * @throws IllegalArgumentException if the member has no server certificate
+     */
+    public PeerTls withClientCertificate(Path clientCertFile, Path clientKeyFile) {
+        Optional<ClientCertificate> client = Optional.of(new ClientCertificate(clientCertFile, clientKeyFile));
+        return new PeerTls(
+                certFile,
+                keyFile,
+                client,
+                trustedCaFile,
+                clientCertAuth,
+                allowed,
+                crlFile,
+                binding,
+                minVersion,
+                renewal);
     }
 
     /** Returns whether the member has a certificate; see {@link #NO_FILE}. */
@@ -117,18 +162,28 @@ public record PeerTls(
      */
     public PeerTls withAllowedPeers(AllowedPeers peers) {
         return new PeerTls(
-                certFile, keyFile, trustedCaFile, clientCertAuth, peers, crlFile, binding, minVersion, renewal);
+                certFile,
+                keyFile,
+                clientCertificate,
+                trustedCaFile,
+                clientCertAuth,
+                peers,
+                crlFile,
+                binding,
+                minVersion,
+                renewal);
     }
 
     /**
      * Returns a copy that rejects revoked client and server certificates. The file is reloaded when it changes.
      *
-     * @param file one or more CRLs in PEM or DER format, at most 1 MiB
+     * @param file one or more CRLs in PEM or DER format
      */
     public PeerTls withCrl(Path file) {
         return new PeerTls(
                 certFile,
                 keyFile,
+                clientCertificate,
                 trustedCaFile,
                 clientCertAuth,
                 allowed,
@@ -141,13 +196,31 @@ public record PeerTls(
     /** Returns a copy with the given member binding. The default is {@link MemberBinding#BY_HOST}. */
     public PeerTls withBinding(MemberBinding names) {
         return new PeerTls(
-                certFile, keyFile, trustedCaFile, clientCertAuth, allowed, crlFile, names, minVersion, renewal);
+                certFile,
+                keyFile,
+                clientCertificate,
+                trustedCaFile,
+                clientCertAuth,
+                allowed,
+                crlFile,
+                names,
+                minVersion,
+                renewal);
     }
 
     /** Returns a copy with the given minimum TLS version. The default is TLS 1.2. */
     public PeerTls withMinVersion(TlsVersion version) {
         return new PeerTls(
-                certFile, keyFile, trustedCaFile, clientCertAuth, allowed, crlFile, binding, version, renewal);
+                certFile,
+                keyFile,
+                clientCertificate,
+                trustedCaFile,
+                clientCertAuth,
+                allowed,
+                crlFile,
+                binding,
+                version,
+                renewal);
     }
 
     /**
@@ -157,7 +230,16 @@ public record PeerTls(
      */
     public PeerTls withRenewal(Duration period) {
         return new PeerTls(
-                certFile, keyFile, trustedCaFile, clientCertAuth, allowed, crlFile, binding, minVersion, period);
+                certFile,
+                keyFile,
+                clientCertificate,
+                trustedCaFile,
+                clientCertAuth,
+                allowed,
+                crlFile,
+                binding,
+                minVersion,
+                period);
     }
 
     /**

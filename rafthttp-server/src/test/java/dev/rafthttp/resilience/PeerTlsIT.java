@@ -238,6 +238,7 @@ class PeerTlsIT {
                 new PeerTls(
                         files.certFile(),
                         files.keyFile(),
+                        Optional.empty(),
                         files.trustedCaFile(),
                         false,
                         AllowedPeers.ANY,

@@ -80,6 +80,7 @@ class DialingIT {
                 builder.dialTls(new PeerTls(
                         own.certFile(),
                         own.keyFile(),
+                        own.clientCertificate(),
                         own.trustedCaFile(),
                         false,
                         own.allowed(),

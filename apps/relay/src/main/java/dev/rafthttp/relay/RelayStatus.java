@@ -17,6 +17,7 @@ import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.relay.traffic.DirectionCounts;
 import dev.rafthttp.relay.traffic.MemberPair;
 import dev.rafthttp.relay.traffic.Traffic;
+import dev.rafthttp.tls.TlsStatus;
 import io.prometheus.metrics.model.registry.Collector;
 import java.util.HashMap;
 import java.util.List;
@@ -146,7 +147,12 @@ final class RelayStatus implements AdminApi.Subject {
     }
 
     @Override
-    public Object status(Map<Integer, Long> refused) {
+    public List<TlsStatus> peerTls() {
+        return proxies.all().stream().map(proxy -> proxy.status().tls()).toList();
+    }
+
+    @Override
+    public Object status(Map<Integer, Long> refused, List<TlsStatus> tls) {
         List<Counts> directions = traffic.directions().entrySet().stream()
                 .map(each -> Counts.of(Optional.of(each.getKey()), each.getValue()))
                 .toList();
@@ -159,7 +165,7 @@ final class RelayStatus implements AdminApi.Subject {
                 topology.local(),
                 run,
                 maxMessageBytes,
-                problems(raft, withoutRoute),
+                problems(raft, withoutRoute, tls),
                 raft,
                 membership.documents(),
                 withoutRoute,
@@ -172,11 +178,12 @@ final class RelayStatus implements AdminApi.Subject {
                 proxies.all().stream().map(ProxyStatus::of).toList());
     }
 
-    private List<Problem> problems(RaftStatus raft, List<Unrouted> withoutRoute) {
+    private List<Problem> problems(RaftStatus raft, List<Unrouted> withoutRoute, List<TlsStatus> tls) {
         Map<MemberId, String> names = new HashMap<>();
         membership.all().forEach(member -> names.put(member.id(), member.name()));
         Diagnosis diagnosis = new Diagnosis(member -> names.getOrDefault(member, member.toString()));
         withoutRoute.forEach(member -> diagnosis.unrouted(member.id(), member.name(), member.reason()));
+        diagnosis.tls(tls);
         return diagnosis.problems(
                 raft, proxies.all().stream().map(MemberProxy::status).toList());
     }

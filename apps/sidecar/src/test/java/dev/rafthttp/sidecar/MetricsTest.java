@@ -133,8 +133,9 @@ class MetricsTest extends SidecarFixture {
         }
         String queries = Files.readString(Checkout.resolve("docs/prometheus/rules.yml"))
                 + Files.readString(Checkout.resolve("docs/grafana/rafthttp.json"));
-        // Exclude the relay, safety and Raft metrics, which need a relay, the safety checker or a leader.
-        List<String> queried = Pattern.compile("\\b(etcd_network|rafthttp(?!_relay_|_safety_|_raft_))_[a-z_]+")
+        // Exclude the metrics that need a relay, the safety checker, a leader or TLS.
+        List<String> queried = Pattern.compile(
+                        "\\b(etcd_network|rafthttp(?!_relay_|_safety_|_raft_|_certificate_))_[a-z_]+")
                 .matcher(queries)
                 .results()
                 .map(MatchResult::group)

@@ -223,4 +223,22 @@ class SidecarTlsIT extends SidecarFixture {
             return (X509Certificate) socket.getSession().getPeerCertificates()[0];
         }
     }
+
+    @Test
+    void shouldShowExpiryInStatusAndMetricsWhenCertificateIsReplaced() throws Exception {
+        startA();
+        assertThat(get(nodeA.resolve("/v1/status")).body()).doesNotContain("certificate_");
+        TestCa.Issued expired = ca.issueExpired("a", "192.0.2.9");
+
+        expired.write(filesA.certFile(), filesA.keyFile());
+
+        await().atMost(AWAIT_TIMEOUT)
+                .untilAsserted(() -> assertThat(get(nodeA.resolve("/v1/status")).body())
+                        .contains("certificate_expired", filesA.certFile() + " expired at")
+                        .contains("is not valid for the advertised host 127.0.0.1", "does not identify member a"));
+        assertThat(get(nodeA.resolve("/metrics")).body())
+                .contains("rafthttp_certificate_expiry_timestamp_seconds{file=\"" + filesA.certFile() + "\"} "
+                        + (double)
+                                expired.certificate().getNotAfter().toInstant().getEpochSecond());
+    }
 }

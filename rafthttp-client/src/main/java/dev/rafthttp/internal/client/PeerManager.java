@@ -22,11 +22,13 @@ import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.relay.StreamControl;
 import dev.rafthttp.internal.snapshot.SnapshotScheduler;
 import dev.rafthttp.internal.snapshot.SnapshotSender;
+import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.internal.util.CloseDeadline;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.tls.TlsStatus;
 import java.net.URI;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -269,7 +271,13 @@ public class PeerManager implements RaftTransport, StreamControl {
         MemoryBudget budget = config.memory();
         var memory = new TransportStatus.Memory(
                 budget.usedBytes(), budget.maxBytes(), config.maxMessageBytes(), budget.pressure());
-        return new TransportStatus(config.memberId(), config.clusterId(), statuses, memory, runtime.removal());
+        return new TransportStatus(
+                config.memberId(),
+                config.clusterId(),
+                statuses,
+                memory,
+                runtime.removal(),
+                runtime.tls().map(TlsReloader::status).orElse(TlsStatus.NONE));
     }
 
     /**

@@ -4,16 +4,21 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.TransportStatus.Removal;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.memory.CgroupLimit;
+import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.relay.StreamCoupler;
 import dev.rafthttp.internal.tls.TlsFilesException;
 import dev.rafthttp.internal.tls.TlsReloader;
+import dev.rafthttp.internal.tls.TlsUsage;
+import dev.rafthttp.internal.util.CertificateNames;
 import dev.rafthttp.internal.util.CloseDeadline;
 import dev.rafthttp.internal.util.EventLoopThread;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.SystemScheduler;
 import dev.rafthttp.spi.TransportListener;
+import dev.rafthttp.tls.MemberBinding;
 import dev.rafthttp.tls.PeerTls;
+import java.net.URI;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -71,7 +76,8 @@ public final class TransportRuntime implements AutoCloseable {
         scheduler =
                 config.scheduler().map(SystemScheduler::new).orElseGet(() -> new SystemScheduler(name + "-scheduler"));
         executor = new TransportThreads(threads, name + "-late", ownThreads);
-        tls = config.tls().map(this::reloader);
+        // A relay's transports share one certificate, which does not have to identify their members.
+        tls = config.tls().map(files -> reloader(files, usage(files, coupler.equals(StreamCoupler.NONE))));
         environment = new PeerEnvironment(config, callback, scheduler, executor, new Random(), listeners, coupler);
     }
 
@@ -94,13 +100,38 @@ public final class TransportRuntime implements AutoCloseable {
         return threads;
     }
 
-    private TlsReloader reloader(PeerTls files) {
+    private TlsReloader reloader(PeerTls files, TlsUsage usage) {
         try {
-            return new TlsReloader(files, scheduler, executor);
+            return new TlsReloader(files, usage, scheduler, executor);
         } catch (TlsFilesException e) {
             scheduler.close();
             throw new IllegalArgumentException(e.getMessage(), e);
         }
+    }
+
+    /** Describes the checks that peers with the same settings apply to this member's certificates. */
+    private TlsUsage usage(PeerTls files, boolean identifiesMember) {
+        if (config.isListenerPlain()) {
+            return TlsUsage.CLIENT;
+        }
+        List<URI> urls = config.peerUrls();
+        List<String> hosts = urls.stream().map(url -> UrlHost.of(url).name()).toList();
+        MemberBinding binding = files.binding();
+        return new TlsUsage(
+                true,
+                server -> hosts.isEmpty()
+                                || binding.hasUriTemplate()
+                                || hosts.stream().anyMatch(host -> CertificateNames.isForHost(server, host))
+                        ? Optional.empty()
+                        : Optional.of("is not valid for the advertised host " + String.join(" or ", hosts)
+                                + "; reissue it with that subject alternative name"),
+                client -> urls.isEmpty() || !files.clientCertAuth() || !identifiesMember
+                        ? Optional.empty()
+                        : binding.rejectionReason(client, config.memberId(), urls)
+                                .map(reason -> "does not identify member " + config.memberId()
+                                        + "; reissue it with the name "
+                                        + binding.describeExpectedNames(config.memberId(), urls)
+                                        + ", or bind members by another name"));
     }
 
     public PeerEnvironment environment() {

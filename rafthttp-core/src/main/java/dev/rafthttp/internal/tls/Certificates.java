@@ -9,10 +9,12 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiConsumer;
 
 /** Reads the certificates of a PEM file. */
 final class Certificates {
     private static final String LABEL = "CERTIFICATE";
+    private static final Interner<X509Certificate> SHARED = new Interner<>();
 
     private Certificates() {}
 
@@ -27,20 +29,37 @@ final class Certificates {
                 + " (current time: " + now + ")";
     }
 
-    /** Returns the certificates in file order; never empty. */
-    static List<X509Certificate> read(PemFile file) throws InvalidPemException {
+    /**
+     * Returns the certificates in file order; never empty. Skips damaged blocks as Go does, and certificates that the
+     * JDK cannot parse, so that one unusual CA does not invalidate a bundle.
+     *
+     * @param skipped receives each skipped block and its problem
+     */
+    static List<X509Certificate> read(PemFile file, BiConsumer<PemFile.Block, String> skipped)
+            throws InvalidPemException {
         List<X509Certificate> certificates = new ArrayList<>();
-        for (PemFile.Block block : file.labelled(LABEL)) {
+        InvalidPemException failure = new InvalidPemException("contains no certificate");
+        List<PemFile.Block> blocks = file.labelled(LABEL);
+        for (int i = 0; i < blocks.size(); i++) {
             try {
-                CertificateFactory x509 = CertificateFactory.getInstance("X.509");
-                certificates.add((X509Certificate) x509.generateCertificate(new ByteArrayInputStream(block.bytes())));
-            } catch (CertificateException e) {
-                throw new InvalidPemException("contains a malformed certificate: " + e.getMessage(), e);
+                certificates.add(SHARED.intern(parse(blocks.get(i))));
+            } catch (InvalidPemException e) {
+                failure = e;
+                skipped.accept(blocks.get(i), e.problem() + " (certificate " + (i + 1) + " of " + blocks.size() + ")");
             }
         }
         if (certificates.isEmpty()) {
-            throw new InvalidPemException("contains no certificate");
+            throw failure;
         }
         return certificates;
+    }
+
+    private static X509Certificate parse(PemFile.Block block) throws InvalidPemException {
+        try {
+            CertificateFactory x509 = CertificateFactory.getInstance("X.509");
+            return (X509Certificate) x509.generateCertificate(new ByteArrayInputStream(block.bytes()));
+        } catch (CertificateException e) {
+            throw new InvalidPemException("contains a malformed certificate: " + e.getMessage(), e);
+        }
     }
 }

@@ -15,57 +15,62 @@ import org.jspecify.annotations.Nullable;
  * untrusted one. Immutable.
  */
 final class OwnCertificate extends X509ExtendedKeyManager {
-    private static final String ALIAS = "member";
+    private static final String SERVER = "server";
+    private static final String CLIENT = "client";
 
-    private final List<X509Certificate> chain;
-    private final PrivateKey key;
+    private final Credential server;
+    private final Credential client;
 
-    OwnCertificate(List<X509Certificate> chain, PrivateKey key) {
-        this.chain = chain;
-        this.key = key;
+    OwnCertificate(Credential server, Credential client) {
+        this.server = server;
+        this.client = client;
     }
 
-    private @Nullable String aliasFor(String... keyTypes) {
-        return List.of(keyTypes).contains(key.getAlgorithm()) ? ALIAS : null;
+    private Credential credential(String alias) {
+        return alias.equals(CLIENT) ? client : server;
+    }
+
+    private @Nullable String choose(String alias, String... keyTypes) {
+        return List.of(keyTypes).contains(credential(alias).key().getAlgorithm()) ? alias : null;
     }
 
     @Override
     public @Nullable String chooseClientAlias(String[] keyTypes, Principal[] issuers, Socket socket) {
-        return aliasFor(keyTypes);
+        return choose(CLIENT, keyTypes);
     }
 
     @Override
     public @Nullable String chooseEngineClientAlias(String[] keyTypes, Principal[] issuers, SSLEngine engine) {
-        return aliasFor(keyTypes);
+        return choose(CLIENT, keyTypes);
     }
 
     @Override
     public @Nullable String chooseServerAlias(String keyType, Principal[] issuers, Socket socket) {
-        return aliasFor(keyType);
+        return choose(SERVER, keyType);
     }
 
     @Override
     public @Nullable String chooseEngineServerAlias(String keyType, Principal[] issuers, SSLEngine engine) {
-        return aliasFor(keyType);
+        return choose(SERVER, keyType);
     }
 
     @Override
     public String[] getClientAliases(String keyType, Principal[] issuers) {
-        return new String[] {ALIAS};
+        return new String[] {CLIENT};
     }
 
     @Override
     public String[] getServerAliases(String keyType, Principal[] issuers) {
-        return new String[] {ALIAS};
+        return new String[] {SERVER};
     }
 
     @Override
     public X509Certificate[] getCertificateChain(String alias) {
-        return chain.toArray(X509Certificate[]::new);
+        return credential(alias).chain().toArray(X509Certificate[]::new);
     }
 
     @Override
     public PrivateKey getPrivateKey(String alias) {
-        return key;
+        return credential(alias).key();
     }
 }

@@ -12,7 +12,6 @@ import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;
 import java.security.cert.CertificateNotYetValidException;
 import java.security.cert.X509Certificate;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import javax.net.ssl.KeyManager;
@@ -36,20 +35,23 @@ final class PeerTrust extends X509ExtendedTrustManager {
     private static final String ANY_KEY_EXCHANGE = "UNKNOWN";
 
     private final X509ExtendedTrustManager validator;
+    private final Issuers issuers;
     private final AllowedPeers allowed;
     private final RevokedCertificates revoked;
     private final CertificateCheck identity;
 
     private interface Validation {
-        void run() throws CertificateException;
+        void run(X509Certificate[] path) throws CertificateException;
     }
 
     private PeerTrust(
             X509ExtendedTrustManager validator,
+            Issuers issuers,
             AllowedPeers allowed,
             RevokedCertificates revoked,
             CertificateCheck identity) {
         this.validator = validator;
+        this.issuers = issuers;
         this.allowed = allowed;
         this.revoked = revoked;
         this.identity = identity;
@@ -60,11 +62,9 @@ final class PeerTrust extends X509ExtendedTrustManager {
         try {
             TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
             factory.init(trusted.isEmpty() ? null : storeOf(trusted));
-            return new PeerTrust(
-                    (X509ExtendedTrustManager) factory.getTrustManagers()[0],
-                    allowed,
-                    revoked,
-                    any -> Optional.empty());
+            var validator = (X509ExtendedTrustManager) factory.getTrustManagers()[0];
+            Issuers issuers = new Issuers(List.of(validator.getAcceptedIssuers()));
+            return new PeerTrust(validator, issuers, allowed, revoked, any -> Optional.empty());
         } catch (GeneralSecurityException | IOException e) {
             throw new IllegalStateException("cannot create trust manager", e);
         }
@@ -81,7 +81,15 @@ final class PeerTrust extends X509ExtendedTrustManager {
 
     /** Returns a copy that also checks the certificate's identity. */
     PeerTrust expecting(CertificateCheck check) {
-        return new PeerTrust(validator, allowed, revoked, check);
+        return new PeerTrust(validator, issuers, allowed, revoked, check);
+    }
+
+    Issuers issuers() {
+        return issuers;
+    }
+
+    RevokedCertificates revoked() {
+        return revoked;
     }
 
     /** Returns a new context with an empty session cache. */
@@ -118,8 +126,10 @@ final class PeerTrust extends X509ExtendedTrustManager {
 
     /** @param chain the chain that the peer presented, leaf first */
     private void check(X509Certificate[] chain, Validation validation) throws CertificateException {
+        // The JDK tries no other path if an ordered chain contains an expired CA, and reorders only short chains.
+        List<X509Certificate> path = issuers.path(List.of(chain)).orElse(List.of(chain[0]));
         try {
-            validation.run();
+            validation.run(path.toArray(X509Certificate[]::new));
         } catch (CertificateException e) {
             throw explained(chain, e);
         }
@@ -127,7 +137,8 @@ final class PeerTrust extends X509ExtendedTrustManager {
     }
 
     private void checkValidated(X509Certificate[] chain) throws CertificateException {
-        for (X509Certificate each : revoked.isEmpty() ? List.<X509Certificate>of() : pathOf(chain)) {
+        // Check all issuers, because a trusted intermediate CA may itself be revoked.
+        for (X509Certificate each : revoked.isEmpty() ? List.<X509Certificate>of() : issuers.all(List.of(chain))) {
             String revocation = revoked.rejection(each).orElse(null);
             if (revocation != null) {
                 // On outbound connections, this cause makes the JDK send the certificate_revoked alert.
@@ -144,48 +155,15 @@ final class PeerTrust extends X509ExtendedTrustManager {
     }
 
     /**
-     * Returns the leaf certificate and all of its issuers, taken from both the presented chain and the trusted CAs. The
-     * presented chain cannot be used as is, because it may omit trusted CAs or contain unrelated certificates, and the
-     * JDK stops validating at the first trusted CA.
-     */
-    private List<X509Certificate> pathOf(X509Certificate[] chain) {
-        List<X509Certificate> known = new ArrayList<>(List.of(chain));
-        known.addAll(List.of(getAcceptedIssuers()));
-        List<X509Certificate> all = new ArrayList<>(List.of(chain[0]));
-        for (int i = 0; i < all.size(); i++) {
-            for (X509Certificate ca : known) {
-                if (!all.contains(ca) && isIssuedBy(all.get(i), ca)) {
-                    all.add(ca);
-                }
-            }
-        }
-        return all;
-    }
-
-    private static boolean isIssuedBy(X509Certificate certificate, X509Certificate ca) {
-        if (!certificate.getIssuerX500Principal().equals(ca.getSubjectX500Principal())) {
-            return false;
-        }
-        try {
-            certificate.verify(ca.getPublicKey());
-            return true;
-        } catch (GeneralSecurityException differentKey) {
-            return false;
-        }
-    }
-
-    /**
      * Returns an exception with a more helpful message. The JDK's message is usually just "path building failed", and
      * identifies neither the certificate nor its validity period.
      */
     private CertificateException explained(X509Certificate[] chain, CertificateException failure) {
         String own = "certificate for " + CertificateNames.describe(chain[0]);
-        List<X509Certificate> trusted = List.of(getAcceptedIssuers());
-        List<X509Certificate> path = pathOf(chain);
-        if (path.stream().noneMatch(trusted::contains)) {
+        List<X509Certificate> path = issuers.pathOrPrefix(List.of(chain));
+        if (!issuers.contains(path.get(path.size() - 1))) {
             X500Principal issuer = path.get(path.size() - 1).getIssuerX500Principal();
-            boolean isNameTrusted =
-                    trusted.stream().anyMatch(ca -> ca.getSubjectX500Principal().equals(issuer));
+            boolean isNameTrusted = !issuers.named(issuer).isEmpty();
             return new CertificateException(
                     own + " was issued by CA \"" + CertificateNames.shortened(issuer.getName()) + "\", which "
                             + (isNameTrusted ? "has the name of a trusted CA but a different key" : "is not trusted"),
@@ -204,39 +182,43 @@ final class PeerTrust extends X509ExtendedTrustManager {
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
             throws CertificateException {
-        check(chain, () -> validator.checkClientTrusted(chain, authType, engine));
+        check(chain, path -> validator.checkClientTrusted(path, authType, engine));
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType, Socket socket)
             throws CertificateException {
-        check(chain, () -> validator.checkClientTrusted(chain, authType, socket));
+        check(chain, path -> validator.checkClientTrusted(path, authType, socket));
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType) throws CertificateException {
-        check(chain, () -> validator.checkClientTrusted(chain, authType));
+        check(chain, path -> validator.checkClientTrusted(path, authType));
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
             throws CertificateException {
-        check(chain, () -> validator.checkServerTrusted(chain, authType, engine));
+        check(chain, path -> validator.checkServerTrusted(path, authType, engine));
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType, Socket socket)
             throws CertificateException {
-        check(chain, () -> validator.checkServerTrusted(chain, authType, socket));
+        check(chain, path -> validator.checkServerTrusted(path, authType, socket));
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType) throws CertificateException {
-        check(chain, () -> validator.checkServerTrusted(chain, authType));
+        check(chain, path -> validator.checkServerTrusted(path, authType));
     }
 
+    /**
+     * Returns no CAs, which lets a client present any certificate. A server would list them in its handshake, where a
+     * large bundle does not fit.
+     */
     @Override
     public X509Certificate[] getAcceptedIssuers() {
-        return validator.getAcceptedIssuers();
+        return new X509Certificate[0];
     }
 }

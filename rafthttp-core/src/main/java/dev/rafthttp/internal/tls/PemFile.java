@@ -4,25 +4,45 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
-/** The blocks of a PEM file (RFC 7468). Text between blocks, which OpenSSL writes, is ignored. */
+/**
+ * The blocks of a PEM file (RFC 7468). As in Go's {@code encoding/pem}, text between blocks and headers within them are
+ * ignored, and a damaged block does not affect the others.
+ */
 record PemFile(List<Block> blocks) {
-    private static final String BEGIN = "-----BEGIN ";
-    private static final String END = "-----END ";
-    private static final String DASHES = "-----";
+    /**
+     * Matches a BEGIN line, unless it is commented out. It may follow a UTF-8 byte order mark, or the END line of a
+     * concatenated file that lacked its last newline.
+     */
+    private static final Pattern BEGIN =
+            Pattern.compile("(?:^|(?<=\\xEF\\xBB\\xBF|[A-Z]-----))-----BEGIN ([\\w .#]*+)-----", Pattern.MULTILINE);
 
     /** Marks an encrypted key in OpenSSL's legacy formats (RFC 1421). */
     private static final String ENCRYPTED = "Proc-Type: 4,ENCRYPTED";
 
-    /** @param text the lines between BEGIN and END */
+    /** @param text the lines after the BEGIN line, up to the next BEGIN line */
     record Block(String label, String text) {
         boolean isEncrypted() {
             return label.startsWith("ENCRYPTED ") || text.contains(ENCRYPTED);
         }
 
         byte[] bytes() throws InvalidPemException {
+            int end = text.indexOf("-----END " + label + "-----");
+            if (end < 0) {
+                throw new InvalidPemException("is truncated: missing END line for " + label);
+            }
+            int lastHeader = text.lastIndexOf(':', end);
+            int start = lastHeader < 0 ? 0 : Math.max(lastHeader, text.indexOf('\n', lastHeader));
+            StringBuilder base64 = new StringBuilder(end);
+            for (int i = start; i < end; i++) {
+                if (text.charAt(i) > ' ') {
+                    base64.append(text.charAt(i));
+                }
+            }
             try {
-                return Base64.getDecoder().decode(text.replaceAll("\\s", ""));
+                return Base64.getDecoder().decode(base64.toString());
             } catch (IllegalArgumentException e) {
                 throw new InvalidPemException("contains invalid Base64 in a " + label + " block: " + e.getMessage());
             }
@@ -31,26 +51,17 @@ record PemFile(List<Block> blocks) {
 
     static PemFile parse(byte[] content) throws InvalidPemException {
         String text = new String(content, StandardCharsets.ISO_8859_1);
-        List<Block> blocks = new ArrayList<>();
-        int begin = text.indexOf(BEGIN);
-        if (begin < 0) {
+        Matcher begin = BEGIN.matcher(text);
+        boolean found = begin.find();
+        if (!found) {
             throw new InvalidPemException("is not in PEM format: missing \"-----BEGIN\" line");
         }
-        while (begin >= 0) {
-            int labelEnd = text.indexOf(DASHES, begin + BEGIN.length());
-            int start = labelEnd + DASHES.length();
-            int end = text.indexOf(END, start);
-            if (labelEnd < 0 || end < 0) {
-                throw new InvalidPemException("is truncated: missing END line");
-            }
-            String label = text.substring(begin + BEGIN.length(), labelEnd);
-            // The next END line must match this block's label. Searching further for a matching line could take
-            // quadratic time.
-            if (!text.startsWith(label + DASHES, end + END.length())) {
-                throw new InvalidPemException("is truncated: missing END line for " + label);
-            }
-            blocks.add(new Block(label, text.substring(start, end)));
-            begin = text.indexOf(BEGIN, end + END.length() + label.length() + DASHES.length());
+        List<Block> blocks = new ArrayList<>();
+        while (found) {
+            String label = begin.group(1);
+            int start = begin.end();
+            found = begin.find();
+            blocks.add(new Block(label, text.substring(start, found ? begin.start() : text.length())));
         }
         return new PemFile(blocks);
     }

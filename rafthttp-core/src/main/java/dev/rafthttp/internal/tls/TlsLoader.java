@@ -1,99 +1,225 @@
 package dev.rafthttp.internal.tls;
 
-import com.google.protobuf.ByteString;
 import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.SafeFiles;
 import dev.rafthttp.tls.PeerTls;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
-import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import javax.net.ssl.KeyManager;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import java.util.zip.CRC32C;
+import java.util.zip.CheckedInputStream;
 import org.jspecify.annotations.Nullable;
 
-/** Loads the TLS files once, collecting the errors for all of them. Not thread-safe. */
+/**
+ * Loads and reloads the TLS files in four independent parts: each certificate with its key, the trusted CAs, and the
+ * CRLs. A part that fails to reload keeps its previous value. All methods but the getters block. Not thread-safe.
+ */
 final class TlsLoader {
-    /** The maximum size of a TLS file, about four times the size of an operating system's CA bundle. */
-    static final int MAX_FILE_BYTES = 1 << 20;
+    /** The maximum size of a TLS file. Parsing needs several times the file's size, and must not exhaust the heap. */
+    static final int MAX_FILE_BYTES =
+            (int) Math.min(1 << 30, Runtime.getRuntime().maxMemory() / 16);
 
     private final PeerTls tls;
-    private final Map<Path, ByteString> contents = new HashMap<>();
-    private final Map<TlsFile, TlsValidationError> errors = new EnumMap<>(TlsFile.class);
+    private final Part<Credential> server;
+    private final Part<Credential> client;
+    private final Part<List<X509Certificate>> trusted;
+    private final Part<RevokedCertificates> revoked;
+    private TlsMaterial material;
 
-    TlsLoader(PeerTls tls) {
+    /** @throws TlsFilesException if any file is invalid */
+    TlsLoader(PeerTls tls) throws TlsFilesException {
         this.tls = tls;
-    }
-
-    TlsMaterial load() throws TlsFilesException {
-        List<X509Certificate> chain =
-                tls.hasCertificate() ? certificates(TlsFile.CERTIFICATE, tls.certFile()) : List.of();
-        Optional<KeyManager> own =
-                tls.hasCertificate() ? read(TlsFile.KEY, tls.keyFile(), pem -> own(chain, pem)) : Optional.empty();
-        List<X509Certificate> trusted = tls.trustedCaFile()
-                .map(path -> certificates(TlsFile.TRUSTED_CA, path))
-                .orElse(List.of());
-        RevokedCertificates revoked = tls.crlFile()
-                .flatMap(path -> read(TlsFile.CRL, path, content -> RevokedCertificates.read(content, trusted)))
-                .orElse(RevokedCertificates.NONE);
-        if (!errors.isEmpty()) {
-            throw new TlsFilesException(new ArrayList<>(errors.values()));
+        server = new Part<>(load -> tls.hasCertificate()
+                ? load.credential(TlsFile.CERTIFICATE, tls.certFile(), TlsFile.KEY, tls.keyFile())
+                : Optional.empty());
+        client = new Part<>(load -> tls.clientCertificate()
+                .flatMap(files -> load.credential(
+                        TlsFile.CLIENT_CERTIFICATE, files.certFile(), TlsFile.CLIENT_KEY, files.keyFile())));
+        trusted = new Part<>(load -> tls.trustedCaFile().flatMap(path -> load.certificates(TlsFile.TRUSTED_CA, path)));
+        revoked = new Part<>(load -> tls.crlFile()
+                .flatMap(path -> load.read(TlsFile.CRL, path, content -> RevokedCertificates.read(content, cas()))));
+        if (!errors().isEmpty()) {
+            throw new TlsFilesException(errors());
         }
-        return new TlsMaterial(
-                Map.copyOf(contents),
-                chain.stream().findFirst(),
-                own.stream().toList(),
-                PeerTrust.of(trusted, tls.allowed(), revoked));
+        material = assemble();
     }
 
-    static byte[] content(Path path) throws IOException, InvalidPemException {
-        return SafeFiles.read(path, MAX_FILE_BYTES)
-                .orElseThrow(() -> new InvalidPemException("is larger than " + MAX_FILE_BYTES + " bytes"));
+    /** Returns the latest valid version of each part. The instance changes only when a part does. */
+    TlsMaterial material() {
+        return material;
+    }
+
+    /** Returns the errors in the files as they were last read. */
+    List<TlsValidationError> errors() {
+        return parts().flatMap(part -> part.latest.errors.stream()).toList();
+    }
+
+    /** Returns the damaged certificates that were skipped in the files in use. */
+    List<TlsValidationError> skipped() {
+        return parts().flatMap(part -> part.inUse.skipped.values().stream()).toList();
+    }
+
+    /** Reloads the parts whose files have changed, and returns whether there is new {@link #material}. */
+    boolean reload() {
+        if (!reloadParts()) {
+            return false;
+        }
+        // If all files were swapped at once during the first pass, it has seen only some of them.
+        reloadParts();
+        material = assemble();
+        return true;
+    }
+
+    private boolean reloadParts() {
+        boolean hasNewServer = server.reload(false);
+        boolean hasNewClient = client.reload(false);
+        boolean hasNewCas = trusted.reload(false);
+        // The CAs verify the CRLs' signatures.
+        return revoked.reload(hasNewCas) || hasNewCas || hasNewServer || hasNewClient;
+    }
+
+    private Stream<Part<?>> parts() {
+        return Stream.of(server, client, trusted, revoked);
+    }
+
+    private List<X509Certificate> cas() {
+        return trusted.value.orElse(List.of());
+    }
+
+    private TlsMaterial assemble() {
+        return new TlsMaterial(
+                server.value,
+                client.value.or(() -> server.value),
+                PeerTrust.of(cas(), tls.allowed(), revoked.value.orElse(RevokedCertificates.NONE)));
+    }
+
+    /** A value that is loaded from files that belong together. It is empty if they are not configured. */
+    private static final class Part<T> {
+        private final Function<Load, Optional<T>> reader;
+        private Optional<T> value;
+        private Load inUse = new Load();
+        private Load latest = inUse;
+
+        Part(Function<Load, Optional<T>> reader) {
+            this.reader = reader;
+            value = reader.apply(inUse);
+        }
+
+        /** Returns whether the value has changed. */
+        boolean reload(boolean evenIfUnchanged) {
+            if (!evenIfUnchanged && latest.isCurrent()) {
+                return false;
+            }
+            latest = new Load();
+            Optional<T> loaded = reader.apply(latest);
+            // Skipping new damage could drop a CA that is in use, for example while its file is being written.
+            latest.skipped.forEach((block, error) -> {
+                if (latest.errors.isEmpty() && !inUse.skipped.containsKey(block)) {
+                    latest.errors.add(error);
+                }
+            });
+            if (!latest.errors.isEmpty() || latest.checksums.equals(inUse.checksums)) {
+                return false;
+            }
+            inUse = latest;
+            value = loaded;
+            return true;
+        }
     }
 
     private interface Format<T> {
-        @Nullable T parse(byte[] content) throws InvalidPemException;
+        @Nullable
+        T parse(byte[] content) throws InvalidPemException;
     }
 
-    private <T> Optional<T> read(TlsFile file, Path path, Format<T> format) {
-        try {
-            byte[] content = content(path);
-            // If the same file is read twice, keep the first content, so that a change between the two reads triggers a
-            // reload.
-            contents.putIfAbsent(path, ByteString.copyFrom(content));
-            return Optional.ofNullable(format.parse(content));
-        } catch (NoSuchFileException e) {
-            error(file, path, "does not exist");
-        } catch (IOException e) {
-            error(file, path, "cannot be read: " + Failures.brief(e));
-        } catch (InvalidPemException e) {
-            error(file, path, e.problem());
+    /** One attempt to read the files of a part. */
+    private static final class Load {
+        private static final long UNREADABLE = -1;
+
+        private final Map<Path, Long> checksums = new HashMap<>();
+        private final List<TlsValidationError> errors = new ArrayList<>();
+        private final Map<PemFile.Block, TlsValidationError> skipped = new LinkedHashMap<>();
+
+        Optional<Credential> credential(TlsFile certFile, Path certPath, TlsFile keyFile, Path keyPath) {
+            List<X509Certificate> chain = certificates(certFile, certPath).orElse(List.of());
+            return read(keyFile, keyPath, content -> {
+                PemFile pem = PemFile.parse(content);
+                return chain.isEmpty()
+                        ? null
+                        : new Credential(
+                                certPath,
+                                Issuers.NONE.all(chain),
+                                PrivateKeys.read(pem, chain.get(0).getPublicKey()));
+            });
         }
-        return Optional.empty();
-    }
 
-    private List<X509Certificate> certificates(TlsFile file, Path path) {
-        return read(file, path, content -> Certificates.read(PemFile.parse(content)))
-                .orElse(List.of());
-    }
+        Optional<List<X509Certificate>> certificates(TlsFile file, Path path) {
+            return read(
+                    file,
+                    path,
+                    content -> Certificates.read(
+                            PemFile.parse(content),
+                            (block, problem) -> skipped.put(block, new TlsValidationError(file, path, problem))));
+        }
 
-    /**
-     * Returns the key manager for this member's certificate. If there is no certificate, only checks the key file's
-     * syntax and returns null.
-     */
-    private static @Nullable KeyManager own(List<X509Certificate> chain, byte[] keyFile) throws InvalidPemException {
-        PemFile pem = PemFile.parse(keyFile);
-        return chain.isEmpty()
-                ? null
-                : new OwnCertificate(chain, PrivateKeys.read(pem, chain.get(0).getPublicKey()));
-    }
+        <T> Optional<T> read(TlsFile file, Path path, Format<T> format) {
+            long checksum = UNREADABLE;
+            try {
+                byte[] content = content(path);
+                CRC32C crc = new CRC32C();
+                crc.update(content);
+                checksum = crc.getValue();
+                return Optional.ofNullable(format.parse(content));
+            } catch (NoSuchFileException e) {
+                errors.add(new TlsValidationError(file, path, "does not exist"));
+            } catch (IOException e) {
+                errors.add(new TlsValidationError(file, path, "cannot be read: " + Failures.brief(e)));
+            } catch (InvalidPemException e) {
+                errors.add(new TlsValidationError(file, path, e.problem()));
+            } finally {
+                // If a combined file changes between its two reads, the first checksum triggers another reload.
+                checksums.putIfAbsent(path, checksum);
+            }
+            return Optional.empty();
+        }
 
-    private void error(TlsFile file, Path path, String problem) {
-        errors.putIfAbsent(file, new TlsValidationError(file, path, problem));
+        private static byte[] content(Path path) throws IOException, InvalidPemException {
+            Optional<byte[]> content =
+                    Files.size(path) > MAX_FILE_BYTES ? Optional.empty() : SafeFiles.read(path, MAX_FILE_BYTES);
+            return content.orElseThrow(() -> new InvalidPemException("is larger than " + LogText.size(MAX_FILE_BYTES)
+                    + ", a sixteenth of the heap (increase -Xmx to load it)"));
+        }
+
+        /** Returns whether all files were read and are unchanged. Does not hold a file in memory. */
+        boolean isCurrent() {
+            for (Map.Entry<Path, Long> file : checksums.entrySet()) {
+                if (file.getValue() == UNREADABLE || !Files.isRegularFile(file.getKey())) {
+                    return false;
+                }
+                CRC32C crc = new CRC32C();
+                try (InputStream in = new CheckedInputStream(Files.newInputStream(file.getKey()), crc)) {
+                    in.transferTo(OutputStream.nullOutputStream());
+                } catch (IOException reportedByNextLoad) {
+                    return false;
+                }
+                if (crc.getValue() != file.getValue()) {
+                    return false;
+                }
+            }
+            return true;
+        }
     }
 }

@@ -1,42 +1,34 @@
 package dev.rafthttp.internal.tls;
 
-import com.google.protobuf.ByteString;
 import dev.rafthttp.tls.PeerTls;
-import java.io.IOException;
-import java.nio.file.Path;
-import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
-import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 
 /** An immutable snapshot of the TLS files. */
 public final class TlsMaterial {
-    private final Map<Path, ByteString> contents;
-    private final Optional<X509Certificate> certificate;
+    private final Optional<Credential> server;
+    private final Optional<Credential> client;
     private final KeyManager[] own;
     private final PeerTrust trust;
 
-    TlsMaterial(
-            Map<Path, ByteString> contents,
-            Optional<X509Certificate> certificate,
-            List<KeyManager> own,
-            PeerTrust trust) {
-        this.contents = contents;
-        this.certificate = certificate;
-        this.own = own.toArray(KeyManager[]::new);
+    /** @param client the same as {@code server}, unless the member has a separate client certificate */
+    TlsMaterial(Optional<Credential> server, Optional<Credential> client, PeerTrust trust) {
+        this.server = server;
+        this.client = client;
+        this.own = server.map(present -> new OwnCertificate(present, client.orElseThrow())).stream()
+                .toArray(KeyManager[]::new);
         this.trust = trust;
     }
 
     /**
-     * Reads the files and checks that they are consistent. Blocks for a few milliseconds.
+     * Reads the files and checks that they are consistent. Blocks.
      *
      * @throws TlsFilesException if any file is invalid
      */
     public static TlsMaterial load(PeerTls tls) throws TlsFilesException {
-        return new TlsLoader(tls).load();
+        return new TlsLoader(tls).material();
     }
 
     /**
@@ -69,39 +61,30 @@ public final class TlsMaterial {
         return trust.rejection(chain, false, false);
     }
 
-    /** Returns this member's certificate. Call only if {@link #hasCertificate} returns true. */
+    /** Returns this member's server certificate. Call only if {@link #hasCertificate} returns true. */
     public X509Certificate certificate() {
-        return certificate.orElseThrow();
+        return server.orElseThrow().certificate();
+    }
+
+    /** Returns the certificate that this member dials with. Call only if {@link #hasCertificate} returns true. */
+    public X509Certificate clientCertificate() {
+        return client.orElseThrow().certificate();
     }
 
     /** Returns whether this member has a certificate. It has none if TLS is used only to verify dialed peers. */
     public boolean hasCertificate() {
-        return certificate.isPresent();
+        return server.isPresent();
     }
 
-    /** Returns why this member's certificate is outside its validity period, or empty if it is valid. */
-    public Optional<String> invalidity() {
-        try {
-            if (hasCertificate()) {
-                certificate().checkValidity();
-            }
-            return Optional.empty();
-        } catch (CertificateException e) {
-            return Optional.of(Certificates.validity(certificate()));
-        }
+    Optional<Credential> server() {
+        return server;
     }
 
-    /** Returns whether the files are unchanged. Blocks while reading them. */
-    public boolean isCurrent() {
-        try {
-            for (Map.Entry<Path, ByteString> file : contents.entrySet()) {
-                if (!file.getValue().equals(ByteString.copyFrom(TlsLoader.content(file.getKey())))) {
-                    return false;
-                }
-            }
-            return true;
-        } catch (IOException | InvalidPemException reportedByNextLoad) {
-            return false;
-        }
+    Optional<Credential> client() {
+        return client;
+    }
+
+    PeerTrust trust() {
+        return trust;
     }
 }

@@ -4,6 +4,8 @@ import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.Scheduler;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import dev.rafthttp.tls.PeerTls;
+import dev.rafthttp.tls.TlsStatus;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -11,16 +13,18 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Polls the TLS files, and publishes new contexts when they change.
  *
  * <p>Changes are detected by comparing file contents, because file system events are unreliable: orchestrators swap
- * mounts through symbolic links, and network file systems send no events. If the new files are invalid, the error is
- * logged once and the previous files remain in use.
+ * mounts through symbolic links, and network file systems send no events. Each problem in the {@link #status} is logged
+ * once.
  *
  * <p>Checks run on the executor, because they block. They never overlap, so no lock is needed.
  */
@@ -36,6 +40,8 @@ public final class TlsReloader {
     private static final long MIN_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private final PeerTls tls;
+    private final TlsUsage usage;
+    private final TlsLoader loader;
     private final Scheduler scheduler;
     private final Executor executor;
     private final List<Consumer<SSLContext>> consumers = new CopyOnWriteArrayList<>();
@@ -44,8 +50,14 @@ public final class TlsReloader {
     private final AtomicBoolean checking = new AtomicBoolean();
     private volatile Cancellable checks = Cancellable.NONE;
     private volatile boolean closed;
-    private String lastError = "";
-    private boolean wasInvalid;
+    private volatile CertificateHealth health;
+    private volatile List<TlsValidationError> errors = List.of();
+    private List<TlsStatus.Problem> logged = List.of();
+
+    /** Loads the files of a client. */
+    public TlsReloader(PeerTls tls, Scheduler scheduler, Executor executor) throws TlsFilesException {
+        this(tls, TlsUsage.CLIENT, scheduler, executor);
+    }
 
     /**
      * Loads the files.
@@ -54,11 +66,15 @@ public final class TlsReloader {
      * @param executor reads the files; must not reject tasks
      * @throws TlsFilesException if any file is invalid
      */
-    public TlsReloader(PeerTls tls, Scheduler scheduler, Executor executor) throws TlsFilesException {
+    public TlsReloader(PeerTls tls, TlsUsage usage, Scheduler scheduler, Executor executor) throws TlsFilesException {
         this.tls = tls;
+        this.usage = usage;
         this.scheduler = scheduler;
         this.executor = executor;
-        this.material = TlsMaterial.load(tls);
+        this.loader = new TlsLoader(tls);
+        this.material = loader.material();
+        this.health = new CertificateHealth(tls, usage, material);
+        logSkipped();
     }
 
     /** Returns the TLS settings. */
@@ -91,6 +107,11 @@ public final class TlsReloader {
         return material;
     }
 
+    /** Returns the expiry times and the current problems. Does not block. */
+    public TlsStatus status() {
+        return health.status(Instant.now(), errors);
+    }
+
     /** Starts polling. Call once, after all calls to {@link #follow}. */
     public void start() {
         long interval = Math.max(
@@ -113,34 +134,33 @@ public final class TlsReloader {
             return;
         }
         try {
-            reloadIfChanged();
-            warnIfInvalid();
+            if (loader.reload()) {
+                replace(loader.material());
+            }
+            errors = loader.errors();
+            logNewProblems();
             watchers.forEach(this::notifyWatcher);
         } finally {
             checking.set(false);
         }
     }
 
-    private void reloadIfChanged() {
-        try {
-            if (!material.isCurrent()) {
-                replace(TlsMaterial.load(tls));
+    private void logNewProblems() {
+        List<TlsStatus.Problem> problems = status().problems();
+        for (TlsStatus.Problem problem : problems) {
+            if (!logged.contains(problem)) {
+                LOG.atLevel(problem.kind() == TlsStatus.Kind.TLS_RELOAD_FAILED ? Level.ERROR : Level.WARN)
+                        .log("TLS problem: {}", problem.message());
             }
-            lastError = "";
-        } catch (TlsFilesException e) {
-            logOnce(e);
         }
+        logged = problems;
     }
 
-    private void warnIfInvalid() {
-        Optional<String> invalidity = material.invalidity();
-        if (invalidity.isPresent() && !wasInvalid) {
-            LOG.warn(
-                    "TLS certificate {} is not valid: {}; peers will reject new connections",
-                    tls.certFile(),
-                    invalidity.get());
+    private void logSkipped() {
+        List<TlsValidationError> skipped = loader.skipped();
+        if (!skipped.isEmpty()) {
+            LOG.warn("skipped {} unreadable certificates; the first: {}", skipped.size(), skipped.get(0));
         }
-        wasInvalid = invalidity.isPresent();
     }
 
     private void notifyWatcher(Consumer<TlsMaterial> watcher) {
@@ -155,30 +175,24 @@ public final class TlsReloader {
         consumers.forEach(consumer -> consumer.accept(loaded.newContext()));
         // Update this field after the consumers have their new contexts. Otherwise, a connection that was opened with
         // the old certificates could appear to be up to date.
+        TlsMaterial before = material;
         material = loaded;
-        if (!loaded.hasCertificate()) {
+        health = new CertificateHealth(tls, usage, loaded);
+        List<Credential> renewed = Stream.of(loaded.server(), loaded.client())
+                .filter(own -> !own.equals(before.server()) && !own.equals(before.client()))
+                .flatMap(Optional::stream)
+                .distinct()
+                .toList();
+        if (renewed.isEmpty()) {
             LOG.info("reloaded TLS trusted CAs and CRLs");
-            return;
         }
-        LOG.info(
-                "reloaded TLS certificate {} (serial number {}, valid until {}) from {}",
-                loaded.certificate().getSubjectX500Principal(),
-                loaded.certificate().getSerialNumber().toString(16),
-                loaded.certificate().getNotAfter().toInstant(),
-                tls.certFile());
-    }
-
-    private void logOnce(TlsFilesException problem) {
-        String error = String.valueOf(problem.getMessage());
-        if (!error.equals(lastError)) {
-            lastError = error;
-            LOG.error(
-                    "cannot reload TLS files: {}; {}",
-                    error,
-                    material.hasCertificate()
-                            ? "keeping the current certificate, valid until "
-                                    + material.certificate().getNotAfter().toInstant()
-                            : "keeping the current CAs");
+        for (Credential own : renewed) {
+            LOG.info(
+                    "reloaded TLS certificate {} (serial number {}, valid until {}) from {}",
+                    own.certificate().getSubjectX500Principal(),
+                    own.certificate().getSerialNumber().toString(16),
+                    own.certificate().getNotAfter().toInstant(),
+                    own.file());
         }
     }
 }

@@ -176,7 +176,6 @@ class AllowedPeersTest {
                     .isInstanceOf(CertificateException.class)
                     .isNotInstanceOf(PeerNotAllowedException.class);
         }
-        assertThat(trust.getAcceptedIssuers()).hasSize(1);
     }
 
     private interface Check {

@@ -11,6 +11,7 @@ import dev.rafthttp.tls.MemberBinding;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.tls.TlsVersion;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -78,6 +79,11 @@ class PeerTlsTest {
                 new KeyFormat("P-256 with CRLF line endings", p256, key -> key.replace("\n", "\r\n"), true),
                 new KeyFormat(
                         "P-256 with surrounding text", p256, key -> "Private-Key: (256 bit)\n" + key + "bye\n", true),
+                new KeyFormat("PKCS#1 labeled as PKCS#8", rsa, key -> key.replace("RSA PRIVATE", "PRIVATE"), false),
+                new KeyFormat("PKCS#8 labeled as SEC1", p256, key -> key.replace("PRIVATE", "EC PRIVATE"), true),
+                new KeyFormat("with a header", p256, key -> key.replaceFirst("\n", "\nComment: new\n\n"), true),
+                new KeyFormat("with a byte order mark", p256, key -> "\uFEFF" + key, true),
+                new KeyFormat("followed by another key", p256, key -> key + TestCa.pem(rsa.getPrivate()), true),
                 new KeyFormat("Ed25519, PKCS#8", edwards, unchanged, true));
     }
 
@@ -128,15 +134,17 @@ class PeerTlsTest {
                 .containsExactly(
                         tuple(TlsFile.CERTIFICATE, tls.certFile(), "contains no certificate"),
                         tuple(TlsFile.KEY, tls.keyFile(), "is not in PEM format: missing \"-----BEGIN\" line"),
-                        tuple(TlsFile.TRUSTED_CA, tls.trustedCaFile().orElseThrow(), "is truncated: missing END line"));
+                        tuple(
+                                TlsFile.TRUSTED_CA,
+                                tls.trustedCaFile().orElseThrow(),
+                                "is truncated: missing END line for CERTIFICATE"));
     }
 
     @Test
     void shouldReportCauseWhenKeyIsInvalidOrMismatched() throws Exception {
         assertProblem(TestCa.pem(ca.issue("other", "127.0.0.1").key()), "does not match the certificate");
         assertProblem(TestCa.pem(keys("RSA", 2048).getPrivate()), "contains no valid EC private key");
-        assertProblem(issued.certificatePem(), "contains no private keys");
-        assertProblem(issued.keyPem() + issued.keyPem(), "contains 2 private keys");
+        assertProblem(issued.certificatePem(), "contains no private key");
         assertProblem(issued.keyPem().replaceFirst("M", "!"), "contains invalid Base64 in a PRIVATE KEY block");
     }
 
@@ -181,13 +189,18 @@ class PeerTlsTest {
 
     @Test
     void shouldRejectDirectoryAndOversizedFile() throws Exception {
-        Path large = write("large.pem", "x".repeat((1 << 20) + 1));
+        Path large = directory.resolve("large.pem");
+        try (RandomAccessFile sparse = new RandomAccessFile(large.toFile(), "rw")) {
+            sparse.setLength(TlsLoader.MAX_FILE_BYTES + 1L);
+        }
 
         assertThat(TlsErrors.in(PeerTls.of(directory, large)))
                 .extracting(TlsValidationError::problem)
                 .satisfiesExactly(
                         problem -> assertThat(problem).startsWith("cannot be read: "),
-                        problem -> assertThat(problem).isEqualTo("is larger than 1048576 bytes"));
+                        problem -> assertThat(problem)
+                                .startsWith("is larger than ")
+                                .contains("-Xmx"));
     }
 
     @Test
@@ -197,6 +210,7 @@ class PeerTlsTest {
         assertThatThrownBy(() -> new PeerTls(
                         any,
                         any,
+                        Optional.empty(),
                         Optional.empty(),
                         true,
                         AllowedPeers.ANY,

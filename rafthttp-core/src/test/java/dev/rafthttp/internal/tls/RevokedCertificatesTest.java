@@ -6,13 +6,24 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.tls.PeerTls;
 import java.io.ByteArrayOutputStream;
+import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
 import java.util.Arrays;
+import java.util.Date;
 import java.util.List;
+import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.asn1.x509.CRLReason;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.Extensions;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.cert.X509v2CRLBuilder;
+import org.bouncycastle.cert.jcajce.JcaX509v2CRLBuilder;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,6 +31,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests CRL parsing and revocation checks. */
 class RevokedCertificatesTest {
+    private static final Date THEN = Date.from(Instant.parse("2020-01-01T00:00:00Z"));
+
     private final TestCa ca = new TestCa("ca");
     private final TestCa other = new TestCa("other");
     private final X509Certificate one = ca.issue("one", "127.0.0.1").certificate();
@@ -56,6 +69,37 @@ class RevokedCertificatesTest {
         assertOnlyOneIsRevoked(pem(ofOther, list));
         assertOnlyOneIsRevoked(list.getEncoded());
         assertOnlyOneIsRevoked(both.toByteArray());
+    }
+
+    @Test
+    void shouldLoadCrlFileWhenItHasManyEntries(@TempDir Path directory) throws Exception {
+        X509v2CRLBuilder list = new JcaX509v2CRLBuilder(ca.certificate(), THEN);
+        for (long i = 1; i <= 50_000; i++) {
+            list.addCRLEntry(BigInteger.valueOf(i).shiftLeft(64), THEN, CRLReason.superseded);
+        }
+        list.addCRLEntry(one.getSerialNumber(), THEN, CRLReason.keyCompromise);
+        Path file = Files.write(directory.resolve("large.crl"), ca.sign(list).getEncoded());
+
+        TlsMaterial material =
+                TlsMaterial.load(ca.mutual(directory, "member", "127.0.0.1").withCrl(file));
+
+        assertThat(Files.size(file)).isGreaterThan(1 << 20);
+        assertThat(material.handshakeRejectionReason(new X509Certificate[] {one}))
+                .isPresent();
+        assertThat(material.handshakeRejectionReason(new X509Certificate[] {two}))
+                .isEmpty();
+    }
+
+    @Test
+    void shouldApplyEntriesToNamedIssuerWhenCrlIsIndirect() throws Exception {
+        Extensions issuer = new Extensions(Extension.create(
+                Extension.certificateIssuer, true, new GeneralNames(new GeneralName(new X500Name("CN=ca")))));
+        X509v2CRLBuilder list = new JcaX509v2CRLBuilder(other.certificate(), THEN)
+                .addCRLEntry(two.getSerialNumber(), THEN, CRLReason.superseded)
+                .addCRLEntry(BigInteger.TEN, THEN, issuer)
+                .addCRLEntry(one.getSerialNumber(), THEN, CRLReason.superseded);
+
+        assertOnlyOneIsRevoked(other.sign(list).getEncoded());
     }
 
     @Test
@@ -98,11 +142,11 @@ class RevokedCertificatesTest {
     void shouldDetectCrlFileChange(@TempDir Path directory) throws Exception {
         Path file = Files.write(directory.resolve("revoked.crl"), ca.revoke().getEncoded());
         PeerTls tls = ca.mutual(directory, "member", "127.0.0.1").withCrl(file);
-        TlsMaterial material = TlsMaterial.load(tls);
+        TlsLoader loader = new TlsLoader(tls);
 
-        assertThat(material.isCurrent()).isTrue();
+        assertThat(loader.reload()).isFalse();
         Files.write(file, ca.revoke(one).getEncoded());
-        assertThat(material.isCurrent()).isFalse();
+        assertThat(loader.reload()).isTrue();
         Files.delete(file);
         assertThat(TlsErrors.in(tls))
                 .singleElement()

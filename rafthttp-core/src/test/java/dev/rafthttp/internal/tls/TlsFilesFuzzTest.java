@@ -32,7 +32,7 @@ public class TlsFilesFuzzTest {
     }
 
     private static void check(byte[] input) {
-        read(input, content -> Certificates.read(PemFile.parse(content)));
+        read(input, content -> Certificates.read(PemFile.parse(content), (block, problem) -> {}));
         read(input, content -> PrivateKeys.read(PemFile.parse(content), PUBLIC_KEY));
         read(input, content -> RevokedCertificates.read(content, List.of()));
     }

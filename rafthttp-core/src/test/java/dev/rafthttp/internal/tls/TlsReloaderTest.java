@@ -2,6 +2,7 @@ package dev.rafthttp.internal.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.spi.ILoggingEvent;
@@ -11,9 +12,12 @@ import dev.rafthttp.fixture.VirtualScheduler;
 import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.testkit.ManualExecutor;
 import dev.rafthttp.tls.PeerTls;
+import dev.rafthttp.tls.TlsStatus.Kind;
+import dev.rafthttp.tls.TlsStatus.Problem;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -129,7 +133,7 @@ class TlsReloaderTest {
                 .singleElement()
                 .asString()
                 .contains("key file " + files.keyFile() + " does not match the certificate")
-                .contains("keeping the current certificate");
+                .contains("previous version stays in use");
 
         write(files.keyFile(), renewed.keyPem());
         pass();
@@ -191,7 +195,82 @@ class TlsReloaderTest {
         assertThat(log.warnings())
                 .singleElement()
                 .asString()
-                .contains(files.certFile() + " is not valid")
-                .contains("expired at " + expired.certificate().getNotAfter().toInstant());
+                .contains(files.certFile() + " expired at "
+                        + expired.certificate().getNotAfter().toInstant());
+    }
+
+    @Test
+    void shouldReloadCertificateWhenCaFileIsInvalid() throws Exception {
+        Path caFile = files.trustedCaFile().orElseThrow();
+        Issued renewed = ca.issue("member", "127.0.0.1");
+        write(caFile, "garbage");
+        renewed.write(files.certFile(), files.keyFile());
+
+        pass();
+
+        assertThat(reloader.material().certificate()).isEqualTo(renewed.certificate());
+        assertThat(trusts(ca)).isTrue();
+        assertThat(reloader.status().problems())
+                .extracting(Problem::kind, Problem::file)
+                .containsExactly(tuple(Kind.TLS_RELOAD_FAILED, caFile));
+
+        write(caFile, ca.pem());
+        pass();
+
+        assertThat(reloader.status().problems()).isEmpty();
+        assertThat(contexts).hasSize(2);
+    }
+
+    @Test
+    void shouldReloadOtherFilesWhenServerKeyIsMissing() throws Exception {
+        Path crl = Files.write(directory.resolve("crl"), ca.revoke().getEncoded());
+        PeerTls all =
+                ca.mutualWithClientCertificate(directory, "all", "127.0.0.1").withCrl(crl);
+        reloader = new TlsReloader(all, scheduler, executor);
+        reloader.start();
+        X509Certificate server = reloader.material().certificate();
+        X509Certificate stolen = ca.issue("stolen", "127.0.0.1").certificate();
+        Issued client = ca.issueForPurpose("renewed", "127.0.0.1", false);
+        TestCa added = new TestCa("added");
+
+        write(all.certFile(), ca.issue("all", "127.0.0.1").certificatePem());
+        Files.delete(all.keyFile());
+        client.write(
+                all.clientCertificate().orElseThrow().certFile(),
+                all.clientCertificate().orElseThrow().keyFile());
+        write(all.trustedCaFile().orElseThrow(), ca.pem() + added.pem());
+        Files.write(crl, ca.revoke(stolen).getEncoded());
+        pass();
+
+        assertThat(reloader.material().certificate()).isEqualTo(server);
+        assertThat(reloader.material().clientCertificate()).isEqualTo(client.certificate());
+        assertThat(trusts(added)).isTrue();
+        assertThat(reloader.material().handshakeRejectionReason(new X509Certificate[] {stolen}))
+                .isPresent();
+    }
+
+    @Test
+    void shouldTolerateOnlyKnownDamageWhenCaFileChanges() throws Exception {
+        Path caFile = files.trustedCaFile().orElseThrow();
+        String damaged = new TestCa("damaged").pem().replace("MII", "!!!");
+        TestCa added = new TestCa("added");
+        reloader.close();
+        write(caFile, damaged + ca.pem());
+        reloader = new TlsReloader(files, scheduler, executor);
+        reloader.start();
+        assertThat(log.warnings()).singleElement().asString().contains(caFile.toString(), "certificate 1 of 2");
+
+        write(caFile, damaged + added.pem() + ca.pem().substring(0, 100));
+        pass();
+        assertThat(List.of(trusts(ca), trusts(added))).containsExactly(true, false);
+
+        write(caFile, damaged + added.pem() + ca.pem());
+        pass();
+        assertThat(List.of(trusts(ca), trusts(added))).containsExactly(true, true);
+    }
+
+    private boolean trusts(TestCa issuer) {
+        X509Certificate[] chain = {issuer.issue("peer", "127.0.0.1").certificate()};
+        return reloader.material().handshakeRejectionReason(chain).isEmpty();
     }
 }

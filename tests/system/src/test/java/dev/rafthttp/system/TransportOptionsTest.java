@@ -149,6 +149,11 @@ class TransportOptionsTest {
                         .tls())
                 .contains(files.withAllowedPeers(AllowedPeers.ofHostnames("b.example.org", "192.0.2.1")));
         assertThat(transport(mutual + "--peer-crl-file=" + crl).tls()).contains(files.withCrl(crl));
+        PeerTls client = new TestCa("ca").mutual(directory, "client", "127.0.0.1");
+        assertThat(transport(mutual + "--peer-client-cert-file=" + client.certFile() + " --peer-client-key-file="
+                                + client.keyFile())
+                        .tls())
+                .contains(files.withClientCertificate(client.certFile(), client.keyFile()));
         assertThat(transport(mutual + "--peer-tls-min-version=TLS1.3").tls())
                 .contains(files.withMinVersion(TlsVersion.TLS_1_3));
         assertThat(transport(mutual + "--peer-cert-member-name=any").tls())

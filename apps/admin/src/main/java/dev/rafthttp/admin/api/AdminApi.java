@@ -19,6 +19,7 @@ import dev.rafthttp.admin.metrics.Collectors;
 import dev.rafthttp.admin.metrics.MetricsApi;
 import dev.rafthttp.admin.safety.SafetyWatch;
 import dev.rafthttp.admin.tap.Tap;
+import dev.rafthttp.tls.TlsStatus;
 import io.prometheus.metrics.model.registry.Collector;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,6 +28,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
@@ -49,8 +51,12 @@ public final class AdminApi implements AutoCloseable {
          * Returns the response body for {@code GET /v1/status}.
          *
          * @param rejected the number of rejected API requests, by HTTP status
+         * @param tls the state of the peer TLS files and of the API's certificate
          */
-        Object status(Map<Integer, Long> rejected);
+        Object status(Map<Integer, Long> rejected, List<TlsStatus> tls);
+
+        /** Returns the state of each transport's TLS files. */
+        List<TlsStatus> peerTls();
 
         /** Returns the metrics to export in addition to those of the {@link Instruments}. */
         List<Collector> metrics();
@@ -92,6 +98,7 @@ public final class AdminApi implements AutoCloseable {
         faults = new FaultsApi(instruments.faults(), subject::named);
         List<Collector> collectors = new ArrayList<>(subject.metrics());
         collectors.addAll(Collectors.memory());
+        collectors.add(Collectors.certificateExpiry(this::tls));
         metrics = new MetricsApi(
                 instruments.metrics(), instruments.raft(), instruments.safety().metrics(collectors));
         health = new Health(subject::threads);
@@ -104,6 +111,11 @@ public final class AdminApi implements AutoCloseable {
                 decorator.apply(all),
                 ApiSettings.MAX_CONNECTIONS,
                 threads);
+    }
+
+    private List<TlsStatus> tls() {
+        return Stream.concat(subject.peerTls().stream(), Stream.of(server.tlsStatus()))
+                .toList();
     }
 
     /**
@@ -167,7 +179,7 @@ public final class AdminApi implements AutoCloseable {
         public boolean handle(Request request, Response response, Callback callback) throws Exception {
             switch (Request.getPathInContext(request)) {
                 case "/v1/status" ->
-                    Json.get(request, response, callback, subject.status(RejectionLog.counts(request)));
+                    Json.get(request, response, callback, subject.status(RejectionLog.counts(request), tls()));
                 case EventsApi.PATH -> events.handle(request, response, callback);
                 case Tap.PATH -> instruments.tap().handle(request, response, callback);
                 case FaultsApi.PATH -> faults.handle(request, response, callback);

@@ -10,6 +10,7 @@ import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.admin.raft.RaftStatus;
 import dev.rafthttp.admin.raft.RaftStatus.State;
 import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.tls.TlsStatus;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -51,10 +52,15 @@ public final class Diagnosis {
         NO_LEADER(true),
         NO_QUORUM(true),
         UNROUTED(true),
+        CERTIFICATE_EXPIRED(true),
+        CERTIFICATE_UNUSABLE(true),
         LEADERLESS_GROUPS(true),
         UNREACHABLE(true),
         UNRESPONSIVE(true),
         SNAPSHOT_FAILING(true),
+        CERTIFICATE_UNTRUSTED(false),
+        CERTIFICATE_EXPIRING(false),
+        TLS_RELOAD_FAILED(false),
         LAG(false),
         MEMORY_PRESSURE(false),
         QUEUE_OVERFLOWING(false),
@@ -87,6 +93,14 @@ public final class Diagnosis {
     /** Records that no Raft node is attached to the sidecar. */
     public void noNode() {
         add(Kind.NO_NODE, "No Raft node is attached to this sidecar");
+    }
+
+    /** Records the problems of TLS files. Files that several transports share are reported once. */
+    public void tls(List<TlsStatus> statuses) {
+        statuses.stream()
+                .flatMap(status -> status.problems().stream())
+                .distinct()
+                .forEach(problem -> add(Kind.valueOf(problem.kind().name()), problem.message()));
     }
 
     /** Records repeated snapshot failures for a peer. */

@@ -9,6 +9,7 @@ import dev.rafthttp.internal.util.LimitedExecutor;
 import dev.rafthttp.sidecarclient.internal.SidecarAddress;
 import dev.rafthttp.sidecarclient.internal.TokenFile;
 import dev.rafthttp.tls.PeerTls;
+import dev.rafthttp.tls.TlsStatus;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -66,6 +67,7 @@ public final class ApiServer implements AutoCloseable {
     private final GracefulHandler requests;
     private final EventLoopConnector connector;
     private final Optional<UnixSocketFile> socketFile;
+    private final Optional<ApiTls> tls;
     private boolean isBound;
 
     /** Tasks scheduled before the server started. This list's monitor also guards {@link #hasStarted}. */
@@ -167,7 +169,13 @@ public final class ApiServer implements AutoCloseable {
         connector.setSendBufferBytes(SEND_BUFFER_BYTES);
         jetty.addConnector(connector);
         http1.addEventListener(quota);
-        tls.map(ApiTls::new).ifPresent(files -> files.addTo(connector));
+        this.tls = tls.map(ApiTls::new);
+        this.tls.ifPresent(files -> files.addTo(connector));
+    }
+
+    /** Returns the state of the server's certificate. Thread-safe. */
+    public TlsStatus tlsStatus() {
+        return tls.map(ApiTls::status).orElse(TlsStatus.NONE);
     }
 
     /** Returns whether the directory exists and its path is short enough for a {@link UnixSocketFile}. */

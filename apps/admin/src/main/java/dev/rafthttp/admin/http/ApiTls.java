@@ -1,15 +1,16 @@
 package dev.rafthttp.admin.http;
 
-import dev.rafthttp.internal.tls.TlsContexts;
+import dev.rafthttp.internal.tls.TlsReloader;
+import dev.rafthttp.internal.tls.TlsUsage;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.RateLimitedLogger;
+import dev.rafthttp.internal.util.SystemScheduler;
 import dev.rafthttp.tls.PeerTls;
-import java.io.Closeable;
+import dev.rafthttp.tls.TlsStatus;
 import javax.net.ssl.SSLContext;
 import org.eclipse.jetty.io.ssl.SslHandshakeListener;
 import org.eclipse.jetty.server.AbstractConnector;
 import org.eclipse.jetty.server.SslConnectionFactory;
-import org.eclipse.jetty.util.IO;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
 import org.jspecify.annotations.Nullable;
 
@@ -20,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 final class ApiTls extends SslContextFactory.Server implements SslHandshakeListener {
     private final RateLimitedLogger log = new RateLimitedLogger(ApiTls.class);
     private final PeerTls files;
-    private @Nullable Closeable watch;
+    private @Nullable SystemScheduler thread;
+    private volatile @Nullable TlsReloader reloader;
 
     ApiTls(PeerTls files) {
         this.files = files;
@@ -39,8 +41,18 @@ final class ApiTls extends SslContextFactory.Server implements SslHandshakeListe
 
     @Override
     protected void doStart() throws Exception {
-        watch = TlsContexts.watch(files, this::use);
+        SystemScheduler polls = new SystemScheduler("tls-reload");
+        thread = polls;
+        TlsReloader loaded = new TlsReloader(files, TlsUsage.SERVER, polls, Runnable::run);
+        loaded.follow(this::use);
+        loaded.start();
+        reloader = loaded;
         super.doStart();
+    }
+
+    TlsStatus status() {
+        TlsReloader loaded = reloader;
+        return loaded == null ? TlsStatus.NONE : loaded.status();
     }
 
     private void use(SSLContext context) {
@@ -58,7 +70,9 @@ final class ApiTls extends SslContextFactory.Server implements SslHandshakeListe
 
     @Override
     protected void doStop() throws Exception {
-        IO.close(watch);
+        if (thread != null) {
+            thread.close();
+        }
         super.doStop();
     }
 }

@@ -107,6 +107,17 @@ class ApiTlsTest {
     }
 
     @Test
+    void shouldReportProblemWhenCertificateDoesNotAllowServerAuthentication() {
+        assertThat(server.tlsStatus().expiry()).containsOnlyKeys(files.certFile());
+
+        ca.issueForPurpose("node", "127.0.0.1", false).write(files.certFile(), files.keyFile());
+
+        await().untilAsserted(() -> assertThat(server.tlsStatus().problems())
+                .singleElement()
+                .satisfies(problem -> assertThat(problem.message()).contains("serverAuth")));
+    }
+
+    @Test
     void shouldReloadCertificateWhenFilesChange() throws Exception {
         X509Certificate first = serverCertificate();
 

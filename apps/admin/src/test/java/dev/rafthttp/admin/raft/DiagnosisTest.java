@@ -11,6 +11,8 @@ import dev.rafthttp.PeerStatus;
 import dev.rafthttp.TransportStatus;
 import dev.rafthttp.admin.diagnosis.Diagnosis;
 import dev.rafthttp.admin.diagnosis.Problem;
+import dev.rafthttp.tls.TlsStatus;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -18,6 +20,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the diagnosis of cluster problems from observed messages and link states. */
@@ -32,11 +35,23 @@ class DiagnosisTest extends ObserverFixture {
     @CsvSource({"2, 0", "3, 1"})
     void shouldWarnOnlyWhenMemoryPressureIsSustained(int seconds, int warnings) {
         commit(0, A, 2, 5, B, C);
-        var transport = new TransportStatus(A, new ClusterId(1), List.of(), memory(seconds), Optional.empty());
+        var transport =
+                new TransportStatus(A, new ClusterId(1), List.of(), memory(seconds), Optional.empty(), TlsStatus.NONE);
 
         assertThat(diagnosis.problems(observer.status(), List.of(transport)))
                 .hasSize(warnings)
                 .allSatisfy(problem -> assertThat(problem.message()).contains("memory budget of 128 MiB"));
+    }
+
+    @ParameterizedTest
+    @EnumSource(TlsStatus.Kind.class)
+    void shouldReportTlsProblemOnceWhenTransportsShareFiles(TlsStatus.Kind kind) {
+        commit(0, A, 2, 5, B, C);
+        var status = new TlsStatus(Map.of(), List.of(new TlsStatus.Problem(kind, Path.of("a.pem"), "Renew a.pem")));
+
+        diagnosis.tls(List.of(status, status));
+
+        assertThat(problems()).containsExactly("Renew a.pem");
     }
 
     private List<String> problems() {
@@ -92,7 +107,8 @@ class DiagnosisTest extends ObserverFixture {
 
         assertThat(diagnosis.problems(
                         observer.status(),
-                        List.of(new TransportStatus(A, new ClusterId(1), peers, memory(0), Optional.empty()))))
+                        List.of(new TransportStatus(
+                                A, new ClusterId(1), peers, memory(0), Optional.empty(), TlsStatus.NONE))))
                 .containsExactly(new Problem(
                         "limits_differ",
                         "warning",

@@ -27,6 +27,8 @@ public final class PeerTlsOptions {
     public static final String TRUSTED_CA_FILE = "--peer-trusted-ca-file";
 
     private static final String KEY_FILE = "--peer-key-file";
+    private static final String CLIENT_CERT_FILE = "--peer-client-cert-file";
+    private static final String CLIENT_KEY_FILE = "--peer-client-key-file";
     private static final String CLIENT_CERT_AUTH = "--peer-client-cert-auth";
     private static final String ALLOWED_CN = "--peer-cert-allowed-cn";
     private static final String ALLOWED_HOSTNAME = "--peer-cert-allowed-hostname";
@@ -38,6 +40,18 @@ public final class PeerTlsOptions {
 
     @Option(names = KEY_FILE, paramLabel = "FILE", description = "Path to this member's unencrypted TLS key (PEM).")
     private @Nullable Path keyFile;
+
+    @Option(
+            names = CLIENT_CERT_FILE,
+            paramLabel = "FILE",
+            description = "Path to a separate TLS certificate (PEM) for dialing peers. Default: --peer-cert-file.")
+    private @Nullable Path clientCertFile;
+
+    @Option(
+            names = CLIENT_KEY_FILE,
+            paramLabel = "FILE",
+            description = "Path to the unencrypted key (PEM) for --peer-client-cert-file.")
+    private @Nullable Path clientKeyFile;
 
     @Option(
             names = TRUSTED_CA_FILE,
@@ -113,6 +127,9 @@ public final class PeerTlsOptions {
         if (crlFile != null) {
             tls = tls.withCrl(crlFile);
         }
+        if (clientCertFile != null && clientKeyFile != null) {
+            tls = tls.withClientCertificate(clientCertFile, clientKeyFile);
+        }
         checkFiles(tls);
         return Optional.of(tls);
     }
@@ -120,6 +137,9 @@ public final class PeerTlsOptions {
     private void checkDependencies() {
         requires(CERT_FILE, certFile != null, KEY_FILE, keyFile != null);
         requires(KEY_FILE, keyFile != null, CERT_FILE, certFile != null);
+        requires(CLIENT_CERT_FILE, clientCertFile != null, CLIENT_KEY_FILE, clientKeyFile != null);
+        requires(CLIENT_KEY_FILE, clientKeyFile != null, CLIENT_CERT_FILE, clientCertFile != null);
+        requires(CLIENT_CERT_FILE, clientCertFile != null, CERT_FILE, certFile != null);
         requires(CLIENT_CERT_AUTH, clientCertAuth, CERT_FILE, certFile != null);
         requires(CLIENT_CERT_AUTH, clientCertAuth, TRUSTED_CA_FILE, trustedCaFile != null);
         requires(ALLOWED_CN, allowedCns != null, CLIENT_CERT_AUTH, clientCertAuth);
@@ -212,6 +232,12 @@ public final class PeerTlsOptions {
         }
         if (file.equals(keyFile)) {
             return KEY_FILE;
+        }
+        if (file.equals(clientCertFile)) {
+            return CLIENT_CERT_FILE;
+        }
+        if (file.equals(clientKeyFile)) {
+            return CLIENT_KEY_FILE;
         }
         return file.equals(trustedCaFile) ? TRUSTED_CA_FILE : CRL_FILE;
     }

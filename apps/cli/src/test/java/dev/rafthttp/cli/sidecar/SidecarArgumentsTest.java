@@ -186,6 +186,9 @@ class SidecarArgumentsTest {
         $LAB_TLS --peer-client-cert-auth        | --peer-client-cert-auth requires --peer-cert-file
         $LAB_TLS $CERT --peer-client-cert-auth  | --peer-client-cert-auth requires --peer-trusted-ca-file
         $LAB_TLS $CERT --peer-cert-allowed-cn=a | --peer-cert-allowed-cn requires --peer-client-cert-auth
+        $LAB_TLS $CERT --peer-client-cert-file=a | --peer-client-cert-file requires --peer-client-key-file
+        $LAB_TLS $CERT --peer-client-key-file=a | --peer-client-key-file requires --peer-client-cert-file
+        $LAB_TLS $CERT --peer-client-cert-file=a --peer-client-key-file=b | --peer-client-cert-file: client certificate file a does not exist
         $LAB_TLS $CERT --peer-crl-file=a        | --peer-crl-file requires --peer-client-cert-auth
         $LAB_TLS $CERT --peer-cert-member-name={id} | --peer-cert-member-name requires --peer-client-cert-auth
         $LAB_TLS $MUTUAL --peer-cert-allowed-cn=a,,b | --peer-cert-allowed-cn: allowed CNs and host names must not be empty

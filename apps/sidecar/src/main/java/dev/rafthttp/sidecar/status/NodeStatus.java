@@ -17,6 +17,7 @@ import dev.rafthttp.sidecar.messages.MemberNames;
 import dev.rafthttp.sidecar.messages.NodeAttachment;
 import dev.rafthttp.sidecar.messages.NodeLink;
 import dev.rafthttp.sidecar.messages.Outgoing;
+import dev.rafthttp.tls.TlsStatus;
 import dev.rafthttp.transport.JettyRaftTransport;
 import io.prometheus.metrics.model.registry.Collector;
 import java.util.List;
@@ -115,13 +116,19 @@ public final class NodeStatus implements AdminApi.Subject {
     }
 
     @Override
-    public Object status(Map<Integer, Long> refused) {
+    public List<TlsStatus> peerTls() {
+        return List.of(transport.status().tls());
+    }
+
+    @Override
+    public Object status(Map<Integer, Long> refused, List<TlsStatus> tls) {
         TransportStatus status = transport.status();
         RaftStatus observed = instruments.raft().status();
         Node node = node();
         Diagnosis diagnosis = new Diagnosis(member -> names.find(member).orElseGet(member::toString));
         status.removed().ifPresent(diagnosis::removed);
         sendProblems.accept(diagnosis);
+        diagnosis.tls(tls);
         if (!node.attached()) {
             diagnosis.noNode();
         }

@@ -128,7 +128,7 @@ public final class ClientTls {
             implements Connector.Certificates {
         @Override
         public String toString() {
-            return "local certificate " + (own.hasCertificate() ? nameOf(own.certificate()) : "(none)")
+            return "local certificate " + (own.hasCertificate() ? nameOf(own.clientCertificate()) : "(none)")
                     + " and peer certificate " + presented;
         }
     }

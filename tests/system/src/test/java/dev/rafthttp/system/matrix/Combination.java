@@ -26,6 +26,8 @@ record Combination(List<Enum<?>> values) {
 
     enum Keys {
         PEM_FILES,
+        /** PEM files with one certificate for listening and another for dialing. */
+        SEPARATE_CLIENT_CERTIFICATE,
         SSL_CONTEXT
     }
 

@@ -65,7 +65,7 @@ class MatrixTest {
                         Tls.MUTUAL_TLS,
                         Checksums.ON,
                         Dialect.PUSH,
-                        Keys.PEM_FILES,
+                        Keys.SEPARATE_CLIENT_CERTIFICATE,
                         Codec.ZSTD,
                         Groups.MANY_GROUPS,
                         Hosting.MOUNTED,

@@ -97,7 +97,9 @@ final class Member implements RaftCallback, AutoCloseable {
         this.isUnequal = isUnequal;
         directory = Files.createDirectory(parent.resolve(this.id.toString()));
         store = new FileSnapshotStore(directory.resolve("snapshots"));
-        files = ca.mutual(directory, "member", HOST);
+        files = row.has(Keys.SEPARATE_CLIENT_CERTIFICATE)
+                ? ca.mutualWithClientCertificate(directory, "member", HOST)
+                : ca.mutual(directory, "member", HOST);
         context = contextOf(ca);
         ServerSocketFactory sockets =
                 dialsTls() && !listensWithTls() ? context.getServerSocketFactory() : ServerSocketFactory.getDefault();
@@ -213,6 +215,10 @@ final class Member implements RaftCallback, AutoCloseable {
                 ? files
                 : PeerTls.of(files.certFile(), files.keyFile())
                         .withTrustedCa(files.trustedCaFile().orElseThrow());
+        if (row.has(Keys.SEPARATE_CLIENT_CERTIFICATE)) {
+            PeerTls.ClientCertificate client = files.clientCertificate().orElseThrow();
+            chosen = chosen.withClientCertificate(client.certFile(), client.keyFile());
+        }
         return listensWithTls() ? builder.tls(chosen) : builder.dialTls(chosen);
     }
 

@@ -1,0 +1,114 @@
+package dev.rafthttp.internal.tls;
+
+import java.security.GeneralSecurityException;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import javax.security.auth.x500.X500Principal;
+
+/**
+ * A set of trusted CAs, which finds the issuers of a certificate. As in Go, the certificates that follow the leaf in a
+ * chain are only candidates: they may be in any order, repeated, expired or unrelated. Immutable.
+ */
+final class Issuers {
+    static final Issuers NONE = new Issuers(List.of());
+
+    private final Map<X500Principal, List<X509Certificate>> bySubject;
+
+    Issuers(Collection<X509Certificate> trusted) {
+        bySubject = trusted.stream().collect(Collectors.groupingBy(X509Certificate::getSubjectX500Principal));
+    }
+
+    List<X509Certificate> named(X500Principal subject) {
+        return bySubject.getOrDefault(subject, List.of());
+    }
+
+    boolean contains(X509Certificate certificate) {
+        return named(certificate.getSubjectX500Principal()).contains(certificate);
+    }
+
+    /** Returns the leaf, followed by all its direct and indirect issuers in the chain and among the trusted CAs. */
+    List<X509Certificate> all(List<X509Certificate> chain) {
+        List<X509Certificate> all = new ArrayList<>(chain.subList(0, 1));
+        for (int i = 0; i < all.size(); i++) {
+            all.addAll(issuersOf(all.get(i), chain, all));
+        }
+        return all;
+    }
+
+    /** Returns the path from the leaf to a trusted CA that stays valid for longest, or empty if there is none. */
+    Optional<List<X509Certificate>> path(List<X509Certificate> chain) {
+        return path(chain, false);
+    }
+
+    /** Like {@link #path}, but if no trusted CA is reached, returns the best path that the chain itself contains. */
+    List<X509Certificate> pathOrPrefix(List<X509Certificate> chain) {
+        return path(chain).or(() -> path(chain, true)).orElseThrow();
+    }
+
+    private Optional<List<X509Certificate>> path(List<X509Certificate> chain, boolean mayEndAnywhere) {
+        Instant now = Instant.now();
+        Queue<List<X509Certificate>> paths =
+                new PriorityQueue<>(Comparator.<List<X509Certificate>, Instant>comparing(path -> validUntil(path, now))
+                        .reversed()
+                        .thenComparingInt(List::size));
+        paths.add(chain.subList(0, 1));
+        Set<X509Certificate> seen = new HashSet<>(chain.subList(0, 1));
+        while (!paths.isEmpty()) {
+            List<X509Certificate> path = paths.remove();
+            X509Certificate last = path.get(path.size() - 1);
+            if (contains(last)) {
+                return Optional.of(path);
+            }
+            List<X509Certificate> issuers = issuersOf(last, chain, seen);
+            if (mayEndAnywhere && issuers.isEmpty()) {
+                return Optional.of(path);
+            }
+            seen.addAll(issuers);
+            issuers.forEach(
+                    ca -> paths.add(Stream.concat(path.stream(), Stream.of(ca)).toList()));
+        }
+        return Optional.empty();
+    }
+
+    /** Ignores the leaf, which all paths share. */
+    private static Instant validUntil(List<X509Certificate> path, Instant now) {
+        return path.stream()
+                .skip(1)
+                .map(ca -> now.isBefore(ca.getNotBefore().toInstant())
+                        ? Instant.MIN
+                        : ca.getNotAfter().toInstant())
+                .min(Comparator.naturalOrder())
+                .orElse(Instant.MAX);
+    }
+
+    private List<X509Certificate> issuersOf(
+            X509Certificate certificate, List<X509Certificate> chain, Collection<X509Certificate> excluded) {
+        X500Principal name = certificate.getIssuerX500Principal();
+        return Stream.concat(chain.stream(), named(name).stream())
+                .filter(ca -> ca.getSubjectX500Principal().equals(name) && !excluded.contains(ca))
+                .distinct()
+                .filter(ca -> isSigned(certificate, ca))
+                .toList();
+    }
+
+    private static boolean isSigned(X509Certificate certificate, X509Certificate ca) {
+        try {
+            certificate.verify(ca.getPublicKey());
+            return true;
+        } catch (GeneralSecurityException differentKey) {
+            return false;
+        }
+    }
+}

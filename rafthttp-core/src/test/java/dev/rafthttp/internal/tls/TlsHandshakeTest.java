@@ -1,0 +1,160 @@
+package dev.rafthttp.internal.tls;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.fixture.TestCa.Issued;
+import dev.rafthttp.tls.PeerTls;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLException;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests mutual TLS handshakes with files that etcd accepts. */
+class TlsHandshakeTest {
+    private static final String HOST = "127.0.0.1";
+    private static final List<String> AUTHENTICATED = List.of("CN=member", "CN=member");
+
+    private final TestCa ca = new TestCa("ca");
+
+    @TempDir
+    private Path directory;
+
+    private PeerTls files;
+    private Path caFile;
+
+    @BeforeEach
+    void issue() {
+        files = ca.mutual(directory, "member", HOST);
+        caFile = files.trustedCaFile().orElseThrow();
+    }
+
+    /** Connects two members with the same files, and returns the subjects of the server and the client. */
+    private static List<String> handshake(PeerTls tls, String protocol) throws IOException {
+        TlsMaterial material = TlsMaterial.load(tls);
+        SSLEngine server = material.newContext().createSSLEngine();
+        server.setUseClientMode(false);
+        server.setNeedClientAuth(true);
+        SSLEngine client = material.newContext().createSSLEngine();
+        client.setUseClientMode(true);
+        client.setEnabledProtocols(new String[] {protocol});
+        ByteBuffer toServer = ByteBuffer.allocate(1 << 20);
+        ByteBuffer toClient = ByteBuffer.allocate(1 << 20);
+        client.beginHandshake();
+        server.beginHandshake();
+        boolean hasProgressed = true;
+        while (hasProgressed) {
+            hasProgressed = step(client, toClient, toServer) || step(server, toServer, toClient);
+        }
+        return List.of(
+                client.getSession().getPeerPrincipal().getName(),
+                server.getSession().getPeerPrincipal().getName());
+    }
+
+    /** Performs the engine's next handshake step, and returns whether it could. */
+    private static boolean step(SSLEngine engine, ByteBuffer in, ByteBuffer out) throws SSLException {
+        switch (engine.getHandshakeStatus()) {
+            case NEED_TASK -> engine.getDelegatedTask().run();
+            case NEED_WRAP -> engine.wrap(ByteBuffer.allocate(0), out);
+            case NEED_UNWRAP -> {
+                int consumed =
+                        engine.unwrap(in.flip(), ByteBuffer.allocate(1 << 16)).bytesConsumed();
+                in.compact();
+                return consumed > 0;
+            }
+            default -> {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private static String bundle(int count) {
+        return IntStream.range(0, count)
+                .mapToObj(i -> "# CA " + i + "\n" + new TestCa(i + " Example Corporation".repeat(200)).pem())
+                .collect(Collectors.joining());
+    }
+
+    private void use(TestCa issuer, String issuers) throws IOException {
+        Issued issued = issuer.issue("member", HOST);
+        Files.writeString(files.certFile(), issued.certificatePem() + issuers);
+        Files.writeString(files.keyFile(), issued.keyPem());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
+    void shouldConnectWhenCaBundleIsLarge(String protocol) throws Exception {
+        Files.writeString(caFile, bundle(100) + ca.pem() + ca.pem());
+
+        assertThat(Files.size(caFile)).isGreaterThan(1 << 20);
+        assertThat(handshake(files, protocol)).isEqualTo(AUTHENTICATED);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
+    void shouldDialWithClientCertificateWhenItIsSeparate(String protocol) throws Exception {
+        assertThat(handshake(ca.mutualWithClientCertificate(directory, "member", HOST), protocol))
+                .containsExactly("CN=member", "CN=member-client");
+    }
+
+    @Test
+    void shouldConnectWhenCertificateFileContainsUnrelatedCas() throws Exception {
+        TestCa issuer = ca.intermediate("issuer");
+        use(issuer, bundle(12) + issuer.pem());
+
+        assertThat(handshake(files, "TLSv1.3")).isEqualTo(AUTHENTICATED);
+    }
+
+    @Test
+    void shouldConnectWhenChainContainsExpiredCopyOfIntermediate() throws Exception {
+        TestCa issuer = ca.intermediate("issuer");
+        use(issuer, TestCa.pem(ca.reissue(issuer, Instant.now().minusSeconds(60))) + ca.pem() + issuer.pem());
+        X509Certificate[] presented = {
+            issuer.issue("etcd", HOST).certificate(),
+            ca.reissue(issuer, Instant.now().minusSeconds(60)),
+            ca.certificate(),
+            issuer.certificate()
+        };
+
+        assertThat(handshake(files, "TLSv1.3")).isEqualTo(AUTHENTICATED);
+        assertThat(TlsMaterial.load(files).handshakeRejectionReason(presented)).isEmpty();
+    }
+
+    @Test
+    void shouldTrustPeerWhenLongChainIsOutOfOrder() throws Exception {
+        X509Certificate[] chain = new X509Certificate[9];
+        TestCa issuer = ca;
+        for (int i = 1; i < chain.length; i++) {
+            issuer = issuer.intermediate("level " + i);
+            chain[i] = issuer.certificate();
+        }
+        chain[0] = issuer.issue("etcd", HOST).certificate();
+
+        assertThat(TlsMaterial.load(files).handshakeRejectionReason(chain)).isEmpty();
+    }
+
+    @Test
+    void shouldUseOnlyIntactCasWhenBundleHasDamagedAndCommentedBlocks() throws Exception {
+        TestCa retired = new TestCa("retired");
+        String truncated = new TestCa("truncated").pem().substring(0, 200) + "\n";
+        Files.writeString(
+                caFile,
+                "# " + retired.pem() + truncated + new TestCa("other").pem().strip() + ca.pem());
+        X509Certificate[] ofRetired = {retired.issue("peer", HOST).certificate()};
+
+        assertThat(handshake(files, "TLSv1.3")).isEqualTo(AUTHENTICATED);
+        assertThat(TlsMaterial.load(files).handshakeRejectionReason(ofRetired)).isPresent();
+    }
+}
