@@ -241,6 +241,25 @@ groups:
           summary: Messages are lost between sidecar and node.
           description: "Sidecar {{ $labels.instance }} fails to deliver {{ $value | humanize }} messages per second."
 
+      # Lower the threshold if your certificates are renewed less than two weeks before they expire.
+      - alert: RafthttpCertificateExpiring
+        expr: rafthttp_certificate_expiry_timestamp_seconds - time() > 0 < 14 * 86400
+        labels:
+          severity: warning
+        annotations:
+          summary: TLS certificate expires soon.
+          description: >-
+            {{ $labels.file }} on {{ $labels.instance }}, or one of its issuers, expires in
+            {{ $value | humanizeDuration }}.
+
+      - alert: RafthttpCertificateExpired
+        expr: rafthttp_certificate_expiry_timestamp_seconds <= time()
+        labels:
+          severity: critical
+        annotations:
+          summary: TLS certificate has expired.
+          description: "{{ $labels.file }} on {{ $labels.instance }}, or one of its issuers, has expired."
+
       - alert: RafthttpSafetyViolated
         expr: rafthttp_safety_violations_total > 0
         labels:

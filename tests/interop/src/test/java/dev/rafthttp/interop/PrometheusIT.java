@@ -113,6 +113,16 @@ class PrometheusIT {
     }
 
     @Test
+    void shouldPassRuleTests() {
+        String tests = Checkout.resolve("docs/prometheus/rules-test.yml").toString();
+
+        assertThat(Command.of("promtool", "test", "rules", tests)
+                        .timeout(TIMEOUT)
+                        .check())
+                .contains("SUCCESS");
+    }
+
+    @Test
     void shouldFireAlertWhenPeerStops() throws Exception {
         try (EtcdCluster cluster = EtcdCluster.start(release, Topology.Form.ONE_RELAY, directory.resolve("etcd"));
                 ChildProcess a = sidecar("a", nodeA);
