@@ -35,7 +35,7 @@ public record TlsStatus(Map<Path, Instant> expiry, List<Problem> problems) {
     public enum Kind {
         /** A certificate or one of its issuers has expired. Open connections continue, but new ones fail. */
         CERTIFICATE_EXPIRED,
-        /** A certificate or one of its issuers is revoked, is not yet valid, or lacks a required key usage. */
+        /** A certificate or one of its issuers is revoked, is not yet valid, or lacks an extended key usage. */
         CERTIFICATE_UNUSABLE,
         /** Peers with this member's settings would reject a certificate because of its issuer or its names. */
         CERTIFICATE_UNTRUSTED,

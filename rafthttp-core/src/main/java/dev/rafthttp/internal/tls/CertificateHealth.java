@@ -6,7 +6,6 @@ import dev.rafthttp.tls.TlsStatus;
 import dev.rafthttp.tls.TlsStatus.Kind;
 import dev.rafthttp.tls.TlsStatus.Problem;
 import java.nio.file.Path;
-import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
@@ -25,10 +24,6 @@ final class CertificateHealth {
      * cert-manager renew when a third is left, so a working renewal is never reported.
      */
     private static final Duration MAX_NOTICE = Duration.ofDays(30);
-
-    private static final String SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
-    private static final String CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";
-    private static final String ANY_USAGE = "2.5.29.37.0";
 
     private final PeerTls tls;
     private final PeerTrust trust;
@@ -67,7 +62,7 @@ final class CertificateHealth {
             Link link = new Link(own.file(), file, each);
             links.add(link);
             // Go applies a CA's extended key usage to the certificates that it issues.
-            if (!allows(each, isServer ? SERVER_AUTH : CLIENT_AUTH)) {
+            if (!Certificates.allowsAuthentication(each, isServer)) {
                 defects.add(link.problem(
                         Kind.CERTIFICATE_UNUSABLE,
                         isServer
@@ -83,12 +78,6 @@ final class CertificateHealth {
             }
         }
         Link leaf = new Link(own.file(), own.file(), own.certificate());
-        boolean[] keyUsage = own.certificate().getKeyUsage();
-        if (keyUsage != null && !keyUsage[0]) {
-            defects.add(leaf.problem(
-                    Kind.CERTIFICATE_UNUSABLE,
-                    "cannot sign handshakes; reissue it with the key usage digitalSignature"));
-        }
         names.rejection(own.certificate())
                 .ifPresent(reason -> defects.add(leaf.problem(Kind.CERTIFICATE_UNTRUSTED, reason)));
         if (tls.clientCertAuth() && trust.issuers().path(own.chain()).isEmpty()) {
@@ -101,15 +90,6 @@ final class CertificateHealth {
             defects.add(leaf.problem(
                     Kind.CERTIFICATE_UNTRUSTED,
                     "has none of the allowed peer names; reissue it, or allow its name on every member"));
-        }
-    }
-
-    private static boolean allows(X509Certificate certificate, String purpose) {
-        try {
-            List<String> usages = certificate.getExtendedKeyUsage();
-            return usages == null || usages.contains(purpose) || usages.contains(ANY_USAGE);
-        } catch (CertificateParsingException malformedUsageAllowsNothing) {
-            return false;
         }
     }
 

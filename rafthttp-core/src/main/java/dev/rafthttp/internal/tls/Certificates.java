@@ -4,6 +4,7 @@ import dev.rafthttp.internal.util.CertificateNames;
 import java.io.ByteArrayInputStream;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
+import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -14,9 +15,24 @@ import java.util.function.BiConsumer;
 /** Reads the certificates of a PEM file. */
 final class Certificates {
     private static final String LABEL = "CERTIFICATE";
+    private static final String SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
+    private static final String CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";
+    private static final String ANY_USAGE = "2.5.29.37.0";
     private static final Interner<X509Certificate> SHARED = new Interner<>();
 
     private Certificates() {}
+
+    /** Returns whether the extended key usage allows the authentication of a server, or of a client. */
+    static boolean allowsAuthentication(X509Certificate certificate, boolean isServer) {
+        try {
+            List<String> usages = certificate.getExtendedKeyUsage();
+            return usages == null
+                    || usages.contains(isServer ? SERVER_AUTH : CLIENT_AUTH)
+                    || usages.contains(ANY_USAGE);
+        } catch (CertificateParsingException malformedUsageAllowsNothing) {
+            return false;
+        }
+    }
 
     /** Returns an error message for a certificate that has expired or is not yet valid. */
     static String validity(X509Certificate certificate) {

@@ -6,14 +6,20 @@ import java.io.IOException;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
+import java.security.cert.CertPath;
+import java.security.cert.CertPathValidator;
 import java.security.cert.CertPathValidatorException;
 import java.security.cert.CertPathValidatorException.BasicReason;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;
+import java.security.cert.CertificateFactory;
 import java.security.cert.CertificateNotYetValidException;
+import java.security.cert.PKIXParameters;
+import java.security.cert.TrustAnchor;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
@@ -21,6 +27,7 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 import javax.security.auth.x500.X500Principal;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The trust manager for peers. Accepts a certificate if a trusted CA issued it, no certificate in its path is revoked,
@@ -136,6 +143,44 @@ final class PeerTrust extends X509ExtendedTrustManager {
         checkValidated(chain);
     }
 
+    /**
+     * Extends the JDK's validation to a leaf whose key usage lacks digitalSignature. Go ignores that extension, and
+     * widely copied OpenSSL configurations set only keyEncipherment.
+     *
+     * @param dialing the engine that may require a host name, if this is an outbound handshake
+     */
+    private static Validation ignoringKeyUsage(boolean isServer, @Nullable SSLEngine dialing, Validation jdk) {
+        return path -> {
+            X509Certificate leaf = path[0];
+            boolean[] usage = leaf.getKeyUsage();
+            if (usage == null || usage[0] || path.length == 1) {
+                jdk.run(path);
+                return;
+            }
+            try {
+                PKIXParameters parameters = new PKIXParameters(Set.of(new TrustAnchor(path[path.length - 1], null)));
+                parameters.setRevocationEnabled(false);
+                CertPath belowAnchor = CertificateFactory.getInstance("X.509")
+                        .generateCertPath(List.of(path).subList(0, path.length - 1));
+                CertPathValidator.getInstance("PKIX").validate(belowAnchor, parameters);
+            } catch (GeneralSecurityException e) {
+                throw new CertificateException(e.getMessage(), e);
+            }
+            if (!Certificates.allowsAuthentication(leaf, isServer)) {
+                throw new CertificateException(
+                        "its extended key usage lacks " + (isServer ? "serverAuth" : "clientAuth"));
+            }
+            if (dialing != null) {
+                String hostCheck = dialing.getSSLParameters().getEndpointIdentificationAlgorithm();
+                if (hostCheck != null
+                        && !hostCheck.isEmpty()
+                        && !CertificateNames.isForHost(leaf, dialing.getPeerHost())) {
+                    throw new CertificateException("No name matching " + dialing.getPeerHost() + " found");
+                }
+            }
+        };
+    }
+
     private void checkValidated(X509Certificate[] chain) throws CertificateException {
         // Check all issuers, because a trusted intermediate CA may itself be revoked.
         for (X509Certificate each : revoked.isEmpty() ? List.<X509Certificate>of() : issuers.all(List.of(chain))) {
@@ -182,7 +227,7 @@ final class PeerTrust extends X509ExtendedTrustManager {
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
             throws CertificateException {
-        check(chain, path -> validator.checkClientTrusted(path, authType, engine));
+        check(chain, ignoringKeyUsage(false, null, path -> validator.checkClientTrusted(path, authType, engine)));
     }
 
     @Override
@@ -193,13 +238,13 @@ final class PeerTrust extends X509ExtendedTrustManager {
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType) throws CertificateException {
-        check(chain, path -> validator.checkClientTrusted(path, authType));
+        check(chain, ignoringKeyUsage(false, null, path -> validator.checkClientTrusted(path, authType)));
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
             throws CertificateException {
-        check(chain, path -> validator.checkServerTrusted(path, authType, engine));
+        check(chain, ignoringKeyUsage(true, engine, path -> validator.checkServerTrusted(path, authType, engine)));
     }
 
     @Override
@@ -210,7 +255,7 @@ final class PeerTrust extends X509ExtendedTrustManager {
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType) throws CertificateException {
-        check(chain, path -> validator.checkServerTrusted(path, authType));
+        check(chain, ignoringKeyUsage(true, null, path -> validator.checkServerTrusted(path, authType)));
     }
 
     /**

@@ -141,8 +141,7 @@ final class TlsLoader {
     }
 
     private interface Format<T> {
-        @Nullable
-        T parse(byte[] content) throws InvalidPemException;
+        @Nullable T parse(byte[] content) throws InvalidPemException;
     }
 
     /** One attempt to read the files of a part. */

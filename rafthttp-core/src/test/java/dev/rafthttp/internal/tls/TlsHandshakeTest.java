@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.fixture.TestCa.Issued;
@@ -16,6 +17,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLParameters;
+import org.bouncycastle.asn1.x509.KeyUsage;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -47,7 +50,10 @@ class TlsHandshakeTest {
         SSLEngine server = material.newContext().createSSLEngine();
         server.setUseClientMode(false);
         server.setNeedClientAuth(true);
-        SSLEngine client = material.newContext().createSSLEngine();
+        SSLEngine client = material.newContext().createSSLEngine(HOST, 2380);
+        SSLParameters parameters = client.getSSLParameters();
+        parameters.setEndpointIdentificationAlgorithm("HTTPS");
+        client.setSSLParameters(parameters);
         client.setUseClientMode(true);
         client.setEnabledProtocols(new String[] {protocol});
         ByteBuffer toServer = ByteBuffer.allocate(1 << 20);
@@ -156,5 +162,24 @@ class TlsHandshakeTest {
 
         assertThat(handshake(files, "TLSv1.3")).isEqualTo(AUTHENTICATED);
         assertThat(TlsMaterial.load(files).handshakeRejectionReason(ofRetired)).isPresent();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
+    void shouldApplyOtherChecksWhenKeyUsageLacksDigitalSignature(String protocol) throws Exception {
+        int usage = KeyUsage.keyEncipherment;
+        PeerTls tls = files.withClientCertificate(directory.resolve("client.pem"), directory.resolve("client.key"));
+        ca.issueForPurpose("member", HOST, false, usage)
+                .write(directory.resolve("client.pem"), directory.resolve("client.key"));
+        ca.issueForPurpose("member", HOST, true, usage).write(files.certFile(), files.keyFile());
+
+        assertThat(handshake(tls, protocol)).isEqualTo(AUTHENTICATED);
+        assertThatThrownBy(() -> handshake(files, protocol)).hasMessageContaining("lacks clientAuth");
+
+        ca.issueForPurpose("member", "192.0.2.9", true, usage).write(files.certFile(), files.keyFile());
+        assertThatThrownBy(() -> handshake(tls, protocol)).hasMessageContaining("No name matching");
+
+        new TestCa("ca").issueForPurpose("member", HOST, true, usage).write(files.certFile(), files.keyFile());
+        assertThatThrownBy(() -> handshake(tls, protocol)).hasMessageContaining("a different key");
     }
 }
