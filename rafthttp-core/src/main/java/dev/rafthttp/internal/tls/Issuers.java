@@ -3,6 +3,7 @@ package dev.rafthttp.internal.tls;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -36,6 +37,32 @@ final class Issuers {
 
     boolean contains(X509Certificate certificate) {
         return named(certificate.getSubjectX500Principal()).contains(certificate);
+    }
+
+    /**
+     * Returns the leaf, followed by the chain's CAs that a trusted CA issued, directly or indirectly. Apply this to a
+     * peer's chain before any other method. They verify signatures with the chain's keys, and a forged key can make
+     * one verification take minutes.
+     */
+    List<X509Certificate> withoutUntrustedCas(List<X509Certificate> chain) {
+        List<X509Certificate> kept = new ArrayList<>(chain.subList(0, 1));
+        List<X509Certificate> unverified = new ArrayList<>(chain.subList(1, chain.size()));
+        unverified.removeIf(candidate -> candidate.getBasicConstraints() < 0);
+        Queue<X509Certificate> verified = unverified.stream()
+                .flatMap(candidate -> named(candidate.getIssuerX500Principal()).stream())
+                .distinct()
+                .collect(Collectors.toCollection(ArrayDeque::new));
+        while (!verified.isEmpty()) {
+            X509Certificate ca = verified.remove();
+            List<X509Certificate> issued = unverified.stream()
+                    .filter(each -> each.getIssuerX500Principal().equals(ca.getSubjectX500Principal()))
+                    .filter(each -> isSigned(each, ca))
+                    .toList();
+            unverified.removeAll(issued);
+            verified.addAll(issued);
+            kept.addAll(issued);
+        }
+        return kept;
     }
 
     /** Returns the leaf, followed by all its direct and indirect issuers in the chain and among the trusted CAs. */

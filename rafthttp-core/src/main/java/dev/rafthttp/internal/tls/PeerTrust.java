@@ -123,7 +123,7 @@ final class PeerTrust extends X509ExtendedTrustManager {
                 if (!mayHaveExpired || !(e.getCause() instanceof CertificateExpiredException)) {
                     throw e;
                 }
-                checkValidated(chain);
+                checkValidated(issuers.withoutUntrustedCas(List.of(chain)));
             }
             return Optional.empty();
         } catch (CertificateException e) {
@@ -131,10 +131,11 @@ final class PeerTrust extends X509ExtendedTrustManager {
         }
     }
 
-    /** @param chain the chain that the peer presented, leaf first */
-    private void check(X509Certificate[] chain, Validation validation) throws CertificateException {
+    /** @param presented the chain that the peer presented, leaf first */
+    private void check(X509Certificate[] presented, Validation validation) throws CertificateException {
+        List<X509Certificate> chain = issuers.withoutUntrustedCas(List.of(presented));
         // The JDK tries no other path if an ordered chain contains an expired CA, and reorders only short chains.
-        List<X509Certificate> path = issuers.path(List.of(chain)).orElse(List.of(chain[0]));
+        List<X509Certificate> path = issuers.path(chain).orElse(chain.subList(0, 1));
         try {
             validation.run(path.toArray(X509Certificate[]::new));
         } catch (CertificateException e) {
@@ -181,9 +182,9 @@ final class PeerTrust extends X509ExtendedTrustManager {
         };
     }
 
-    private void checkValidated(X509Certificate[] chain) throws CertificateException {
+    private void checkValidated(List<X509Certificate> chain) throws CertificateException {
         // Check all issuers, because a trusted intermediate CA may itself be revoked.
-        for (X509Certificate each : revoked.isEmpty() ? List.<X509Certificate>of() : issuers.all(List.of(chain))) {
+        for (X509Certificate each : revoked.isEmpty() ? List.<X509Certificate>of() : issuers.all(chain)) {
             String revocation = revoked.rejection(each).orElse(null);
             if (revocation != null) {
                 // On outbound connections, this cause makes the JDK send the certificate_revoked alert.
@@ -191,8 +192,8 @@ final class PeerTrust extends X509ExtendedTrustManager {
                         revocation, new CertPathValidatorException(revocation, null, null, -1, BasicReason.REVOKED));
             }
         }
-        String rejection = allowed.rejectionReason(chain[0])
-                .or(() -> identity.rejection(chain[0]))
+        String rejection = allowed.rejectionReason(chain.get(0))
+                .or(() -> identity.rejection(chain.get(0)))
                 .orElse(null);
         if (rejection != null) {
             throw new PeerNotAllowedException(rejection);
@@ -203,9 +204,9 @@ final class PeerTrust extends X509ExtendedTrustManager {
      * Returns an exception with a more helpful message. The JDK's message is usually just "path building failed", and
      * identifies neither the certificate nor its validity period.
      */
-    private CertificateException explained(X509Certificate[] chain, CertificateException failure) {
-        String own = "certificate for " + CertificateNames.describe(chain[0]);
-        List<X509Certificate> path = issuers.pathOrPrefix(List.of(chain));
+    private CertificateException explained(List<X509Certificate> chain, CertificateException failure) {
+        String own = "certificate for " + CertificateNames.describe(chain.get(0));
+        List<X509Certificate> path = issuers.pathOrPrefix(chain);
         if (!issuers.contains(path.get(path.size() - 1))) {
             X500Principal issuer = path.get(path.size() - 1).getIssuerX500Principal();
             boolean isNameTrusted = !issuers.named(issuer).isEmpty();

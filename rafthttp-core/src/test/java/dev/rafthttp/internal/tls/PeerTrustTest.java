@@ -5,10 +5,28 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.tls.AllowedPeers;
+import java.io.ByteArrayInputStream;
+import java.math.BigInteger;
+import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
+import java.util.Date;
 import java.util.List;
+import java.util.Random;
+import org.bouncycastle.asn1.ASN1Encodable;
+import org.bouncycastle.asn1.ASN1Integer;
+import org.bouncycastle.asn1.DERBitString;
+import org.bouncycastle.asn1.DERSequence;
+import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.asn1.x509.AlgorithmIdentifier;
+import org.bouncycastle.asn1.x509.DSAParameter;
+import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
+import org.bouncycastle.asn1.x509.Time;
+import org.bouncycastle.asn1.x509.V1TBSCertificateGenerator;
+import org.bouncycastle.asn1.x9.X9ObjectIdentifiers;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -54,5 +72,38 @@ class PeerTrustTest {
         };
 
         assertThat(trust.rejection(chain, false, true).orElseThrow()).endsWith("\"CN=removed\", which is not trusted");
+    }
+
+    @Test
+    @Timeout(value = 30, threadMode = ThreadMode.SEPARATE_THREAD)
+    void shouldRejectChainWithoutUsingItsKeysWhenNoTrustedCaIssuedThem() throws Exception {
+        X509Certificate[] chain = {withHugeKey("peer", "forged"), withHugeKey("forged", "ca")};
+
+        assertThatThrownBy(() -> trust.checkClientTrusted(chain, "UNKNOWN"))
+                .hasMessageEndingWith("\"CN=forged\", which is not trusted");
+    }
+
+    /** Returns a certificate with a false signature, and a DSA key that takes minutes to verify any signature. */
+    private static X509Certificate withHugeKey(String subject, String issuer) throws Exception {
+        Random random = new Random(1);
+        BigInteger modulus = new BigInteger(200_000, random).setBit(0);
+        BigInteger order = BigInteger.valueOf(3).pow(100_000);
+        AlgorithmIdentifier algorithm = new AlgorithmIdentifier(X9ObjectIdentifiers.id_dsa_with_sha1);
+        V1TBSCertificateGenerator fields = new V1TBSCertificateGenerator();
+        fields.setSerialNumber(new ASN1Integer(1));
+        fields.setSignature(algorithm);
+        fields.setIssuer(new X500Name("CN=" + issuer));
+        fields.setSubject(new X500Name("CN=" + subject));
+        fields.setStartDate(new Time(Date.from(Instant.EPOCH)));
+        fields.setEndDate(new Time(Date.from(Instant.now().plusSeconds(3600))));
+        fields.setSubjectPublicKeyInfo(new SubjectPublicKeyInfo(
+                new AlgorithmIdentifier(X9ObjectIdentifiers.id_dsa, new DSAParameter(modulus, order, BigInteger.TEN)),
+                new ASN1Integer(7)));
+        DERBitString signature =
+                new DERBitString(new DERSequence(new ASN1Encodable[] {new ASN1Integer(5), new ASN1Integer(1_000_003)}));
+        byte[] encoded = new DERSequence(new ASN1Encodable[] {fields.generateTBSCertificate(), algorithm, signature})
+                .getEncoded();
+        return (X509Certificate)
+                CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(encoded));
     }
 }
