@@ -6,7 +6,10 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.internal.client.connector.ClientTls;
 import dev.rafthttp.internal.tls.TlsMaterial;
+import dev.rafthttp.internal.tls.TlsReloader;
+import dev.rafthttp.internal.util.SystemScheduler;
 import dev.rafthttp.relay.discovery.MemberListClient;
 import dev.rafthttp.relay.fixture.RawConnection;
 import dev.rafthttp.relay.fixture.Relays;
@@ -15,11 +18,16 @@ import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.relay.threads.RelayThreads;
 import dev.rafthttp.tls.PeerTls;
 import java.io.IOException;
+import java.lang.ref.WeakReference;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import org.eclipse.jetty.client.HttpClient;
+import org.eclipse.jetty.http.HttpFields;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -77,6 +85,40 @@ class ConnectionReuseIT {
                             .join()
                             .responded()));
         }
+    }
+
+    @Test
+    void shouldReleaseOldTlsFilesWhenTheyAreReloaded() throws Exception {
+        try (RelayThreads threads = new RelayThreads()) {
+            threads.start();
+            TlsReloader files = new TlsReloader(tls, new SystemScheduler(threads.timer()), threads.pool());
+            HttpClient http = threads.newHttpClient(
+                    ClientTls.transport(Optional.of(files)), Duration.ofSeconds(30), Optional.empty());
+            http.start();
+            try (http) {
+                files.start();
+                WeakReference<TlsMaterial> old = new WeakReference<>(files.material());
+                sendAndClose(http);
+
+                Files.writeString(
+                        tls.trustedCaFile().orElseThrow(), new TestCa("added").pem(), StandardOpenOption.APPEND);
+
+                await().atMost(Duration.ofMinutes(1))
+                        .pollInterval(Duration.ofSeconds(1))
+                        .until(() -> {
+                            sendAndClose(http);
+                            System.gc();
+                            return old.get() == null;
+                        });
+            }
+        }
+    }
+
+    private void sendAndClose(HttpClient http) throws Exception {
+        http.newRequest(member.url())
+                .tag(Relays.A)
+                .headers(headers -> headers.put(HttpFields.CONNECTION_CLOSE))
+                .send();
     }
 
     /** Allows further connections, because a request can arrive before the previous one has released its own. */

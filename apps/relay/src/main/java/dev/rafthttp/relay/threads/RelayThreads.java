@@ -32,8 +32,8 @@ public final class RelayThreads implements AutoCloseable {
     private static final int MAX_THREADS = 400;
 
     /**
-     * A short idle timeout, so that threads are released soon after a burst. By default, Jetty evicts only one thread
-     * per minute.
+     * A short idle timeout, so that threads and HTTP destinations are released soon after their use. By default, Jetty
+     * evicts only one thread per minute, and no destinations.
      */
     private static final int IDLE_MILLIS = 5_000;
 
@@ -78,6 +78,8 @@ public final class RelayThreads implements AutoCloseable {
         http.setScheduler(scheduler);
         http.resolveWith(new PeerAddresses(pool, scheduler, connectTimeout));
         http.setConnectTimeout(connectTimeout.toMillis());
+        // Each TLS reload starts a new destination, and the old one holds the old files until it is removed.
+        http.setDestinationIdleTimeout(IDLE_MILLIS);
         http.setFollowRedirects(false);
         http.setUserAgentField(null);
         forwardProxy.ifPresent(url -> ForwardProxy.use(http, url));
