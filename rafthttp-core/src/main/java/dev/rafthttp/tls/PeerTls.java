@@ -5,7 +5,8 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * The TLS settings for peer connections; etcd's {@code transport.TLSInfo}. Files are reloaded when they change, and may be as large as a sixteenth of the heap.
+ * The TLS settings for peer connections; etcd's {@code transport.TLSInfo}. Files are reloaded when they change, and
+ * may be as large as a sixteenth of the heap.
  *
  * @param certFile the member's PEM certificate, followed by any intermediate certificates. Its subject alternative
  *     names must include the hosts of the member's peer URLs
@@ -54,7 +55,8 @@ public record PeerTls(
      * Validates the combination of settings. The files are read by the transport's builder.
      *
      * @throws IllegalArgumentException if {@code clientCertAuth} is set without a trusted CA file, if {@code allowed}
-     *     is restricted without {@code clientCertAuth}, if there is a client certificate but no {@code certFile}, or if {@code renewal} is not positive
+     *     is restricted without {@code clientCertAuth}, if there is a client certificate but no {@code certFile},
+     *     or if {@code renewal} is not positive
      */
     public PeerTls {
         if (clientCertAuth && trustedCaFile.isEmpty()) {

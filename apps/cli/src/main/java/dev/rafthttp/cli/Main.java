@@ -33,10 +33,10 @@ public final class Main {
     private static final int EXIT_FATAL = 3;
 
     /**
-     * Default system properties. The first prevents Jetty from starting JMX to compute cache line
-     * padding, and the second prevents it from enumerating the JDK's 1,000 locales. Each saves memory and about
-     * 10% of the startup CPU time. The others raise the JVM's TLS limits for long chains, and for etcd, which lists up to
-     * 64 KiB of CA names in its handshake.
+     * Default system properties. The first prevents Jetty from starting JMX to compute cache line padding, and the
+     * second prevents it from enumerating the JDK's 1,000 locales. Each saves memory and about 10% of the startup CPU
+     * time. The others raise the JVM's TLS limits for long chains, and for etcd, which lists up to 64 KiB of CA names
+     * in its handshake.
      */
     private static final Map<String, String> DEFAULT_PROPERTIES = Map.of(
             "org.eclipse.jetty.util.referencesPerCacheLine",

@@ -106,8 +106,7 @@ public final class PeerTable implements PeerRegistry {
         return List.copyOf(peers.values());
     }
 
-    @Nullable
-    PeerConnections get(MemberId id) {
+    @Nullable PeerConnections get(MemberId id) {
         return peers.get(id);
     }
 

@@ -47,8 +47,7 @@ public interface Connector {
     interface Certificates {}
 
     /** Returns the certificates that a new connection would use; null without TLS. */
-    @Nullable
-    Certificates certificates(URI url);
+    @Nullable Certificates certificates(URI url);
 
     /**
      * Opens a new connection to check whether the peer accepts the current certificates. The callback receives the

@@ -225,8 +225,7 @@ public final class Peer {
     }
 
     /** Returns the reason why a message cannot be sent on a lane, or null if it can be sent. */
-    @Nullable
-    DropReason rejection(Envelope envelope, Lane lane, int bytes) {
+    @Nullable DropReason rejection(Envelope envelope, Lane lane, int bytes) {
         State current = state.get();
         if (current != State.RUNNING) {
             return current == State.CLOSED ? DropReason.CLOSED : DropReason.PAUSED;

@@ -19,8 +19,8 @@ import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One CRL (RFC 5280, section 5). The JDK creates many objects per entry, so a large CRL would exhaust a small heap. This
- * class keeps the encoded CRL and an index, and has the JDK parse only the entry that it looks up. Immutable.
+ * One CRL (RFC 5280, section 5). The JDK creates many objects per entry, so a large CRL would exhaust a small heap.
+ * This class keeps the encoded CRL and an index, and has the JDK parse only the entry that it looks up. Immutable.
  */
 final class RevocationList {
     /** The encoded OID of the entry extension that names the issuer of this and later entries in an indirect CRL. */
