@@ -9,15 +9,10 @@ import dev.rafthttp.internal.jetty.SharedBufferPool;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
 import dev.rafthttp.internal.snapshot.UploadRequest;
-import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.Executor;
-import java.util.function.Consumer;
-import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.client.transport.HttpClientTransportOverHTTP;
 import org.eclipse.jetty.io.ClientConnector;
-import org.eclipse.jetty.util.Promise;
 import org.eclipse.jetty.util.thread.Invocable.InvocationType;
 import org.eclipse.jetty.util.thread.Scheduler;
 
@@ -60,7 +55,6 @@ final class PeerHttpClient {
     private static final int CONNECT_TIMEOUT_MULTIPLIER = 5;
 
     private final AnyHostClient http;
-    private volatile Consumer<List<InetSocketAddress>> dialListener = addresses -> {};
 
     /** Creates a client, which is inactive until {@link #start} is called. */
     PeerHttpClient(TransportRuntime runtime) {
@@ -94,26 +88,10 @@ final class PeerHttpClient {
         http.setFollowRedirects(false);
         config.forwardProxy().ifPresent(url -> ForwardProxy.use(http, url));
         http.setUserAgentField(null);
-        PeerAddresses addresses =
-                new PeerAddresses(executor, scheduler, config.timers().dialTimeout());
-        http.resolveWith((host, port, context, promise) -> addresses.resolve(
-                host,
-                port,
-                context,
-                Promise.from(
-                        found -> {
-                            dialListener.accept(found);
-                            promise.succeeded(found);
-                        },
-                        promise::failed)));
+        http.resolveWith(new PeerAddresses(executor, scheduler, config.timers().dialTimeout()));
     }
 
-    /** Sets the listener that receives the host's addresses before each new connection. It must not block. */
-    void onDial(Consumer<List<InetSocketAddress>> listener) {
-        dialListener = listener;
-    }
-
-    HttpClient jetty() {
+    AnyHostClient jetty() {
         return http;
     }
 

@@ -77,7 +77,7 @@ public class PeerManager implements RaftTransport, StreamControl {
 
     /** Logs a warning at the next dial of a remote peer if such a peer cannot reach the listen URLs. */
     public final void checkListener(List<URI> listen, List<URI> advertised) {
-        http.onDial(new LoopbackCheck(config.memberId(), listen, advertised, runtime.threads()));
+        http.jetty().onDial(new LoopbackCheck(config.memberId(), listen, advertised, runtime.threads()));
     }
 
     /** Starts dialing. If this method fails, the caller must close the manager. */

@@ -1,7 +1,10 @@
 package dev.rafthttp.internal.client.connector;
 
 import dev.rafthttp.internal.net.UrlHost;
+import java.net.InetSocketAddress;
 import java.net.URI;
+import java.util.List;
+import java.util.function.Consumer;
 import org.eclipse.jetty.client.Connection;
 import org.eclipse.jetty.client.Destination;
 import org.eclipse.jetty.client.HttpClient;
@@ -32,6 +35,7 @@ public class AnyHostClient extends HttpClient {
     private static final int MAX_HEADER_BYTES = 8 << 10;
 
     private final AddressOrder order = new AddressOrder();
+    private volatile Consumer<List<InetSocketAddress>> dialListener = addresses -> {};
 
     /** Creates a client with Jetty's default transport, which supports both HTTP and HTTPS. */
     public AnyHostClient() {}
@@ -51,7 +55,16 @@ public class AnyHostClient extends HttpClient {
                 port,
                 context,
                 Promise.from(
-                        found -> promise.succeeded(PeerConnector.race(order.sort(found), context)), promise::failed)));
+                        found -> {
+                            dialListener.accept(found);
+                            promise.succeeded(PeerConnector.race(order.sort(found), context));
+                        },
+                        promise::failed)));
+    }
+
+    /** Sets the listener that receives the host's addresses before each new connection. It must not block. */
+    public void onDial(Consumer<List<InetSocketAddress>> listener) {
+        dialListener = listener;
     }
 
     @Override
