@@ -177,7 +177,9 @@ final class TlsLoader {
         <T> Optional<T> read(TlsFile file, Path path, Format<T> format) {
             long checksum = UNREADABLE;
             try {
-                byte[] content = content(path);
+                byte[] content = SafeFiles.read(path, MAX_FILE_BYTES)
+                        .orElseThrow(() -> new InvalidPemException("is larger than " + LogText.size(MAX_FILE_BYTES)
+                                + ", a sixteenth of the heap (increase -Xmx to load it)"));
                 CRC32C crc = new CRC32C();
                 crc.update(content);
                 checksum = crc.getValue();
@@ -193,13 +195,6 @@ final class TlsLoader {
                 checksums.putIfAbsent(path, checksum);
             }
             return Optional.empty();
-        }
-
-        private static byte[] content(Path path) throws IOException, InvalidPemException {
-            Optional<byte[]> content =
-                    Files.size(path) > MAX_FILE_BYTES ? Optional.empty() : SafeFiles.read(path, MAX_FILE_BYTES);
-            return content.orElseThrow(() -> new InvalidPemException("is larger than " + LogText.size(MAX_FILE_BYTES)
-                    + ", a sixteenth of the heap (increase -Xmx to load it)"));
         }
 
         /** Returns whether all files were read and are unchanged. Does not hold a file in memory. */

@@ -74,7 +74,10 @@ public final class TlsReloader {
         this.loader = new TlsLoader(tls);
         this.material = loader.material();
         this.health = new CertificateHealth(tls, usage, material);
-        logSkipped();
+        List<TlsValidationError> skipped = loader.skipped();
+        if (!skipped.isEmpty()) {
+            LOG.warn("skipped {} unreadable certificates; the first: {}", skipped.size(), skipped.get(0));
+        }
     }
 
     /** Returns the TLS settings. */
@@ -154,13 +157,6 @@ public final class TlsReloader {
             }
         }
         logged = problems;
-    }
-
-    private void logSkipped() {
-        List<TlsValidationError> skipped = loader.skipped();
-        if (!skipped.isEmpty()) {
-            LOG.warn("skipped {} unreadable certificates; the first: {}", skipped.size(), skipped.get(0));
-        }
     }
 
     private void notifyWatcher(Consumer<TlsMaterial> watcher) {

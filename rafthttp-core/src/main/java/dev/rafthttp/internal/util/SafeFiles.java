@@ -21,8 +21,12 @@ public final class SafeFiles {
     /** Reads a regular file, or returns empty if it is larger than {@code maxBytes}. */
     public static Optional<byte[]> read(Path file, int maxBytes) throws IOException {
         // Check the file type first, because opening a FIFO blocks until a writer opens it.
-        if (!Files.readAttributes(file, BasicFileAttributes.class).isRegularFile()) {
+        BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
+        if (!attributes.isRegularFile()) {
             throw new IOException("not a regular file");
+        }
+        if (attributes.size() > maxBytes) {
+            return Optional.empty();
         }
         try (InputStream in = Files.newInputStream(file)) {
             byte[] content = in.readNBytes(maxBytes);
