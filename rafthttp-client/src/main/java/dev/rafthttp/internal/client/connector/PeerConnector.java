@@ -248,7 +248,7 @@ final class PeerConnector extends ClientConnector {
                 super.connect(channel, context);
             }
 
-            /** Called instead of {@link #connect} for a socket that has connected immediately. */
+            // Called instead of connect() for a socket that has connected immediately.
             @Override
             public void accept(SelectableChannel channel, Object context) {
                 ConnectRace race = raceIn(context);
