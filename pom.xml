@@ -43,6 +43,7 @@
     <module>integrations/zstd</module>
     <module>integrations/microraft</module>
     <module>integrations/safety</module>
+    <module>clients/protocol</module>
     <module>clients/java</module>
     <module>apps/admin</module>
     <module>apps/sidecar</module>
@@ -166,6 +167,11 @@
       <dependency>
         <groupId>dev.rafthttp</groupId>
         <artifactId>rafthttp-junit</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.rafthttp</groupId>
+        <artifactId>rafthttp-session-protocol</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -60,6 +60,11 @@
       </dependency>
       <dependency>
         <groupId>dev.rafthttp</groupId>
+        <artifactId>rafthttp-session-protocol</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.rafthttp</groupId>
         <artifactId>rafthttp-sidecar-client</artifactId>
         <version>${project.version}</version>
       </dependency>

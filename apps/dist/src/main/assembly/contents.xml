@@ -48,6 +48,10 @@
       <fileMode>0644</fileMode>
     </file>
     <file>
+      <source>${project.basedir}/../../clients/protocol/src/main/proto/session.proto</source>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
       <source>${project.basedir}/../../deploy/systemd/rafthttp@.service</source>
       <outputDirectory>systemd</outputDirectory>
       <fileMode>0644</fileMode>
