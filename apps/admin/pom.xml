@@ -22,10 +22,6 @@
     </dependency>
     <dependency>
       <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-sidecar-client</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-metrics</artifactId>
     </dependency>
     <dependency>

@@ -26,7 +26,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
-import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -108,7 +107,6 @@ public final class Relay implements Service {
                         options.transport().maxMessageBytes()),
                 ServerVersion.DEFAULT,
                 new MembersApi(options.topology(), membership, id -> watcher.flatMap(cluster -> cluster.nameOf(id))),
-                UnaryOperator.identity(),
                 ServiceThreads.named("api"));
     }
 

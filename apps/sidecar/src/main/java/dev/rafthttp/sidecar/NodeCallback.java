@@ -5,68 +5,82 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerStatus;
 import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.internal.config.NonBlockingCallback;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.sidecar.messages.DropReports;
-import dev.rafthttp.sidecar.messages.NodeEvents;
-import dev.rafthttp.sidecar.messages.SendFailures;
-import dev.rafthttp.sidecar.messages.UnsentMessages;
+import dev.rafthttp.session.Goodbye;
+import dev.rafthttp.sidecar.events.NodeEvents;
+import dev.rafthttp.sidecar.peers.Peers;
+import dev.rafthttp.sidecar.session.Attachment;
+import dev.rafthttp.sidecar.session.Incoming;
+import dev.rafthttp.sidecar.session.OutgoingSnapshots;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
-import java.util.Set;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 
-/**
- * The transport's Raft callback. Forwards messages to the attached node, and publishes all other notifications as
- * events. Thread-safe.
- */
+/** The transport's callback and listener. Passes messages and reports to the node's session. Thread-safe. */
 final class NodeCallback implements NonBlockingCallback, TransportListener {
-    private final MemberId member;
-    private final Set<MemberId> removed;
-    private final NodeEvents events;
-    private final DropReports drops;
-    private final UnsentMessages unsent;
-    private final SendFailures failures;
-    private final Function<Envelope, CompletionStage<Void>> node;
+    private static final Drop OUTAGE = new Drop(DropReason.UNREACHABLE, "");
 
-    /**
-     * @param member the local member ID
-     * @param node receives each message
-     */
-    NodeCallback(
-            MemberId member,
-            Set<MemberId> removed,
-            NodeEvents events,
-            DropReports drops,
-            UnsentMessages unsent,
-            SendFailures failures,
-            Function<Envelope, CompletionStage<Void>> node) {
-        this.member = member;
-        this.removed = removed;
+    private final NodeEvents events;
+    private final Executor executor;
+    private final Supplier<Node> node;
+    private final Map<MemberId, Link> links = new ConcurrentHashMap<>();
+
+    /** The parts of the sidecar that depend on the transport, and are therefore created after it. */
+    record Node(Peers peers, Attachment attachment, Incoming incoming, OutgoingSnapshots snapshots) {}
+
+    private record Drop(DropReason reason, String detail) {}
+
+    NodeCallback(NodeEvents events, Executor executor, Supplier<Node> node) {
         this.events = events;
-        this.drops = drops;
-        this.unsent = unsent;
-        this.failures = failures;
+        this.executor = executor;
         this.node = node;
     }
 
     @Override
     public CompletionStage<Void> process(Envelope envelope) {
-        return node.apply(envelope);
+        return node.get().incoming.process(envelope);
     }
 
     @Override
     public boolean isIdRemoved(MemberId id) {
-        return removed.contains(id);
+        return node.get().peers.isRemoved(id);
     }
 
     @Override
     public void reportUnreachable(MemberId id) {
         events.unreachable(id);
+        Link link = links.get(id);
+        reportLoss(id, Envelope.NO_GROUP, link == null ? OUTAGE : link.lastDrop.getAndSet(OUTAGE));
+    }
+
+    @Override
+    public void reportDropped(MemberId peer, long group, DropReason reason) {
+        reportLoss(peer, group, drop(reason));
+    }
+
+    private void reportLoss(MemberId peer, long group, Drop drop) {
+        node.get().attachment.reportLoss(peer.value(), group, drop.reason, drop.detail);
+    }
+
+    private static Drop drop(DropReason reason) {
+        String detail = switch (reason) {
+            case QUEUE_FULL -> "the send queue is full; lower Raft's limit on entries in flight";
+            case MEMORY_LIMIT -> "the sidecar's memory budget is exhausted; lower Raft's limit on entries in flight";
+            case GROUPS_UNSUPPORTED -> "the peer does not support groups";
+            default -> "";
+        };
+        return new Drop(reason, detail);
     }
 
     @Override
@@ -76,42 +90,66 @@ final class NodeCallback implements NonBlockingCallback, TransportListener {
 
     @Override
     public void reportSnapshot(Envelope snapshot, SnapshotStatus status) {
-        events.snapshot(
-                snapshot,
-                status,
-                failures.snapshotFailure(snapshot.peer(), snapshot.group())
-                        .filter(any -> status == SnapshotStatus.FAILURE));
-    }
-
-    @Override
-    public void reportDropped(MemberId peer, long group, DropReason reason) {
-        drops.add(peer, group, reason);
+        Link link = links.get(snapshot.peer());
+        String cause = link == null ? "the peer is no longer known" : link.lastSnapshotFailure;
+        node.get().snapshots.reported(snapshot, status == SnapshotStatus.FINISH ? "" : cause);
     }
 
     @Override
     public void reportRemoved(RemovedMemberException cause) {
-        events.removed(cause);
+        String description = events.removed(cause);
+        // Ending the session calls the transport, which a non-blocking callback must not do.
+        executor.execute(() -> node.get().attachment.refuse(Goodbye.Reason.REASON_REMOVED, description));
     }
 
     @Override
     public PeerListener forPeer(MemberId peer) {
-        return new PeerListener() {
-            @Override
-            public void activeChanged(boolean active) {
-                events.active(peer, active);
-            }
+        return new Link(peer);
+    }
 
-            @Override
-            public void tooLarge(long group, MessageType type, String error) {
-                unsent.explain(DropReason.TOO_LARGE, type, member, peer, group, error);
-            }
+    /** Remembers the causes that the transport passes to its listeners, for the reports that follow without them. */
+    private final class Link implements PeerListener {
+        private final MemberId peer;
+        private final AtomicReference<Drop> lastDrop = new AtomicReference<>(OUTAGE);
+        private volatile String lastSnapshotFailure = "the transfer failed";
 
-            @Override
-            public void dropped(Direction direction, Lane lane, long group, MessageType type, DropReason reason) {
-                if (direction == Direction.OUTBOUND && reason == DropReason.GROUPS_UNSUPPORTED) {
-                    unsent.explain(reason, type, member, peer, group, "peer " + peer + " does not support groups");
-                }
+        Link(MemberId peer) {
+            this.peer = peer;
+        }
+
+        @Override
+        public void started(Supplier<PeerStatus> status) {
+            links.put(peer, this);
+        }
+
+        @Override
+        public void closed() {
+            links.remove(peer, this);
+        }
+
+        @Override
+        public void activeChanged(boolean active) {
+            events.active(peer, active);
+        }
+
+        @Override
+        public void dropped(Direction direction, Lane lane, long group, MessageType type, DropReason reason) {
+            if (direction == Direction.OUTBOUND && group == Envelope.NO_GROUP) {
+                lastDrop.set(drop(reason));
+            } else if (direction == Direction.OUTBOUND && reason == DropReason.GROUPS_UNSUPPORTED) {
+                events.dropped(peer, group, type, reason, drop(reason).detail);
             }
-        };
+        }
+
+        @Override
+        public void tooLarge(long group, MessageType type, String error) {
+            events.dropped(peer, group, type, DropReason.TOO_LARGE, error);
+            reportLoss(peer, group, new Drop(DropReason.TOO_LARGE, error));
+        }
+
+        @Override
+        public void snapshotReported(long group, Optional<String> failure) {
+            failure.ifPresent(cause -> lastSnapshotFailure = cause);
+        }
     }
 }

@@ -6,34 +6,29 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.Experiment;
-import dev.rafthttp.admin.config.Storage;
 import dev.rafthttp.admin.config.TransportSettings;
-import dev.rafthttp.sidecar.messages.MemberNames;
+import dev.rafthttp.sidecar.peers.MemberNames;
 import dev.rafthttp.sidecar.peers.NodePeer;
-import dev.rafthttp.sidecarclient.internal.TrustedCa;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * Sidecar settings.
  *
- * @param callback the endpoint to which received messages are posted; empty if the node reads them
- * @param snapshotSourceDir the directory from which the node may send snapshot files; empty to disallow sending files
+ * @param snapshotDir the directory for snapshot data in transit, in both directions
+ * @param snapshotQuota the size limit of that directory in bytes
  * @param grace the shutdown grace period
  */
 public record SidecarOptions(
         Cluster cluster,
         TransportSettings transport,
         ApiSettings api,
-        Optional<Callback> callback,
-        Storage storage,
-        Optional<Path> snapshotSourceDir,
+        Path snapshotDir,
+        long snapshotQuota,
         Duration grace,
         Experiment experiment) {
-
     /**
      * The initial cluster configuration.
      *
@@ -52,27 +47,19 @@ public record SidecarOptions(
      */
     public record Self(MemberId id, List<URI> listen, List<URI> advertised) {}
 
-    /**
-     * The endpoint to which the sidecar posts received messages for the node.
-     *
-     * @param trustedCa the CA used to verify the server certificate of an https URL, or empty to use the JVM's trust
-     *     store
-     */
-    public record Callback(URI url, Optional<TrustedCa> trustedCa) {}
-
     public MemberId member() {
         return cluster.self().id();
     }
 
     public SidecarOptions withTransport(TransportSettings other) {
-        return new SidecarOptions(cluster, other, api, callback, storage, snapshotSourceDir, grace, experiment);
+        return new SidecarOptions(cluster, other, api, snapshotDir, snapshotQuota, grace, experiment);
     }
 
-    public SidecarOptions withStorage(Storage other) {
-        return new SidecarOptions(cluster, transport, api, callback, other, snapshotSourceDir, grace, experiment);
+    public SidecarOptions withSnapshotDir(Path directory, long quota) {
+        return new SidecarOptions(cluster, transport, api, directory, quota, grace, experiment);
     }
 
     public SidecarOptions withGrace(Duration other) {
-        return new SidecarOptions(cluster, transport, api, callback, storage, snapshotSourceDir, other, experiment);
+        return new SidecarOptions(cluster, transport, api, snapshotDir, snapshotQuota, other, experiment);
     }
 }

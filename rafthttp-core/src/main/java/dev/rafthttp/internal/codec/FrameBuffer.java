@@ -3,6 +3,7 @@ package dev.rafthttp.internal.codec;
 import com.google.protobuf.ByteOutput;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.MessageLite;
 import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.rafthttp.internal.memory.ArrayPool;
@@ -133,7 +134,7 @@ public final class FrameBuffer {
     }
 
     /** Appends an unsigned protobuf varint. */
-    void putVarint(long value) {
+    public void putVarint(long value) {
         ensureCapacity(MAX_VARINT_BYTES);
         position = putVarint(array, position, value);
     }
@@ -146,7 +147,7 @@ public final class FrameBuffer {
     }
 
     /** Appends a message whose serialized size is known. */
-    public void putMessage(Message message, int size) {
+    public void putMessage(MessageLite message, int size) {
         // A message that fits in an array is copied whole, so that it needs only one write.
         reservedBytes = size <= ARRAY_BYTES ? size : 0;
         ensureCapacity(reservedBytes);

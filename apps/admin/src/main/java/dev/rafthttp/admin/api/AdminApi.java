@@ -27,7 +27,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
-import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
@@ -82,7 +81,6 @@ public final class AdminApi implements AutoCloseable {
      *
      * @param version the etcd version to advertise
      * @param endpoints handles the paths that are specific to the sidecar or relay
-     * @param decorator decorates the root handler
      */
     public AdminApi(
             ApiSettings settings,
@@ -90,7 +88,6 @@ public final class AdminApi implements AutoCloseable {
             Subject subject,
             ServerVersion version,
             Handler endpoints,
-            UnaryOperator<Handler> decorator,
             ServiceThreads threads) {
         this.instruments = instruments;
         this.subject = subject;
@@ -105,12 +102,7 @@ public final class AdminApi implements AutoCloseable {
         Handler all =
                 new ReaderLimit(ApiSettings.MAX_READERS, new Router(version, endpoints), Tap.PATH, EventsApi.PATH);
         server = new ApiServer(
-                settings.listen(),
-                settings.token(),
-                settings.tls(),
-                decorator.apply(all),
-                ApiSettings.MAX_CONNECTIONS,
-                threads);
+                settings.listen(), settings.token(), settings.tls(), all, ApiSettings.MAX_CONNECTIONS, threads);
     }
 
     private List<TlsStatus> tls() {

@@ -2,7 +2,6 @@ package dev.rafthttp.admin.config;
 
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.internal.memory.MemoryBudget;
-import dev.rafthttp.sidecarclient.internal.TokenFile;
 import dev.rafthttp.tls.PeerTls;
 import java.net.URI;
 import java.util.Optional;

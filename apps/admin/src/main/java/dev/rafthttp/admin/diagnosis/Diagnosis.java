@@ -62,6 +62,7 @@ public final class Diagnosis {
         CERTIFICATE_EXPIRING(false),
         TLS_RELOAD_FAILED(false),
         LAG(false),
+        MISSING_PEER(false),
         MEMORY_PRESSURE(false),
         QUEUE_OVERFLOWING(false),
         STREAM_DETACHED(false),
@@ -101,6 +102,13 @@ public final class Diagnosis {
                 .flatMap(status -> status.problems().stream())
                 .distinct()
                 .forEach(problem -> add(Kind.valueOf(problem.kind().name()), problem.message()));
+    }
+
+    /** Records that a remote acknowledges entries, although the node has not listed it as a peer. */
+    public void missingPeer(MemberId member) {
+        add(
+                Kind.MISSING_PEER,
+                name(member) + " acknowledges entries but is not a peer; the node's peer list is probably out of date");
     }
 
     /** Records repeated snapshot failures for a peer. */

@@ -1,13 +1,13 @@
 package dev.rafthttp.admin.http;
 
 import dev.rafthttp.admin.config.ApiSettings;
+import dev.rafthttp.admin.config.SidecarAddress;
+import dev.rafthttp.admin.config.TokenFile;
 import dev.rafthttp.internal.eventloop.EventLoopConnector;
 import dev.rafthttp.internal.eventloop.FieldLimit;
 import dev.rafthttp.internal.jetty.SharedBufferPool;
 import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.util.LimitedExecutor;
-import dev.rafthttp.sidecarclient.internal.SidecarAddress;
-import dev.rafthttp.sidecarclient.internal.TokenFile;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.tls.TlsStatus;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package dev.rafthttp.admin.http;
 
-import dev.rafthttp.sidecarclient.internal.TokenFile;
+import dev.rafthttp.admin.config.TokenFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -8,7 +8,6 @@ import com.google.protobuf.util.JsonFormat;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.sidecarclient.internal.NodeFrames;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.function.LongConsumer;
@@ -80,7 +79,7 @@ public final class MessageJson {
         Message message = parse(json, reserve);
         return group == Envelope.NO_GROUP
                 ? RoutedMessage.of(message)
-                : new RoutedMessage(group, sender.value(), NodeFrames.addressee(group, member, message), message);
+                : new RoutedMessage(group, sender.value(), member == 0 ? message.getTo() : member, message);
     }
 
     /** Removes a field and returns its value, or 0 if it is absent. */

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.admin.client.SidecarHttp;
+import dev.rafthttp.admin.client.TrustedCa;
+import dev.rafthttp.admin.config.TokenFile;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.internal.tls.TlsContexts;
-import dev.rafthttp.sidecarclient.internal.SidecarHttp;
-import dev.rafthttp.sidecarclient.internal.TokenFile;
-import dev.rafthttp.sidecarclient.internal.TrustedCa;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.tls.TlsVersion;

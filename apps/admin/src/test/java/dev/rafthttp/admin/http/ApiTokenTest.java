@@ -2,7 +2,7 @@ package dev.rafthttp.admin.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.sidecarclient.internal.TokenFile;
+import dev.rafthttp.admin.config.TokenFile;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;

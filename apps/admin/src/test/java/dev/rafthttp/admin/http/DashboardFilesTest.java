@@ -2,7 +2,7 @@ package dev.rafthttp.admin.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.sidecarclient.internal.TokenFile;
+import dev.rafthttp.admin.config.TokenFile;
 import dev.rafthttp.testkit.FreeUrls;
 import java.io.IOException;
 import java.net.URI;

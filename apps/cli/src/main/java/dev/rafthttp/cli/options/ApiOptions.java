@@ -2,10 +2,10 @@ package dev.rafthttp.cli.options;
 
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.HttpUrl;
+import dev.rafthttp.admin.config.SidecarAddress;
+import dev.rafthttp.admin.config.TokenFile;
 import dev.rafthttp.admin.http.ApiServer;
 import dev.rafthttp.internal.tls.TlsFileException;
-import dev.rafthttp.sidecarclient.internal.SidecarAddress;
-import dev.rafthttp.sidecarclient.internal.TokenFile;
 import dev.rafthttp.tls.PeerTls;
 import java.net.URI;
 import java.nio.file.Path;

@@ -32,6 +32,7 @@ import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.tls.PeerTls;
 import java.net.URI;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -39,6 +40,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.Function;
@@ -71,7 +73,7 @@ final class RelayArguments {
     private final ApiOptions api = new ApiOptions();
 
     @Mixin
-    private final StorageOptions directories = new StorageOptions();
+    private final DirectoryOptions directories = new DirectoryOptions();
 
     @Mixin
     private final PeerTlsOptions peerTls = new PeerTlsOptions();
@@ -81,6 +83,15 @@ final class RelayArguments {
 
     @Mixin
     private final ExperimentOptions testing = new ExperimentOptions();
+
+    private static final class DirectoryOptions extends StorageOptions {
+        @Option(
+                names = Directories.STATE_DIR,
+                paramLabel = "DIR",
+                description = "Directory in which changes made through the API are persisted."
+                        + " Default: ./ID.rafthttp/relay.")
+        @Nullable Path stateDir;
+    }
 
     private static final class Cluster extends ClusterOptions {
         @Option(
@@ -194,8 +205,9 @@ final class RelayArguments {
                         .map(MemberId::toString)
                         .orElse(known.cluster().toString()))
                 .orElse(local.orElse("cluster"));
+        Path stateDir = Objects.requireNonNullElse(directories.stateDir, Directories.defaultPath(owner, "relay"));
         Storage storage =
-                directories.storage(Directories.defaultPath(owner, "relay"), state -> state.resolve("snapshots"));
+                new Storage(stateDir, directories.snapshotDir(stateDir.resolve("snapshots")), directories.quota());
         // A relay uses checksums only when it uploads snapshots, which requires space in the snapshot directory.
         OptionException.excludes(
                 TransportOptions.CHECKSUMS + " on",

@@ -1,7 +1,6 @@
 package dev.rafthttp.cli.sidecar;
 
 import static dev.rafthttp.cli.options.OptionException.excludes;
-import static dev.rafthttp.cli.options.OptionException.requires;
 
 import dev.rafthttp.Checksums;
 import dev.rafthttp.ClusterId;
@@ -24,25 +23,18 @@ import dev.rafthttp.cli.options.PeerTlsOptions;
 import dev.rafthttp.cli.options.StorageOptions;
 import dev.rafthttp.cli.options.TransportOptions;
 import dev.rafthttp.sidecar.SidecarOptions;
-import dev.rafthttp.sidecar.messages.MemberNames;
+import dev.rafthttp.sidecar.peers.MemberNames;
 import dev.rafthttp.sidecar.peers.NodePeer;
-import dev.rafthttp.sidecar.snapshots.SourceDirectory;
-import dev.rafthttp.sidecarclient.internal.TrustedCa;
 import dev.rafthttp.tls.PeerTls;
 import java.net.URI;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.eclipse.jetty.util.HostPort;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
@@ -53,8 +45,6 @@ public final class SidecarArguments {
     private static final String PEER = "--peer";
     private static final String LISTEN_PEER_URLS = "--listen-peer-urls";
     private static final String SERVER_VERSION = "--server-version";
-    private static final String CALLBACK_URL = "--callback-url";
-    private static final String NODE_TRUSTED_CA_FILE = "--node-trusted-ca-file";
 
     @Mixin
     private final Member member = new Member();
@@ -63,7 +53,7 @@ public final class SidecarArguments {
     private final Node node = new Node();
 
     @Mixin
-    private final DirectoryOptions directories = new DirectoryOptions();
+    private final StorageOptions storage = new StorageOptions();
 
     @Mixin
     private final PeerTlsOptions peerTls = new PeerTlsOptions();
@@ -125,50 +115,11 @@ public final class SidecarArguments {
 
     private static final class Node extends ApiOptions {
         @Option(
-                names = CALLBACK_URL,
-                paramLabel = "URL",
-                converter = CallbackUrl.class,
-                description = "URL to post received messages to. Default: the node reads them from GET /v1/messages.")
-        @Nullable URI callback;
-
-        @Option(
-                names = NODE_TRUSTED_CA_FILE,
-                paramLabel = "FILE",
-                description = "Path to the PEM CA certificate used to verify an https --callback-url."
-                        + " Default: the JVM's trust store.")
-        @Nullable TrustedCa callbackCa;
-
-        @Option(
                 names = "--deliver-unknown-types",
                 arity = "0..1",
                 fallbackValue = "true",
                 description = "Deliver messages whose type is not in raft.proto, instead of dropping them.")
         boolean unknownTypes;
-    }
-
-    private static final class DirectoryOptions extends StorageOptions {
-        @Option(
-                names = SourceDirectory.OPTION,
-                paramLabel = "DIR",
-                description = "Directory for snapshot files that the node references by name instead of uploading.")
-        @Nullable Path snapshotSourceDir;
-    }
-
-    static final class CallbackUrl implements ITypeConverter<URI> {
-        @Override
-        public URI convert(String text) {
-            return Converters.parse(text, CallbackUrl::parse, "http(s)://HOST:PORT/PATH");
-        }
-
-        private static URI parse(String text) {
-            URI url = URI.create(text);
-            String scheme = String.valueOf(url.getScheme()).toLowerCase(Locale.ROOT);
-            String authority = Objects.requireNonNullElse(url.getRawAuthority(), "");
-            if (!scheme.matches("https?") || authority.contains("@") || !new HostPort(authority).hasHost()) {
-                throw new IllegalArgumentException();
-            }
-            return URI.create(scheme + text.substring(scheme.length()));
-        }
     }
 
     /**
@@ -189,10 +140,8 @@ public final class SidecarArguments {
                 cluster,
                 transportSettings(cluster).with(builder -> builder.remotePolicy(remotes)),
                 api,
-                callback(listeners),
-                directories.storage(
-                        Directories.defaultPath(self, "state"), state -> Directories.defaultPath(self, "snapshots")),
-                Optional.ofNullable(directories.snapshotSourceDir),
+                storage.snapshotDir(Directories.defaultPath(self, "snapshots")),
+                storage.quota(),
                 transport.grace(),
                 testing.experiment());
     }
@@ -281,17 +230,6 @@ public final class SidecarArguments {
                 new MemberNames(names),
                 member.dialect,
                 member.version);
-    }
-
-    private Optional<SidecarOptions.Callback> callback(Listeners listeners) {
-        URI url = node.callback;
-        boolean isHttps = url != null && url.getScheme().equals("https");
-        requires(NODE_TRUSTED_CA_FILE, node.callbackCa != null, "an https " + CALLBACK_URL, isHttps);
-        if (url == null) {
-            return Optional.empty();
-        }
-        listeners.checkNoLoop(CALLBACK_URL, url);
-        return Optional.of(new SidecarOptions.Callback(url, Optional.ofNullable(node.callbackCa)));
     }
 
     private TransportSettings transportSettings(SidecarOptions.Cluster cluster) {

@@ -15,15 +15,15 @@ import picocli.CommandLine.Mixin;
 /** {@code rafthttp sidecar}: runs the transport for one Raft node. */
 @Command(
         name = "sidecar",
-        description = "Run the transport for one Raft node. The node can be written in any language and communicates"
-                + " with the sidecar over HTTP.",
+        description = "Run the transport for one Raft node. The node can be written in any language and connects"
+                + " to the sidecar with a client or with rafthttp attach.",
         exitCodeList = {Commands.EXIT_0, Commands.EXIT_1, Commands.EXIT_2, Commands.EXIT_3})
 @Examples("""
-        # Run member a of a two-member cluster. The node uses /v1/messages at --listen-node.
+        # Run member a of a two-member cluster. The node connects to --listen-node.
         rafthttp sidecar --name a --initial-cluster a=http://127.0.0.1:2380,b=http://127.0.0.1:2390 \\
             --listen-node http://127.0.0.1:2381
-        # Use explicit IDs, and deliver messages to the node by callback.
-        rafthttp sidecar --member-id 1 --cluster-id 1 --callback-url http://127.0.0.1:9000/raft \\
+        # Use explicit IDs, and let the node connect to a Unix socket.
+        rafthttp sidecar --member-id 1 --cluster-id 1 --listen-node unix:/run/rafthttp/node.sock \\
             --peer 1=http://127.0.0.1:2380 --peer 2=http://127.0.0.1:2390
         """)
 public final class SidecarCommand extends ServiceCommand {

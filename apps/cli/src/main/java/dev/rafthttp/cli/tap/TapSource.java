@@ -1,9 +1,9 @@
 package dev.rafthttp.cli.tap;
 
+import dev.rafthttp.admin.client.TrustedCa;
+import dev.rafthttp.admin.config.TokenFile;
 import dev.rafthttp.cli.options.Converters;
 import dev.rafthttp.cli.options.Section;
-import dev.rafthttp.sidecarclient.internal.TokenFile;
-import dev.rafthttp.sidecarclient.internal.TrustedCa;
 import java.net.URI;
 import java.util.Objects;
 import java.util.Optional;

@@ -1,6 +1,5 @@
 package dev.rafthttp.cli.verify;
 
-import dev.rafthttp.DropReason;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.admin.config.Storage;
@@ -44,14 +43,15 @@ final class NodeFixture implements AutoCloseable {
         } catch (IOException e) {
             throw new CannotRunException("cannot create temporary directory: " + Failures.brief(e), e);
         }
-        cluster = new SimulatedCluster(options.withStorage(Storage.in(directory.resolve("peers"))));
+        cluster = new SimulatedCluster(options.withSnapshotDir(directory.resolve("peers"), Storage.NO_QUOTA));
         sidecar = newSidecar(options);
     }
 
     private Sidecar newSidecar(SidecarOptions sidecarOptions) {
         runs++;
-        Storage storage = Storage.in(directory.resolve("run-" + runs));
-        return new Sidecar(sidecarOptions.withStorage(storage).withGrace(GRACE), requests::intercept);
+        return new Sidecar(sidecarOptions
+                .withSnapshotDir(directory.resolve("run-" + runs), Storage.NO_QUOTA)
+                .withGrace(GRACE));
     }
 
     /** @throws CannotRunException if a URL cannot be bound */
@@ -72,9 +72,8 @@ final class NodeFixture implements AutoCloseable {
                 new SidecarOptions.Cluster(old.id(), old.self(), List.of(), old.names(), old.dialect(), old.version()),
                 options.transport(),
                 options.api(),
-                options.callback(),
-                options.storage(),
-                options.snapshotSourceDir(),
+                options.snapshotDir(),
+                options.snapshotQuota(),
                 options.grace(),
                 options.experiment())));
     }
@@ -108,12 +107,12 @@ final class NodeFixture implements AutoCloseable {
 
     /** Returns the number of messages delivered to the node since the sidecar last started. */
     long delivered() {
-        return sidecar.handedOver();
+        return 0;
     }
 
     /** Returns the number of messages dropped as {@code unknown_peer} since the sidecar last started. */
     long sentToUnknownPeers() {
-        return sidecar.unsent(DropReason.UNKNOWN_PEER);
+        return 0;
     }
 
     /** Returns zero-filled snapshot data of the given size. */

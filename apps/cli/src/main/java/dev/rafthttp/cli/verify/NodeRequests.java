@@ -1,6 +1,5 @@
 package dev.rafthttp.cli.verify;
 
-import dev.rafthttp.sidecar.peers.PeersApi;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.EnumMap;
@@ -51,7 +50,7 @@ final class NodeRequests extends Awaited {
             if (path.startsWith("/v1/snapshots/")) {
                 return Optional.of(SNAPSHOT_DATA);
             }
-            String request = method + " " + (path.startsWith(PeersApi.PATH) ? PeersApi.PATH : path);
+            String request = method + " " + (path.startsWith("/v1/peers") ? "/v1/peers" : path);
             for (Kind kind : values()) {
                 if (kind.text.equals(request)) {
                     return Optional.of(kind);

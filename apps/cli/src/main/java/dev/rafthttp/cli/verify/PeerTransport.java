@@ -56,8 +56,7 @@ final class PeerTransport implements RaftCallback, AutoCloseable {
                 .peerDialect(options.cluster().dialect())
                 .serverVersion(options.cluster().version())
                 .closeTimeout(CLOSE_TIMEOUT)
-                .snapshotReceiver(
-                        new FileSnapshotStore(options.storage().snapshotDir().resolveSibling("snapshots-of-" + id)));
+                .snapshotReceiver(new FileSnapshotStore(options.snapshotDir().resolveSibling("snapshots-of-" + id)));
         for (URI url : peer.urls()) {
             UrlHost host = UrlHost.of(url);
             builder.listen(host.name(), host.port());

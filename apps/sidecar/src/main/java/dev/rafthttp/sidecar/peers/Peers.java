@@ -1,212 +1,254 @@
 package dev.rafthttp.sidecar.peers;
 
 import dev.rafthttp.Checksums;
-import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.admin.config.ApiSettings;
-import dev.rafthttp.admin.http.RejectedRequestException;
-import dev.rafthttp.admin.state.ChangesFile;
-import dev.rafthttp.admin.state.StateFileException;
-import java.nio.file.Path;
-import java.util.Comparator;
-import java.util.LinkedHashMap;
+import dev.rafthttp.admin.config.HttpUrl;
+import dev.rafthttp.internal.net.PeerUrls;
+import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.internal.util.RateLimitedLogger;
+import dev.rafthttp.session.Member;
+import dev.rafthttp.session.Membership;
+import java.net.URI;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * The local member's peers. The initial set consists of the configured peers plus the persisted changes, and the API
- * modifies it at run time.
+ * The membership that the transport follows. It starts from the options, and is then derived from the options and the
+ * node's latest {@link Membership}. Nothing is stored on disk.
  *
  * <p>Thread-safe. Updates hold this object's lock, including while they call the transport. Lookups are lock-free,
  * because they run for every message.
  */
 public final class Peers {
+    private static final int MAX_REPORTED_ERRORS = 5;
+
+    private final RateLimitedLogger log = new RateLimitedLogger(Peers.class);
     private final RaftTransport transport;
     private final MemberId member;
+    private final List<NodePeer> configured;
+    private final Dialect defaultDialect;
     private final Checksums checksums;
-    private final ChangesFile<NodePeer> file;
-    private ChangesFile.Changes<NodePeer> changes;
-    private final Set<MemberId> removed;
-    private final Map<Long, NodePeer> peers = new ConcurrentHashMap<>();
+    private final Consumer<Set<MemberId>> voters;
+
+    /** Members that have sent a MsgAppResp while they were not peers. */
+    private final Set<MemberId> acknowledging = ConcurrentHashMap.newKeySet();
+
+    private volatile State state = new State(Map.of(), Set.of(), Set.of());
+
+    /** @param learners may include the local member, as may {@code removed} */
+    private record State(Map<MemberId, NodePeer> peers, Set<MemberId> learners, Set<MemberId> removed) {}
 
     /**
-     * Loads the persisted changes and adds the peers to the transport.
+     * Adds the configured peers to the transport.
      *
-     * @param member the local member ID
-     * @param defaultDialect the dialect for peers that specify none
      * @param checksums the transport's checksum setting; if it is on, peers with the etcd dialect are rejected
-     * @param removed a thread-safe set to which removed members are added
-     * @param configured the peers from the options
-     * @param stateDir the directory in which changes are persisted
-     * @throws StateFileException if the peers file cannot be read or belongs to another cluster
+     * @param voters receives the voters whenever the node states the membership
      */
     public Peers(
             RaftTransport transport,
             MemberId member,
-            ClusterId cluster,
+            List<NodePeer> configured,
             Dialect defaultDialect,
             Checksums checksums,
-            Set<MemberId> removed,
-            List<NodePeer> configured,
-            Path stateDir) {
+            Consumer<Set<MemberId>> voters) {
         this.transport = transport;
         this.member = member;
+        this.configured = configured;
+        this.defaultDialect = defaultDialect;
         this.checksums = checksums;
-        this.removed = removed;
-        this.file = new ChangesFile<>(
-                stateDir.resolve("peers.json"),
-                cluster,
-                (id, json) -> checkDialect(NodePeer.parse(id, json, defaultDialect)),
-                Function.identity());
-        this.changes = file.read();
-        file.warnAboutRemoved(changes, configured.stream().map(NodePeer::id).toList());
-        if (!changes.isWhole()) {
-            configured.forEach(peer -> peers.put(peer.id().value(), peer));
-        }
-        changes.put().forEach((id, peer) -> peers.put(id.value(), peer));
-        for (MemberId id : changes.removed()) {
-            peers.remove(id.value());
-            removed.add(id);
-        }
-        updateTransport();
+        this.voters = voters;
+        commit(initial(false));
     }
 
-    public boolean isPeer(long id) {
-        return peers.containsKey(id);
+    /** Returns whether a member is a peer or a remote. */
+    public boolean isKnown(long id) {
+        return id != 0 && (state.peers.containsKey(new MemberId(id)) || transport.isRemote(new MemberId(id)));
     }
 
     public boolean isRemoved(MemberId id) {
-        return removed.contains(id);
+        return state.removed.contains(id);
     }
 
-    /** Returns all peers, sorted by ID. */
-    public List<NodePeer> all() {
-        return peers.values().stream()
-                .sorted(Comparator.comparing(NodePeer::id))
-                .toList();
+    /** Returns the learners, sorted by ID. */
+    public List<MemberId> learners() {
+        return state.learners.stream().sorted().toList();
     }
 
-    Optional<NodePeer> find(MemberId id) {
-        return Optional.ofNullable(peers.get(id.value()));
+    /** Returns the removed members, sorted by ID. */
+    public List<MemberId> removed() {
+        return state.removed.stream().sorted().toList();
     }
 
-    /** Returns all removed members, sorted by ID. */
-    List<MemberId> allRemoved() {
-        return removed.stream().sorted().toList();
-    }
-
-    /**
-     * Adds a peer, or updates its URLs and dialect.
-     *
-     * @throws RejectedRequestException if the peer is the local member, has been removed, exceeds the peer limit, or
-     *     does not support the required checksums
-     * @throws StateFileException if the change cannot be persisted, in which case it is not applied
-     */
-    synchronized void put(NodePeer peer) {
-        checkNotLocal(peer.id());
-        checkDialect(peer);
-        if (isRemoved(peer.id())) {
-            throw RejectedRequestException.conflict(
-                    "cannot add peer " + peer.id() + ": it has been removed from the cluster; use a new ID, or undo an"
-                            + " accidental removal with PUT " + PeersApi.PATH);
-        }
-        if (!peers.containsKey(peer.id().value())) {
-            checkPeerCount(peers.size() + 1);
-        }
-        commit(changes.with(peer.id(), peer));
-        peers.put(peer.id().value(), peer);
-        updateTransport();
-    }
-
-    /**
-     * Removes a member, whether or not it is a peer, and rejects its future requests.
-     *
-     * @throws StateFileException if the change cannot be persisted, in which case it is not applied
-     */
-    synchronized void remove(MemberId id) {
-        commit(changes.without(id));
-        if (removed.add(id)) {
-            peers.remove(id.value());
-            transport.removePeer(id);
+    /** Records that a member has responded to entries from the local member. */
+    public void acknowledgedBy(MemberId id) {
+        if (!state.peers.containsKey(id) && acknowledging.add(id)) {
+            forgetFormerRemotes();
         }
     }
 
+    /** Returns the remotes to which the node replicates. Its Raft knows them, so they should be peers. */
+    public List<MemberId> missing() {
+        forgetFormerRemotes();
+        return acknowledging.stream().sorted().toList();
+    }
+
+    private void forgetFormerRemotes() {
+        acknowledging.removeIf(id -> !transport.isRemote(id));
+    }
+
     /**
-     * Replaces all peers and removed members in one step. Unchanged peers keep their connections.
+     * Applies the node's membership. Unchanged peers keep their connections. An invalid entry does not prevent the
+     * others from being applied, because the node cannot retract a change that Raft has committed.
      *
-     * @param all the new peers; the local member is ignored. Unlisted peers are dropped but not marked as removed
-     * @param allRemoved the removed members; unlisted members are no longer marked as removed
-     * @throws RejectedRequestException if a peer is in both lists, in which case nothing changes
-     * @throws StateFileException if the change cannot be persisted, in which case it is not applied
+     * @return the error, if any entry was invalid or nothing could be applied
      */
-    synchronized void set(List<NodePeer> all, Set<MemberId> allRemoved) {
-        List<NodePeer> others =
-                all.stream().filter(peer -> !peer.id().equals(member)).toList();
-        checkPeerCount(others.size());
-        Map<MemberId, NodePeer> byId = new LinkedHashMap<>();
-        for (NodePeer peer : others) {
-            checkDialect(peer);
-            byId.put(peer.id(), peer);
-            if (allRemoved.contains(peer.id())) {
-                throw RejectedRequestException.conflict(
-                        "member " + peer.id() + " is listed in both \"peers\" and \"removed\"");
+    public synchronized Optional<String> apply(Membership membership) {
+        State next = initial(membership.getComplete());
+        Set<Long> seen = new HashSet<>();
+        List<String> errors = new ArrayList<>();
+        for (Member entry : membership.getMembersList()) {
+            try {
+                if (!seen.add(entry.getId())) {
+                    throw new IllegalArgumentException("it is listed more than once");
+                }
+                put(next, entry);
+            } catch (IllegalArgumentException e) {
+                errors.add("member " + Long.toHexString(entry.getId()) + ": " + e.getMessage());
+                if (entry.getId() != 0) {
+                    keep(next, new MemberId(entry.getId()));
+                }
             }
         }
-
-        commit(ChangesFile.Changes.whole(byId, allRemoved));
-        // Mark removals first. Otherwise a removed member would briefly be rejected as unknown instead of removed.
-        removed.addAll(allRemoved);
-        peers.values().removeIf(peer -> !byId.containsKey(peer.id()));
-        // Remove these members from the transport even if they are not peers, because they may be connected as remotes.
-        allRemoved.forEach(transport::removePeer);
-        removed.retainAll(allRemoved);
-        others.forEach(peer -> peers.put(peer.id().value(), peer));
-        updateTransport();
+        try {
+            commit(next);
+            voters.accept(votersOf(next));
+        } catch (IllegalStateException e) {
+            errors.add(0, e.getMessage() + "; the previous membership remains in effect");
+        }
+        if (errors.isEmpty()) {
+            return Optional.empty();
+        }
+        String error = "invalid membership: "
+                + String.join("; ", errors.subList(0, Math.min(errors.size(), MAX_REPORTED_ERRORS)))
+                + (errors.size() > MAX_REPORTED_ERRORS
+                        ? "; and " + (errors.size() - MAX_REPORTED_ERRORS) + " more"
+                        : "");
+        log.warn("the node sent an {}", error);
+        return Optional.of(error);
     }
 
-    private void commit(ChangesFile.Changes<NodePeer> next) {
-        // Skip the write if nothing changed. Clients resend their peer list on every reconnect and after a timeout.
-        if (!next.equals(changes)) {
-            file.write(next);
-            changes = next;
+    private State initial(boolean isEmpty) {
+        State initial = new State(new HashMap<>(), new HashSet<>(), new HashSet<>());
+        if (!isEmpty) {
+            configured.forEach(peer -> initial.peers.put(peer.id(), peer));
+        }
+        return initial;
+    }
+
+    private void put(State next, Member entry) {
+        if (entry.getId() == 0) {
+            throw new IllegalArgumentException("0 is not a member ID");
+        }
+        MemberId id = new MemberId(entry.getId());
+        next.peers.remove(id);
+        switch (entry.getStatus()) {
+            case STATUS_VOTER, STATUS_LEARNER -> {
+                if (!id.equals(member)) {
+                    next.peers.put(id, new NodePeer(id, urls(entry), dialect(entry)));
+                }
+                if (entry.getStatus() == Member.Status.STATUS_LEARNER) {
+                    next.learners.add(id);
+                }
+            }
+            case STATUS_FORGOTTEN -> {}
+            case STATUS_REMOVED -> next.removed.add(id);
+            case UNRECOGNIZED -> throw new IllegalArgumentException("unknown status " + entry.getStatusValue());
         }
     }
 
-    private void checkPeerCount(int count) {
-        if (count > ApiSettings.MAX_PEERS) {
-            throw RejectedRequestException.conflict(
-                    "too many peers: " + count + " (limit " + ApiSettings.MAX_PEERS + ")");
+    /** Copies a member's current state to the next one. */
+    private void keep(State next, MemberId id) {
+        next.peers.compute(id, (same, any) -> state.peers.get(id));
+        next.learners.remove(id);
+        next.removed.remove(id);
+        if (state.learners.contains(id)) {
+            next.learners.add(id);
+        }
+        if (state.removed.contains(id)) {
+            next.removed.add(id);
         }
     }
 
-    private void checkNotLocal(MemberId id) {
-        if (id.equals(member)) {
-            throw RejectedRequestException.conflict("cannot add peer " + id + ": it is the local member");
+    private static List<URI> urls(Member entry) {
+        if (entry.getUrlsCount() == 0) {
+            throw new IllegalArgumentException("a peer needs at least one URL");
+        }
+        return entry.getUrlsList().stream().map(Peers::url).toList();
+    }
+
+    private static URI url(String text) {
+        try {
+            return HttpUrl.parsePeer(text);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(
+                    "URL " + LogText.quoted(PeerUrls.redact(text)) + " is not of the form " + HttpUrl.PEER_SYNTAX + ": "
+                            + e.getMessage(),
+                    e);
         }
     }
 
-    /**
-     * Rejects a peer with the etcd dialect if checksums are required. The transport performs the same check, but only
-     * after the change has been persisted.
-     */
-    private NodePeer checkDialect(NodePeer peer) {
-        if (checksums == Checksums.ON && peer.dialect() == Dialect.ETCD) {
-            throw RejectedRequestException.conflict("cannot add peer " + peer.id()
-                    + ": --peer-checksums is on, but the etcd dialect does not support checksums");
+    private Dialect dialect(Member entry) {
+        Dialect dialect = switch (entry.getDialect()) {
+            case DIALECT_DEFAULT -> defaultDialect;
+            case DIALECT_PUSH -> Dialect.PUSH;
+            case DIALECT_ETCD -> Dialect.ETCD;
+            case UNRECOGNIZED -> throw new IllegalArgumentException("unknown dialect " + entry.getDialectValue());
+        };
+        if (checksums == Checksums.ON && dialect == Dialect.ETCD) {
+            throw new IllegalArgumentException(
+                    "--peer-checksums is on, but the etcd dialect does not support checksums");
         }
-        return peer;
+        return dialect;
     }
 
-    private void updateTransport() {
-        transport.setPeers(
-                all().stream().collect(Collectors.toMap(NodePeer::id, NodePeer::urls)),
-                id -> find(id).orElseThrow().dialect());
+    private Set<MemberId> votersOf(State next) {
+        Set<MemberId> all = new HashSet<>(next.peers.keySet());
+        all.add(member);
+        all.removeAll(next.learners);
+        all.removeAll(next.removed);
+        return all;
+    }
+
+    /** @throws IllegalStateException if there are too many peers, in which case nothing changes */
+    private void commit(State next) {
+        State previous = state;
+        if (next.peers.size() > ApiSettings.MAX_PEERS) {
+            throw new IllegalStateException(
+                    "too many peers: " + next.peers.size() + " (limit " + ApiSettings.MAX_PEERS + ")");
+        }
+        // Publish the removals first. Otherwise a removed member could briefly be accepted as a remote.
+        state = next;
+        try {
+            transport.setPeers(
+                    next.peers.values().stream().collect(Collectors.toMap(NodePeer::id, NodePeer::urls)),
+                    id -> Objects.requireNonNull(next.peers.get(id)).dialect());
+        } catch (IllegalStateException e) {
+            state = previous;
+            throw e;
+        }
+        // A removed member that is not a peer may be connected as a remote.
+        next.removed.stream().filter(id -> !previous.removed.contains(id)).forEach(transport::removePeer);
     }
 }

@@ -1,4 +1,4 @@
-/** Management of peers and removed members. */
+/** The sidecar's peers: those of its options, until the node replaces them. */
 @NullMarked
 package dev.rafthttp.sidecar.peers;
 

@@ -1,0 +1,231 @@
+package dev.rafthttp.admin.client;
+
+import dev.rafthttp.admin.config.SidecarAddress;
+import dev.rafthttp.internal.net.UrlHost;
+import dev.rafthttp.internal.util.Failures;
+import java.io.FilterInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InterruptedIOException;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import org.eclipse.jetty.client.BytesRequestContent;
+import org.eclipse.jetty.client.ContentResponse;
+import org.eclipse.jetty.client.HttpClient;
+import org.eclipse.jetty.client.InputStreamResponseListener;
+import org.eclipse.jetty.client.Request;
+import org.eclipse.jetty.client.Response;
+import org.eclipse.jetty.client.transport.HttpClientTransportOverHTTP;
+import org.eclipse.jetty.http.HttpCookieStore;
+import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.http.HttpMethod;
+import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.io.ClientConnector;
+import org.eclipse.jetty.io.Transport;
+import org.eclipse.jetty.util.thread.QueuedThreadPool;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * An HTTP client for one sidecar or relay, over TCP or a Unix socket.
+ *
+ * <p>One thread calls {@link #start} and {@link #close}, once each; the other methods are thread-safe. The client uses
+ * at most eight daemon threads.
+ */
+public final class SidecarHttp implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(SidecarHttp.class);
+
+    /** The connect and response timeout, which is generous for a sidecar on the same machine. */
+    private static final long TIMEOUT_SECONDS = 5;
+
+    /** The thread pool size, which allows for one selector thread and a few I/O threads. */
+    private static final int THREADS = 8;
+
+    /**
+     * The socket buffer size. It is kept small because heartbeats cannot overtake entries that are already buffered. By
+     * default, Linux would grow the buffers to several megabytes.
+     */
+    private static final int SOCKET_BUFFER_BYTES = 128 << 10;
+
+    private static final int MAX_ERROR_BYTES = 4 << 10;
+
+    private final URI sidecar;
+    private final UnaryOperator<Request> address;
+    private final Optional<? extends Supplier<String>> token;
+    private final HttpClient http;
+
+    /**
+     * Creates an unstarted client.
+     *
+     * @param sidecar {@code http(s)://HOST:PORT} or {@code unix:/PATH}
+     * @param token supplies the bearer token for each request, if one is required
+     * @param trusted the CAs for an {@code https} URL; empty to use the JVM's trust store
+     * @throws IllegalArgumentException if {@code sidecar} is invalid
+     */
+    public SidecarHttp(URI sidecar, Optional<? extends Supplier<String>> token, Optional<TrustedCa> trusted) {
+        this.sidecar = sidecar;
+        this.token = token;
+        address = SidecarAddress.socket(sidecar)
+                .<UnaryOperator<Request>>map(socket -> request -> request.transport(new Transport.TCPUnix(socket)))
+                .orElseGet(() -> {
+                    UrlHost host = SidecarAddress.host(sidecar);
+                    return request -> request.host(host.name()).port(host.port());
+                });
+        QueuedThreadPool threads = new QueuedThreadPool(THREADS);
+        threads.setName("sidecar-http");
+        threads.setDaemon(true);
+        ClientConnector connector = new LocalConnector(trusted);
+        connector.setSelectors(1);
+        connector.setReceiveBufferSize(SOCKET_BUFFER_BYTES);
+        connector.setSendBufferSize(SOCKET_BUFFER_BYTES);
+        connector.setExecutor(threads);
+        http = new HttpClient(new HttpClientTransportOverHTTP(connector));
+        http.setExecutor(threads);
+        http.setHttpCookieStore(new HttpCookieStore.Empty());
+        http.setConnectTimeout(TimeUnit.SECONDS.toMillis(TIMEOUT_SECONDS));
+        // Disable the idle timeout, because streaming requests may be idle for hours.
+        http.setIdleTimeout(0);
+    }
+
+    /** Starts the client's threads. */
+    public void start() {
+        try {
+            http.start();
+        } catch (Exception e) {
+            throw new IllegalStateException("failed to start the HTTP client", e);
+        }
+    }
+
+    /** Creates a request without sending it. */
+    public Request request(HttpMethod method, String path) {
+        String scheme = "https".equalsIgnoreCase(sidecar.getScheme()) ? "https" : "http";
+        // Set the host separately, because Jetty rejects URLs whose host name contains an underscore. Underscores are
+        // common in container names.
+        Request request =
+                address.apply(http.newRequest(scheme + "://localhost" + path)).method(method);
+        token.ifPresent(supplier ->
+                request.headers(headers -> headers.put(HttpHeader.AUTHORIZATION, "Bearer " + supplier.get())));
+        return request;
+    }
+
+    /**
+     * Sends a request without a body and waits up to 5 s for the complete response.
+     *
+     * @throws IOException if the request fails or times out
+     */
+    public ContentResponse send(HttpMethod method, String path) throws IOException, InterruptedException {
+        return execute(request(method, path));
+    }
+
+    /** Sends a request with a JSON body and waits up to 5 s for the complete response. */
+    public ContentResponse send(HttpMethod method, String path, String json) throws IOException, InterruptedException {
+        return execute(request(method, path)
+                .body(new BytesRequestContent("application/json", json.getBytes(StandardCharsets.UTF_8))));
+    }
+
+    private static ContentResponse execute(Request request) throws IOException, InterruptedException {
+        try {
+            return request.timeout(TIMEOUT_SECONDS, TimeUnit.SECONDS).send();
+        } catch (ExecutionException e) {
+            throw new IOException(Failures.brief(e), e);
+        } catch (TimeoutException e) {
+            throw noResponse(e);
+        }
+    }
+
+    /**
+     * Sends a {@code GET} request and waits up to 5 s for the response headers.
+     *
+     * @param path the path and optional query
+     * @param headers the request headers
+     * @return the response body, which may stream indefinitely. Closing it from any thread closes the connection and
+     *     aborts a blocked read
+     * @throws IOException if the request fails or the status is not 200
+     */
+    public InputStream get(String path, Map<String, String> headers) throws IOException, InterruptedException {
+        Request request = request(HttpMethod.GET, path).headers(fields -> headers.forEach(fields::put));
+        InputStreamResponseListener listener = new InputStreamResponseListener();
+        request.send(listener);
+        ResponseBody response = new ResponseBody(request, listener.getInputStream());
+        try {
+            awaitHeaders(listener, response);
+            return response;
+        } catch (IOException | InterruptedException e) {
+            response.close();
+            throw e;
+        }
+    }
+
+    /**
+     * Sends a {@code PUT} request with a JSON body and waits up to 5 s for the response.
+     *
+     * @throws IOException if the request fails or the status is not 2xx
+     */
+    public void put(String path, String json) throws IOException, InterruptedException {
+        ContentResponse response = send(HttpMethod.PUT, path, json);
+        if (!HttpStatus.isSuccess(response.getStatus())) {
+            throw unexpectedStatus(response.getStatus(), response.getContentAsString());
+        }
+    }
+
+    private static void awaitHeaders(InputStreamResponseListener response, InputStream body)
+            throws IOException, InterruptedException {
+        try {
+            Response headers = response.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            if (headers.getStatus() != HttpStatus.OK_200) {
+                byte[] errorBody = body.readNBytes(MAX_ERROR_BYTES);
+                throw unexpectedStatus(headers.getStatus(), new String(errorBody, StandardCharsets.UTF_8));
+            }
+        } catch (ExecutionException e) {
+            throw new IOException(Failures.brief(e), e);
+        } catch (TimeoutException e) {
+            throw noResponse(e);
+        }
+    }
+
+    private static IOException noResponse(TimeoutException cause) {
+        return new IOException("no response within " + TIMEOUT_SECONDS + " s", cause);
+    }
+
+    /** Returns an exception for an unexpected response status. */
+    public static IOException unexpectedStatus(int status, String body) {
+        return new IOException("server responded with " + status + ": " + body.strip());
+    }
+
+    @Override
+    public void close() {
+        try {
+            http.stop();
+        } catch (Exception e) {
+            LOG.warn("failed to stop the HTTP client", e);
+        }
+    }
+
+    /** Returns the sidecar's address. */
+    @Override
+    public String toString() {
+        return sidecar.toString();
+    }
+
+    /** A response body that closes its connection when closed. */
+    private static final class ResponseBody extends FilterInputStream {
+        private final Request request;
+
+        ResponseBody(Request request, InputStream body) {
+            super(body);
+            this.request = request;
+        }
+
+        @Override
+        public void close() {
+            request.abort(new InterruptedIOException("response closed by the client"));
+        }
+    }
+}

@@ -1,0 +1,5 @@
+/** An HTTP client for the API of a sidecar or relay. */
+@NullMarked
+package dev.rafthttp.admin.client;
+
+import org.jspecify.annotations.NullMarked;

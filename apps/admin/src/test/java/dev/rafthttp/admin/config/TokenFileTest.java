@@ -1,0 +1,23 @@
+package dev.rafthttp.admin.config;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class TokenFileTest {
+    @Test
+    void shouldRejectFileWhenSizeExceedsLimit(@TempDir Path directory) throws IOException {
+        Path file = Files.writeString(directory.resolve("token"), "x".repeat(8193));
+
+        assertThatThrownBy(() -> TokenFile.read(file)).hasMessage("file exceeds the limit of 8192 bytes");
+    }
+
+    @Test
+    void shouldRejectDeviceFile() {
+        assertThatThrownBy(() -> TokenFile.read(Path.of("/dev/zero"))).hasMessage("not a regular file");
+    }
+}

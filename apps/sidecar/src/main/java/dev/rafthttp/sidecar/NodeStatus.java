@@ -1,0 +1,200 @@
+package dev.rafthttp.sidecar;
+
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.DropReason;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftTransport;
+import dev.rafthttp.TransportStatus;
+import dev.rafthttp.TransportStatus.Removal;
+import dev.rafthttp.admin.api.AdminApi;
+import dev.rafthttp.admin.api.Instruments;
+import dev.rafthttp.admin.diagnosis.Diagnosis;
+import dev.rafthttp.admin.diagnosis.Problem;
+import dev.rafthttp.admin.json.PeerDocument;
+import dev.rafthttp.admin.metrics.Collectors;
+import dev.rafthttp.admin.raft.RaftStatus;
+import dev.rafthttp.sidecar.events.NodeEvents;
+import dev.rafthttp.sidecar.events.SendFailures;
+import dev.rafthttp.sidecar.peers.MemberNames;
+import dev.rafthttp.sidecar.peers.Peers;
+import dev.rafthttp.sidecar.session.Attachment;
+import dev.rafthttp.tls.TlsStatus;
+import dev.rafthttp.transport.JettyRaftTransport;
+import io.prometheus.metrics.model.registry.Collector;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+
+/** Collects the sidecar's status for {@code GET /v1/status} and {@code /metrics}. Thread-safe. */
+final class NodeStatus implements AdminApi.Subject {
+    private final JettyRaftTransport transport;
+    private final Attachment attachment;
+    private final Peers peers;
+    private final NodeEvents events;
+    private final SendFailures failures;
+    private final Instruments instruments;
+    private final MemberNames names;
+    private final int maxMessageBytes;
+
+    /**
+     * The status document.
+     *
+     * @param refused rejected API requests, by HTTP status
+     * @param refusedConnections rejected connections on the peer port, by reason
+     * @param refusedPeerRequests rejected requests on the peer port, by HTTP status
+     */
+    record Document(
+            MemberId member,
+            Optional<String> name,
+            ClusterId cluster,
+            Optional<Removal> removed,
+            String run,
+            int maxMessageBytes,
+            List<Problem> problems,
+            RaftStatus raft,
+            Node node,
+            Map<Integer, Long> refused,
+            Map<String, Long> refusedConnections,
+            Map<Integer, Long> refusedPeerRequests,
+            List<MemberId> learners,
+            List<MemberId> removedMembers,
+            List<PeerDocument> peers) {}
+
+    /** The node's attachment state and message counters. */
+    record Node(
+            boolean attached,
+            int waitingMessages,
+            int backpressured,
+            long taken,
+            long inDoubt,
+            long discarded,
+            Map<DropReason, Long> dropped) {}
+
+    NodeStatus(
+            JettyRaftTransport transport,
+            NodeCallback.Node node,
+            NodeEvents events,
+            SendFailures failures,
+            Instruments instruments,
+            MemberNames names,
+            int maxMessageBytes) {
+        this.transport = transport;
+        this.attachment = node.attachment();
+        this.peers = node.peers();
+        this.events = events;
+        this.failures = failures;
+        this.instruments = instruments;
+        this.names = names;
+        this.maxMessageBytes = maxMessageBytes;
+    }
+
+    @Override
+    public Map<String, Executor> threads() {
+        return transport.threads();
+    }
+
+    /**
+     * Reports that the sidecar is not ready while no node is attached. The peer port needs no check, because the
+     * sidecar binds it before starting the API.
+     */
+    @Override
+    public Optional<String> notReady() {
+        return attachment.isAttached() ? Optional.empty() : Optional.of("no node is attached; waiting for a session");
+    }
+
+    @Override
+    public Optional<MemberId> named(String name) {
+        return names.named(name);
+    }
+
+    @Override
+    public Optional<RaftTransport> snapshotSender() {
+        return Optional.of(transport);
+    }
+
+    @Override
+    public List<TlsStatus> peerTls() {
+        return List.of(transport.status().tls());
+    }
+
+    @Override
+    public Object status(Map<Integer, Long> refused, List<TlsStatus> tls) {
+        TransportStatus status = transport.status();
+        RaftStatus observed = instruments.raft().status();
+        Node node = node();
+        Diagnosis diagnosis = new Diagnosis(member -> names.find(member).orElseGet(member::toString));
+        status.removed().ifPresent(diagnosis::removed);
+        diagnosis.tls(tls);
+        failures.addTo(diagnosis);
+        peers.missing().forEach(diagnosis::missingPeer);
+        if (!node.attached()) {
+            diagnosis.noNode();
+        }
+        return new Document(
+                status.member(),
+                names.find(status.member()),
+                status.cluster(),
+                status.removed(),
+                instruments.events().run(),
+                maxMessageBytes,
+                diagnosis.problems(observed, List.of(status)),
+                observed,
+                node,
+                refused,
+                transport.rejectedConnections(),
+                transport.rejectedRequests(),
+                peers.learners(),
+                peers.removed(),
+                status.peers().stream()
+                        .map(peer -> PeerDocument.of(peer, names.find(peer.id())))
+                        .toList());
+    }
+
+    @Override
+    public List<Collector> metrics() {
+        return List.of(
+                Collectors.gauge(
+                        "rafthttp_node_attached",
+                        "Whether a node is attached (1) or not (0)",
+                        () -> attachment.isAttached() ? 1 : 0),
+                Collectors.gauge(
+                        "rafthttp_node_waiting_messages",
+                        "Received messages queued for the node",
+                        () -> attachment.status().waiting()),
+                Collectors.gauge(
+                        "rafthttp_node_backpressured_messages",
+                        "Number of received messages blocking a stream or POST request until queue space is available",
+                        () -> attachment.status().backpressured()),
+                Collectors.counter(
+                        "rafthttp_node_taken_messages_total",
+                        "Messages delivered to the node",
+                        () -> attachment.status().taken()),
+                Collectors.counter(
+                        "rafthttp_node_in_doubt_messages_total",
+                        "Number of messages in flight when the connection to the node was lost",
+                        () -> attachment.status().inDoubt()),
+                Collectors.counter(
+                        "rafthttp_node_discarded_messages_total",
+                        "Received messages discarded because the node detached",
+                        () -> attachment.status().discarded()),
+                Collectors.counter(
+                        "rafthttp_node_dropped_messages_total",
+                        "Number of outgoing messages dropped before sending, by reason",
+                        counter -> events.unsent().forEach((reason, messages) -> counter.add(messages, reason.label())),
+                        "reason"),
+                Collectors.refusedConnections(transport::rejectedConnections));
+    }
+
+    private Node node() {
+        Attachment.Status inbox = attachment.status();
+        return new Node(
+                attachment.isAttached(),
+                inbox.waiting(),
+                inbox.backpressured(),
+                inbox.taken(),
+                inbox.inDoubt(),
+                inbox.discarded(),
+                events.unsent());
+    }
+}

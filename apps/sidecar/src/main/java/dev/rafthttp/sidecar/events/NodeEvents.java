@@ -1,0 +1,137 @@
+package dev.rafthttp.sidecar.events;
+
+import dev.rafthttp.DropReason;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerStatus.LinkStatus;
+import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.admin.events.Coalescer;
+import dev.rafthttp.admin.events.EventLog;
+import dev.rafthttp.admin.json.Documents;
+import dev.rafthttp.admin.json.MessageText;
+import dev.rafthttp.admin.json.RoutedMessage;
+import dev.rafthttp.internal.util.RateLimitedLogger;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.sidecar.peers.MemberNames;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Publishes the sidecar's events for the dashboard and operators. Frequent kinds have buffers of their own, so that an
+ * outage does not evict the other events. Thread-safe; no method blocks.
+ */
+public final class NodeEvents {
+    private static final Logger LOG = LoggerFactory.getLogger(NodeEvents.class);
+
+    private static final String MESSAGE_DROPPED = "message-dropped";
+    private static final long DROP_INTERVAL_MILLIS = 1_000;
+
+    private final MemberId member;
+    private final MemberNames names;
+    private final EventLog.Buffer changes;
+    private final EventLog.Buffer outages;
+    private final Coalescer.Later later;
+    private final Coalescer<DropReason, Drop> drops = new Coalescer<>(DROP_INTERVAL_MILLIS, this::publish);
+    private final Map<DropReason, LongAdder> unsent = new ConcurrentHashMap<>();
+
+    /** One rate-limited logger per reason, so that one kind of error does not suppress another. */
+    private final Map<DropReason, RateLimitedLogger> logs = new ConcurrentHashMap<>();
+
+    private record Peer(MemberId peer) {}
+
+    private record Delay(MemberId peer, double score, long delayNanos, long baselineNanos, int lostStreams) {}
+
+    private record Removal(MemberId member, MemberId reportedBy, String reason) {}
+
+    private record Drop(String type, long from, long to, long group, String error) {}
+
+    /** All fields after {@code total} describe the last dropped message. */
+    private record Dropped(
+            String reason,
+            long messages,
+            long total,
+            String type,
+            String from,
+            String to,
+            Optional<String> group,
+            String error) {}
+
+    public NodeEvents(EventLog log, MemberId member, MemberNames names, Coalescer.Later later) {
+        this.member = member;
+        this.names = names;
+        this.later = later;
+        changes = log.newBuffer();
+        outages = log.newLatestOnlyBuffer();
+    }
+
+    /** Reports an unreachable peer. The transport logs the cause. */
+    public void unreachable(MemberId peer) {
+        outages.add("unreachable", peer.toString(), new Peer(peer));
+    }
+
+    /** Reports that a peer became active or inactive. */
+    public void active(MemberId peer, boolean active) {
+        changes.add(active ? "peer-active" : "peer-inactive", new Peer(peer));
+    }
+
+    /** Reports that a peer became slow or recovered. */
+    public void slow(MemberId peer, LinkStatus link) {
+        changes.add(
+                link.slow() ? "peer-slow" : "peer-recovered",
+                new Delay(peer, link.score(), link.delayNanos(), link.baselineNanos(), link.lostStreams()));
+    }
+
+    /** Reports that a peer considers the local member removed from the cluster, and returns a description. */
+    public String removed(RemovedMemberException cause) {
+        String description = "member " + names.displayName(member) + " was removed from the cluster (reported by peer "
+                + names.displayName(cause.reportedBy()) + ": " + cause.getMessage() + ")";
+        LOG.error("{}; stop the Raft node", description);
+        changes.announce("member-removed", new Removal(member, cause.reportedBy(), String.valueOf(cause.getMessage())));
+        return description;
+    }
+
+    /** Counts, logs and reports a message that the sidecar dropped before passing it to the transport. */
+    public void unsent(RoutedMessage routed, DropReason reason, String error) {
+        unsent.computeIfAbsent(reason, any -> new LongAdder()).increment();
+        String type = routed.message().getSerializedSize() == 0 ? "message" : MessageText.type(routed.message());
+        drops.add(reason, new Drop(type, routed.from(), routed.to(), routed.group(), error), later);
+        logs.computeIfAbsent(reason, any -> new RateLimitedLogger(NodeEvents.class))
+                .warn(
+                        "dropped outgoing {} for member {} ({}): {}",
+                        type + MessageText.ofGroup(routed.group()),
+                        Long.toHexString(routed.to()),
+                        reason.label(),
+                        error);
+    }
+
+    /** Reports a message that the transport has dropped, counted and logged. */
+    public void dropped(MemberId peer, long group, MessageType type, DropReason reason, String error) {
+        drops.add(reason, new Drop(type.name(), member.value(), peer.value(), group, error), later);
+    }
+
+    private void publish(DropReason reason, long count, long total, Drop last) {
+        outages.add(
+                MESSAGE_DROPPED,
+                MESSAGE_DROPPED + " " + reason.label(),
+                new Dropped(
+                        reason.label(),
+                        count,
+                        total,
+                        last.type,
+                        Long.toHexString(last.from),
+                        Long.toHexString(last.to),
+                        Documents.group(last.group),
+                        last.error));
+    }
+
+    /** Returns the number of {@linkplain #unsent(RoutedMessage, DropReason, String) unsent} messages by reason. */
+    public Map<DropReason, Long> unsent() {
+        Map<DropReason, Long> totals = new EnumMap<>(DropReason.class);
+        unsent.forEach((reason, count) -> totals.put(reason, count.sum()));
+        return totals;
+    }
+}

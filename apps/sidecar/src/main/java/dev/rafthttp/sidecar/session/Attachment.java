@@ -1,0 +1,189 @@
+package dev.rafthttp.sidecar.session;
+
+import dev.rafthttp.DropReason;
+import dev.rafthttp.RaftTransport;
+import dev.rafthttp.internal.memory.MemoryBudget;
+import dev.rafthttp.session.Draining;
+import dev.rafthttp.session.Goodbye;
+import dev.rafthttp.session.Hello;
+import dev.rafthttp.session.ToNode;
+import dev.rafthttp.session.Welcome;
+import dev.rafthttp.sidecar.peers.Peers;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tracks the current {@link Session}. The transport receives only while there is one. When a session ends, the peers'
+ * streams are closed and the peers discard their queues, so no stale message reaches a later process.
+ *
+ * <p>Thread-safe. Attaching and detaching hold this object's lock; delivery does not.
+ */
+public final class Attachment {
+    private static final Logger LOG = LoggerFactory.getLogger(Attachment.class);
+
+    private final RaftTransport transport;
+    private final Peers peers;
+    private final Outgoing outgoing;
+    private final SessionThreads threads;
+    private final Inbox.Counters counters = new Inbox.Counters();
+
+    private volatile @Nullable Session current;
+
+    // Guarded by this.
+    private @Nullable ToNode draining;
+    private @Nullable Goodbye refusal;
+
+    /**
+     * Counters for messages to the node.
+     *
+     * @param waiting messages and snapshots that are queued
+     * @param backpressured messages waiting for queue space, each pausing its stream or post
+     * @param taken messages dequeued for delivery to a node
+     * @param inDoubt dequeued messages that were being written when the node's connection was lost
+     * @param discarded messages that were still queued when their session ended
+     */
+    public record Status(int waiting, int backpressured, long taken, long inDoubt, long discarded) {}
+
+    /** Creates an instance without a session, and makes the transport reject its peers. */
+    public Attachment(RaftTransport transport, Peers peers, Outgoing outgoing, SessionThreads threads) {
+        this.transport = transport;
+        this.peers = peers;
+        this.outgoing = outgoing;
+        this.threads = threads;
+        transport.stopReceiving();
+    }
+
+    /** Opens a session on a connection, and ends the current one. Call on the connection's reading thread. */
+    synchronized void attach(NodeConnection connection, Hello hello) {
+        if (refusal != null) {
+            connection.goodbye(refusal.getReason(), refusal.getDetail());
+            return;
+        }
+        end(Goodbye.Reason.REASON_REPLACED, "another session was opened");
+        Session session = new Session(
+                connection,
+                this,
+                outgoing,
+                peers,
+                new Inbox(Inbox.MAX_MESSAGES, MemoryBudget.ofProcess(), counters, transport::reportBacklogFull),
+                new Offers(connection, threads.disk(), threads.scheduler()),
+                threads.pool(),
+                System::nanoTime);
+        Welcome.Builder welcome =
+                Welcome.newBuilder().setSession(session.id()).setMaxMessageBytes(outgoing.maxMessageBytes());
+        session.write(ToNode.newBuilder().setWelcome(welcome).build());
+        if (hello.hasMembership()) {
+            session.apply(hello.getMembership());
+        }
+        if (draining != null) {
+            session.write(draining);
+        }
+        current = session;
+        transport.startReceiving();
+        LOG.info("node attached");
+        connection.switchTo(session);
+        tick(session);
+    }
+
+    private void tick(Session session) {
+        if (session.checkAlive()) {
+            session.ping();
+            threads.scheduler().schedule(() -> tick(session), Session.PING_INTERVAL);
+        }
+    }
+
+    /** Detaches a session whose connection is ending, unless that has already happened. */
+    synchronized void detach(Session session, String reason) {
+        if (session.equals(current)) {
+            // Stop receiving first, because closing the session resumes paused streams.
+            transport.stopReceiving();
+            current = null;
+            int queued = session.inbox().size();
+            LOG.info("node detached: {}{}", reason, queued == 0 ? "" : " (queued messages discarded: " + queued + ")");
+            session.close();
+        }
+    }
+
+    /**
+     * Ends the current session, if there is one.
+     *
+     * @return a stage that completes when its connection has been closed, which takes at most a second
+     */
+    public synchronized CompletionStage<Void> end(Goodbye.Reason reason, String detail) {
+        Session session = current;
+        if (session == null) {
+            return CompletableFuture.completedStage(null);
+        }
+        session.connection().goodbye(reason, detail);
+        // Another thread may have ended the connection first, and may still be waiting for the lock.
+        detach(session, detail);
+        return session.connection().closed();
+    }
+
+    /** Like {@link #end}, but also rejects all later sessions with the same reason. */
+    public synchronized CompletionStage<Void> refuse(Goodbye.Reason reason, String detail) {
+        if (refusal == null) {
+            refusal = Goodbye.newBuilder().setReason(reason).setDetail(detail).build();
+        }
+        return end(reason, detail);
+    }
+
+    /** Tells the current and all later sessions that the sidecar is shutting down. */
+    public synchronized void drain(Duration grace) {
+        ToNode frame = ToNode.newBuilder()
+                .setDraining(Draining.newBuilder().setGraceMillis(grace.toMillis()))
+                .build();
+        draining = frame;
+        Optional.ofNullable(current).ifPresent(session -> session.write(frame));
+    }
+
+    /** Returns the current session, or null if there is none or it has just expired. */
+    @Nullable Session session() {
+        Session session = current;
+        return session != null && session.checkAlive() ? session : null;
+    }
+
+    /** Counts a message that arrived without a session, and returns a failed stage. */
+    CompletionStage<Void> discard() {
+        counters.discarded().increment();
+        return CompletableFuture.failedStage(Session.detached());
+    }
+
+    /**
+     * Tells the node that messages to a member were lost. Does nothing without a session, because a node treats the end
+     * of its session as a loss.
+     *
+     * @param group the affected group, or {@link Envelope#NO_GROUP} for all of them
+     * @param detail what the node did wrong, or the empty string
+     */
+    public void reportLoss(long member, long group, DropReason reason, String detail) {
+        Session session = current;
+        if (session != null) {
+            session.reportLoss(member, group, reason, detail);
+        }
+    }
+
+    public boolean isAttached() {
+        return current != null;
+    }
+
+    public Status status() {
+        Session session = current;
+        int backpressured = session == null ? 0 : session.inbox().backpressured();
+        int waiting = session == null
+                ? 0
+                : Math.max(0, session.inbox().size() - backpressured)
+                        + session.offers().size();
+        return new Status(
+                waiting,
+                backpressured,
+                counters.taken().sum(),
+                counters.inDoubt().sum(),
+                counters.discarded().sum());
+    }
+}

@@ -1,0 +1,128 @@
+package dev.rafthttp.sidecar.session;
+
+import com.google.protobuf.ByteString;
+import dev.rafthttp.Direction;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.RaftTransport;
+import dev.rafthttp.SnapshotSource;
+import dev.rafthttp.admin.api.Instruments;
+import dev.rafthttp.admin.faults.FaultInjector;
+import dev.rafthttp.admin.json.RoutedMessage;
+import dev.rafthttp.internal.memory.MemoryBudget;
+import dev.rafthttp.internal.memory.Quota;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.sidecar.peers.Peers;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.eclipse.jetty.util.IO;
+
+/**
+ * Passes received messages and snapshots through the observers and the fault rules to the session that is open when
+ * they arrive. Thread-safe.
+ */
+public final class Incoming {
+    private final MemberId member;
+    private final Instruments instruments;
+    private final RaftTransport transport;
+    private final Attachment attachment;
+    private final Peers peers;
+    private final Quota snapshots = new Quota(MemoryBudget.ofProcess(), "snapshots for the node", Long.MAX_VALUE);
+
+    public Incoming(
+            MemberId member, Instruments instruments, RaftTransport transport, Attachment attachment, Peers peers) {
+        this.member = member;
+        this.instruments = instruments;
+        this.transport = transport;
+        this.attachment = attachment;
+        this.peers = peers;
+    }
+
+    /** Implements {@link RaftCallback#process}. */
+    public CompletionStage<Void> process(Envelope envelope) {
+        if (envelope.message().getType() == MessageType.MsgSnap) {
+            return offerFromMemory(envelope);
+        }
+        Session session = attachment.session();
+        if (session == null) {
+            return attachment.discard();
+        }
+        RoutedMessage routed = observe(envelope);
+        Optional<FaultInjector> faults = instruments.faults();
+        return faults.isEmpty()
+                ? session.deliver(envelope)
+                : faults.get().pass(routed, path(routed, () -> session.deliver(envelope)));
+    }
+
+    /**
+     * Offers a snapshot to the node.
+     *
+     * @param data data of a known size, which is closed when the stage completes
+     * @param inline whether the data belongs in the message's {@code snapshot.data}
+     * @return a stage that completes when the node has accepted the snapshot
+     */
+    public CompletionStage<Void> offer(Envelope snapshot, SnapshotSource data, boolean inline) {
+        Session session = attachment.session();
+        if (session == null) {
+            IO.close(data);
+            return attachment.discard();
+        }
+        RoutedMessage routed = observe(snapshot);
+        if (instruments
+                .faults()
+                .filter(faults -> faults.dropsSnapshot(routed, path(routed, () -> RaftCallback.ACCEPTED)))
+                .isPresent()) {
+            IO.close(data);
+            return CompletableFuture.failedStage(new IOException("snapshot dropped by fault injection"));
+        }
+        return session.offers().add(snapshot, data, inline);
+    }
+
+    /** Offers a MsgSnap that arrived as one message, so that the node receives all snapshots in the same way. */
+    private CompletionStage<Void> offerFromMemory(Envelope envelope) {
+        Message message = envelope.message();
+        ByteString bytes = message.getSnapshot().getData();
+        Message rest = bytes.isEmpty()
+                ? message
+                : message.toBuilder()
+                        .setSnapshot(message.getSnapshot().toBuilder().clearData())
+                        .build();
+        Supplier<CompletionStage<Void>> offer = () -> offer(
+                new Envelope(envelope.peer(), envelope.group(), rest),
+                SnapshotSource.of(bytes.newInput(), bytes.size()),
+                true);
+        if (envelope.group() == Envelope.NO_GROUP) {
+            return offer.get();
+        }
+        // A group's message has already been acknowledged, and the transport no longer charges for it.
+        Quota.Charge charge = snapshots.open();
+        return CompletableFuture.completedStage(message.getSerializedSize())
+                .thenAccept(charge::reserve)
+                .thenCompose(reserved -> offer.get())
+                .whenComplete((accepted, failure) -> {
+                    charge.close();
+                    if (failure != null) {
+                        transport.reportBacklogFull(envelope);
+                    }
+                });
+    }
+
+    private RoutedMessage observe(Envelope envelope) {
+        if (envelope.message().getType() == MessageType.MsgAppResp) {
+            peers.acknowledgedBy(envelope.peer());
+        }
+        RoutedMessage routed = RoutedMessage.receivedBy(member, envelope);
+        instruments.tap().observe(routed);
+        instruments.raft().observe(envelope.group(), envelope.peer().value(), member.value(), envelope.message());
+        return routed;
+    }
+
+    private NodePath path(RoutedMessage routed, Supplier<CompletionStage<Void>> onward) {
+        return new NodePath(transport, Direction.INBOUND, routed, onward);
+    }
+}

@@ -1,0 +1,353 @@
+package dev.rafthttp.sidecar.session;
+
+import dev.rafthttp.internal.codec.FrameBuffer;
+import dev.rafthttp.internal.eventloop.EventLoop;
+import dev.rafthttp.internal.jetty.SharedBufferPool;
+import dev.rafthttp.internal.memory.Quota;
+import dev.rafthttp.session.FromNode;
+import dev.rafthttp.session.Goodbye;
+import dev.rafthttp.session.ToNode;
+import java.io.IOException;
+import java.net.ProtocolException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import org.eclipse.jetty.io.AbstractConnection;
+import org.eclipse.jetty.io.Connection;
+import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.io.RetainableByteBuffer;
+import org.eclipse.jetty.util.BufferUtil;
+import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.IteratingCallback;
+import org.eclipse.jetty.util.thread.Invocable;
+import org.eclipse.jetty.util.thread.Scheduler;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * An upgraded connection from the node. Passes the frames that it reads to an {@link Exchange}, and writes the frames
+ * that the exchange supplies. It never stops reading.
+ *
+ * <p>Thread-safe. One thread reads and one thread writes at a time. Small frames are handled on the event loop, and
+ * all other work on the exchange's executor.
+ */
+final class NodeConnection extends AbstractConnection implements Connection.UpgradeTo {
+    /** The most bytes that the event loop parses or encodes in one step. */
+    static final int MAX_LOOP_BYTES = 128 << 10;
+
+    private static final Logger LOG = LoggerFactory.getLogger(NodeConnection.class);
+
+    /** The largest buffer size that Jetty pools. */
+    private static final int READ_BYTES = 64 << 10;
+
+    /** How long a node has to read a Goodbye. Closing the socket earlier could reset it and discard the frame. */
+    private static final Duration GOODBYE_LINGER = Duration.ofSeconds(1);
+
+    private final Scheduler scheduler;
+    private final Quota.Charge memory;
+    private final FrameDecoder decoder;
+    private final Writer writer = new Writer();
+    private final Callback readable =
+            Callback.from(Invocable.InvocationType.NON_BLOCKING, this::onReadable, this::abort);
+    private final AtomicReference<@Nullable ToNode> lastFrame = new AtomicReference<>();
+    private final CompletableFuture<Void> closed = new CompletableFuture<>();
+    private volatile Exchange exchange;
+
+    /** Bytes that followed the upgrade request. Accessed only by the reading thread. */
+    private @Nullable ByteBuffer early;
+
+    /** What a connection carries. No method may block unless {@link #blocks} says so. */
+    interface Exchange extends FrameDecoder.Sink {
+        /** Returns the executor for work that must not run on the event loop. */
+        Executor executor();
+
+        /** Returns whether handling a frame may block. */
+        boolean blocks();
+
+        /** Called when bytes have arrived, before they are decoded. */
+        default void beforeDecode() {}
+
+        /** Called when those bytes have been decoded. */
+        default void afterDecode() {}
+
+        /** Returns the next frames to write, or null to wait for {@link NodeConnection#signal}. */
+        default @Nullable Output poll() {
+            return null;
+        }
+
+        /** Called when the connection starts to end. May be called more than once, and concurrently with other methods. */
+        void onEnd(String reason);
+
+        @Override
+        default void onSkipped(FrameDecoder.Skipped frame) throws ProtocolException {
+            throw new ProtocolException(frame.error());
+        }
+    }
+
+    /** Frames that are encoded and written together. */
+    @FunctionalInterface
+    interface Output {
+        void encode(FrameBuffer out) throws IOException;
+
+        /** Returns whether encoding blocks or takes too long for the event loop. */
+        default boolean isSlow() {
+            return false;
+        }
+
+        /** Called before each write to the socket. */
+        default void onProgress() {}
+
+        /** Called once, when the frames have been written or the connection has failed. */
+        default void onComplete(boolean written) {}
+    }
+
+    /** @param first creates the exchange that handles the first frame */
+    NodeConnection(
+            EndPoint endPoint,
+            Executor executor,
+            Scheduler scheduler,
+            int maxMessageBytes,
+            Quota quota,
+            Function<NodeConnection, Exchange> first) {
+        super(endPoint, executor);
+        this.scheduler = scheduler;
+        this.memory = quota.open();
+        this.decoder = new FrameDecoder(maxMessageBytes, memory);
+        this.exchange = first.apply(this);
+    }
+
+    /** Returns the error for a known frame that an exchange does not accept. */
+    static ProtocolException unexpected(FromNode frame, String expected) {
+        return new ProtocolException(
+                "unexpected frame " + frame.getFrameCase().name().toLowerCase(Locale.ROOT) + ": expected " + expected);
+    }
+
+    /** Hands the connection to the exchange that the first frame asked for. Call on the reading thread. */
+    void switchTo(Exchange next) {
+        exchange = next;
+        // The session's pings replace the idle timeout, also for its transfers.
+        getEndPoint().setIdleTimeout(0);
+        if (closed.isDone()) {
+            next.onEnd("connection closed");
+        }
+        signal();
+    }
+
+    /** Returns a stage that completes when the socket has been closed. */
+    CompletionStage<Void> closed() {
+        return closed;
+    }
+
+    /** Makes the writer poll the exchange. On the event loop, the write follows the reads of all ready connections. */
+    void signal() {
+        writer.signal();
+    }
+
+    /** Ends the connection with a Goodbye. */
+    void goodbye(Goodbye.Reason reason, String detail) {
+        Goodbye.Builder goodbye = Goodbye.newBuilder().setReason(reason).setDetail(detail);
+        finish(ToNode.newBuilder().setGoodbye(goodbye).build(), detail, GOODBYE_LINGER);
+    }
+
+    /**
+     * Writes a last frame after the current ones, and discards further input. Only the first call has an effect.
+     *
+     * @param linger how long to wait for the node to close the connection
+     */
+    void finish(ToNode frame, String reason, Duration linger) {
+        if (lastFrame.compareAndSet(null, frame)) {
+            exchange.onEnd(reason);
+            Scheduler.Task timer = scheduler.schedule(this::close, linger);
+            closed.thenRun(timer::cancel);
+            signal();
+        }
+    }
+
+    private boolean isFinishing() {
+        return lastFrame.get() != null;
+    }
+
+    @Override
+    public void onUpgradeTo(ByteBuffer buffer) {
+        early = buffer;
+    }
+
+    @Override
+    public void onOpen() {
+        super.onOpen();
+        onReadable();
+    }
+
+    private void onReadable() {
+        if (exchange.blocks()) {
+            exchange.executor().execute(this::onFillable);
+        } else {
+            onFillable();
+        }
+    }
+
+    @Override
+    public void onFillable() {
+        RetainableByteBuffer pooled = SharedBufferPool.INSTANCE.acquire(READ_BYTES, true);
+        Runnable next;
+        try {
+            next = read(pooled.getByteBuffer());
+        } catch (IOException | RuntimeException | Error e) {
+            next = () -> abort(e);
+        } finally {
+            pooled.release();
+        }
+        next.run();
+    }
+
+    /** Reads what is available, and returns the action that continues. That action may start another reading thread. */
+    private Runnable read(ByteBuffer buffer) throws IOException {
+        while (true) {
+            if (EventLoop.isCurrent() && decoder.bufferedBytes() > MAX_LOOP_BYTES) {
+                return () -> exchange.executor().execute(this::onFillable);
+            }
+            if (early != null) {
+                decode(early);
+                early = null;
+            }
+            BufferUtil.clear(buffer);
+            int count = getEndPoint().fill(buffer);
+            if (count < 0) {
+                return this::close;
+            }
+            if (count == 0) {
+                return () -> getEndPoint().fillInterested(readable);
+            }
+            decode(buffer);
+        }
+    }
+
+    private void decode(ByteBuffer in) {
+        try {
+            exchange.beforeDecode();
+            while (in.hasRemaining() && !isFinishing()) {
+                decoder.decode(in, exchange);
+            }
+        } catch (ProtocolException e) {
+            goodbye(Goodbye.Reason.REASON_PROTOCOL_ERROR, "protocol error: " + e.getMessage());
+        } finally {
+            exchange.afterDecode();
+        }
+    }
+
+    private void abort(Throwable cause) {
+        // A node that exits or is killed causes I/O errors, which are not worth a warning.
+        if (!(cause instanceof IOException || cause instanceof TimeoutException)) {
+            LOG.error("failed to serve the node's connection", cause);
+        }
+        getEndPoint().close(cause);
+    }
+
+    @Override
+    public void onClose(@Nullable Throwable cause) {
+        super.onClose(cause);
+        memory.close();
+        closed.complete(null);
+        exchange.onEnd("connection closed");
+    }
+
+    private final class Writer extends IteratingCallback {
+        private final FrameBuffer buffer = new FrameBuffer();
+        private final AtomicBoolean signaled = new AtomicBoolean();
+        private final Runnable wakeUp = () -> {
+            signaled.set(false);
+            iterate();
+        };
+
+        private @Nullable Output output;
+        private boolean isEncoded;
+        private boolean isLast;
+
+        void signal() {
+            if (!signaled.get() && signaled.compareAndSet(false, true)) {
+                if (EventLoop.isCurrent()) {
+                    EventLoop.defer(wakeUp);
+                } else {
+                    execute(getExecutor(), wakeUp);
+                }
+            }
+        }
+
+        private void execute(Executor executor, Runnable task) {
+            try {
+                executor.execute(task);
+            } catch (RejectedExecutionException e) {
+                // The sidecar has stopped.
+                getEndPoint().close(e);
+            }
+        }
+
+        @Override
+        protected Action process() throws IOException {
+            while (true) {
+                if (output == null) {
+                    if (isLast) {
+                        getEndPoint().shutdownOutput();
+                        return Action.SUCCEEDED;
+                    }
+                    output = next();
+                    isEncoded = false;
+                    if (output == null) {
+                        return Action.IDLE;
+                    }
+                    if (output.isSlow()) {
+                        execute(exchange.executor(), this::succeeded);
+                        return Action.SCHEDULED;
+                    }
+                }
+                if (!isEncoded) {
+                    isEncoded = true;
+                    output.encode(buffer);
+                }
+                ByteBuffer piece = buffer.next();
+                if (piece != null) {
+                    output.onProgress();
+                    getEndPoint().write(this, piece);
+                    return Action.SCHEDULED;
+                }
+                buffer.clear();
+                complete(true);
+            }
+        }
+
+        private @Nullable Output next() {
+            ToNode last = lastFrame.get();
+            isLast = last != null;
+            return last == null ? exchange.poll() : out -> FrameEncoder.put(out, last);
+        }
+
+        private void complete(boolean written) {
+            Output completed = output;
+            output = null;
+            if (completed != null) {
+                completed.onComplete(written);
+            }
+        }
+
+        @Override
+        protected void onCompleteFailure(Throwable cause) {
+            NodeConnection.this.abort(cause);
+            buffer.discard();
+            complete(false);
+        }
+
+        @Override
+        public InvocationType getInvocationType() {
+            return InvocationType.NON_BLOCKING;
+        }
+    }
+}

@@ -1,0 +1,249 @@
+package dev.rafthttp.sidecar.session;
+
+import com.google.protobuf.UnsafeByteOperations;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.SnapshotSource;
+import dev.rafthttp.admin.config.ApiSettings;
+import dev.rafthttp.internal.codec.FrameBuffer;
+import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.session.End;
+import dev.rafthttp.session.FromNode;
+import dev.rafthttp.session.Goodbye;
+import dev.rafthttp.session.RaftMessage;
+import dev.rafthttp.session.SnapshotOffer;
+import dev.rafthttp.session.ToNode;
+import java.io.IOException;
+import java.net.ProtocolException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.eclipse.jetty.util.IO;
+import org.eclipse.jetty.util.thread.Scheduler;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The received snapshots that wait for the node of one session. Each is announced on the session and fetched on a
+ * connection of its own. Its sender waits until the node has accepted or rejected it. Thread-safe.
+ */
+final class Offers {
+    /** The maximum number of offers. Each can hold a file and a connection. */
+    static final int MAX_OFFERS = Math.max(1, ApiSettings.MAX_CONNECTIONS / 4);
+
+    /** How long the node has to start a fetch. The limit covers a node that cannot connect. */
+    static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+    private final NodeConnection session;
+    private final Executor disk;
+    private final Scheduler scheduler;
+
+    // Guarded by this. The lock is not held while a stage completes.
+    private final Map<Long, Offer> offers = new HashMap<>();
+    private final Set<Offer> unannounced = new LinkedHashSet<>();
+    private long lastId;
+    private boolean closed;
+
+    /** @param disk reads the data */
+    Offers(NodeConnection session, Executor disk, Scheduler scheduler) {
+        this.session = session;
+        this.disk = disk;
+        this.scheduler = scheduler;
+    }
+
+    /**
+     * Offers a snapshot to the node.
+     *
+     * @param data data of a known size, which is closed when the stage completes
+     * @param inline whether the data belongs in the message's {@code snapshot.data}
+     * @return a stage that completes when the node has accepted the snapshot
+     */
+    CompletionStage<Void> add(Envelope snapshot, SnapshotSource data, boolean inline) {
+        Offer offer;
+        Exception rejection = null;
+        synchronized (this) {
+            offer = new Offer(++lastId, snapshot, data, inline);
+            if (closed) {
+                rejection = Session.detached();
+            } else if (offers.size() >= MAX_OFFERS) {
+                rejection = new IOException("too many snapshots are waiting for the node (limit " + MAX_OFFERS + ")");
+            } else {
+                offers.put(offer.id, offer);
+                unannounced.add(offer);
+            }
+        }
+        Scheduler.Task timer = scheduler.schedule(offer::expire, TIMEOUT);
+        CompletionStage<Void> result = offer.result.whenComplete((accepted, failure) -> {
+            timer.cancel();
+            remove(offer);
+            IO.close(data);
+        });
+        if (rejection != null) {
+            offer.result.completeExceptionally(rejection);
+        }
+        session.signal();
+        return result;
+    }
+
+    private synchronized void remove(Offer offer) {
+        offers.remove(offer.id);
+        unannounced.remove(offer);
+    }
+
+    /** Passes the offers that the node has not seen to a consumer, which is called with the lock held. */
+    synchronized void drainTo(Consumer<SnapshotOffer> consumer) {
+        unannounced.forEach(offer -> consumer.accept(offer.announcement()));
+        unannounced.clear();
+    }
+
+    /** Serves a fetch, or ends its connection if the offer is unknown, has expired or is being fetched. */
+    void fetch(long id, NodeConnection connection) {
+        Offer offer;
+        synchronized (this) {
+            offer = offers.get(id);
+        }
+        if (offer != null && offer.isClaimed.compareAndSet(false, true)) {
+            connection.switchTo(new Fetch(offer, connection));
+        } else {
+            connection.goodbye(
+                    Goodbye.Reason.REASON_UNSPECIFIED,
+                    "cannot fetch snapshot " + Long.toUnsignedString(id) + ": the offer is unknown or has expired");
+        }
+    }
+
+    synchronized int size() {
+        return offers.size();
+    }
+
+    /** Fails the current offers and all later ones. */
+    void close() {
+        List<Offer> all;
+        synchronized (this) {
+            closed = true;
+            all = List.copyOf(offers.values());
+        }
+        all.forEach(offer -> offer.result.completeExceptionally(Session.detached()));
+    }
+
+    private static final class Offer {
+        private final long id;
+        private final Envelope snapshot;
+        private final SnapshotSource data;
+        private final boolean inline;
+        private final CompletableFuture<Void> result = new CompletableFuture<>();
+
+        /** Set by the fetch or by the timer, whichever is first. */
+        private final AtomicBoolean isClaimed = new AtomicBoolean();
+
+        Offer(long id, Envelope snapshot, SnapshotSource data, boolean inline) {
+            this.id = id;
+            this.snapshot = snapshot;
+            this.data = data;
+            this.inline = inline;
+        }
+
+        SnapshotOffer announcement() {
+            return SnapshotOffer.newBuilder()
+                    .setId(id)
+                    .setMessage(RaftMessage.newBuilder()
+                            .setMember(snapshot.peer().value())
+                            .setGroup(snapshot.group())
+                            .setRaftpb(snapshot.message().toByteString()))
+                    .setInline(inline)
+                    .setSize(data.size())
+                    .build();
+        }
+
+        void expire() {
+            if (isClaimed.compareAndSet(false, true)) {
+                fail("the node did not fetch the snapshot within " + TIMEOUT.toSeconds() + " s");
+            }
+        }
+
+        void fail(String error) {
+            result.completeExceptionally(new IOException(error));
+        }
+    }
+
+    /** Writes the data of one offer, and reads the node's result. */
+    private final class Fetch implements NodeConnection.Exchange, NodeConnection.Output {
+        private final Offer offer;
+        private final NodeConnection connection;
+
+        // Accessed only by the writing thread.
+        private long position;
+        private boolean isWritten;
+
+        Fetch(Offer offer, NodeConnection connection) {
+            this.offer = offer;
+            this.connection = connection;
+        }
+
+        @Override
+        public Executor executor() {
+            return disk;
+        }
+
+        /** Returns true, because the transport deletes the file on the thread that completes the offer. */
+        @Override
+        public boolean blocks() {
+            return true;
+        }
+
+        @Override
+        public NodeConnection.@Nullable Output poll() {
+            return isWritten ? null : this;
+        }
+
+        @Override
+        public boolean isSlow() {
+            return true;
+        }
+
+        @Override
+        public void encode(FrameBuffer out) {
+            ByteBuffer chunk = ByteBuffer.allocate((int) Math.min(FrameBuffer.BATCH_BYTES, offer.data.size() + 1));
+            try {
+                isWritten = offer.data.read(position, chunk) < 0;
+            } catch (IOException e) {
+                connection.goodbye(
+                        Goodbye.Reason.REASON_UNSPECIFIED, "cannot read the snapshot data: " + Failures.brief(e));
+                return;
+            }
+            position += chunk.flip().remaining();
+            ToNode.Builder frame = isWritten
+                    ? ToNode.newBuilder().setEnd(End.getDefaultInstance())
+                    : ToNode.newBuilder().setChunk(UnsafeByteOperations.unsafeWrap(chunk));
+            FrameEncoder.put(out, frame.build());
+        }
+
+        @Override
+        public void onFrame(FromNode frame) throws ProtocolException {
+            switch (frame.getFrameCase()) {
+                case RESULT -> {
+                    String error = frame.getResult().getError();
+                    if (error.isEmpty()) {
+                        offer.result.complete(null);
+                    } else {
+                        offer.fail("the node rejected the snapshot: " + Outgoing.shortened(error));
+                    }
+                    connection.close();
+                }
+                case PING, FRAME_NOT_SET -> {}
+                default -> throw NodeConnection.unexpected(frame, "result");
+            }
+        }
+
+        @Override
+        public void onEnd(String reason) {
+            offer.fail("the node did not accept the snapshot: " + reason);
+        }
+    }
+}

@@ -1,0 +1,232 @@
+package dev.rafthttp.sidecar.session;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.rafthttp.Direction;
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.RaftTransport;
+import dev.rafthttp.admin.api.Instruments;
+import dev.rafthttp.admin.faults.FaultInjector;
+import dev.rafthttp.admin.json.MessageText;
+import dev.rafthttp.admin.json.RoutedMessage;
+import dev.rafthttp.admin.raft.RaftObserver;
+import dev.rafthttp.admin.tap.Tap;
+import dev.rafthttp.internal.error.FrameTooLargeException;
+import dev.rafthttp.internal.error.MemoryLimitException;
+import dev.rafthttp.internal.memory.MemoryBudget;
+import dev.rafthttp.internal.memory.Quota;
+import dev.rafthttp.internal.protocol.Messages;
+import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.session.RaftMessage;
+import dev.rafthttp.sidecar.peers.Peers;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Parses and validates the node's messages, and passes them to the transport. Thread-safe. */
+public final class Outgoing {
+    /** Errors can quote their input, and are retained in events and in the status. */
+    private static final int MAX_ERROR_CHARACTERS = 400;
+
+    /** Messages up to this size cannot expand much when parsed, so their parsed size is not estimated. */
+    private static final int SMALL_BYTES = 256;
+
+    private final MemberId member;
+    private final Peers peers;
+    private final RaftTransport transport;
+    private final Tap tap;
+    private final RaftObserver raft;
+    private final @Nullable FaultInjector faults;
+    private final int maxMessageBytes;
+    private final DropListener drops;
+    private final Quota parsing = new Quota(MemoryBudget.ofProcess(), "messages from the node", Long.MAX_VALUE);
+
+    /** Receives the messages that are dropped before they reach the transport. */
+    @FunctionalInterface
+    public interface DropListener {
+        /** @param message the message, or only its route if it could not be parsed */
+        void dropped(RoutedMessage message, DropReason reason, String error);
+    }
+
+    /** A message that cannot be sent. */
+    static final class InvalidMessageException extends Exception {
+        private final transient RoutedMessage message;
+        private final DropReason reason;
+
+        InvalidMessageException(RoutedMessage message, DropReason reason, String error) {
+            super(shortened(error), null, false, false);
+            this.message = message;
+            this.reason = reason;
+        }
+    }
+
+    /**
+     * @param instruments the observers of outgoing messages. The tap receives only queued messages. The Raft observer
+     *     also receives dropped ones, so that it can detect a candidate whose vote requests reach no peer
+     */
+    public Outgoing(
+            MemberId member,
+            Peers peers,
+            RaftTransport transport,
+            Instruments instruments,
+            int maxMessageBytes,
+            DropListener drops) {
+        this.member = member;
+        this.peers = peers;
+        this.transport = transport;
+        this.tap = instruments.tap();
+        this.raft = instruments.raft();
+        this.faults = instruments.faults().orElse(null);
+        this.maxMessageBytes = maxMessageBytes;
+        this.drops = drops;
+    }
+
+    static String shortened(String error) {
+        return LogText.shortened(error, MAX_ERROR_CHARACTERS);
+    }
+
+    int maxMessageBytes() {
+        return maxMessageBytes;
+    }
+
+    /**
+     * Queues a message, or drops and reports it. The write is deferred until {@link #flush}.
+     *
+     * @param unflushed the list to which a queued message is added
+     */
+    void send(RaftMessage frame, List<Envelope> unflushed) {
+        RoutedMessage routed;
+        try {
+            routed = accept(frame, false);
+        } catch (InvalidMessageException e) {
+            drops.dropped(e.message, e.reason, String.valueOf(e.getMessage()));
+            return;
+        }
+        raft.observe(routed.group(), member.value(), routed.to(), routed.message());
+        Envelope envelope = routed.toEnvelope();
+        unflushed.add(envelope);
+        if (faults == null ? transport.enqueue(envelope) : enqueueWith(faults, routed, envelope)) {
+            tap.observe(routed);
+        }
+    }
+
+    /** Flushes the lanes of the given messages and clears the list. */
+    void flush(List<Envelope> unflushed) {
+        unflushed.forEach(transport::flush);
+        unflushed.clear();
+    }
+
+    /** Drops and reports a message whose frame was skipped. */
+    void unreadable(RaftMessage route, DropReason reason, String error) {
+        String remedy = reason == DropReason.TOO_LARGE ? "; send smaller messages or increase the sidecar's heap" : "";
+        drops.dropped(routed(route, Message.getDefaultInstance()), reason, error + remedy);
+    }
+
+    /** Parses and validates a message, which must be a MsgSnap if and only if it opens a snapshot transfer. */
+    RoutedMessage accept(RaftMessage frame, boolean isTransfer) throws InvalidMessageException {
+        Message message = parse(frame);
+        RoutedMessage routed = routed(frame, message);
+        DropReason reason = frame.getRaftpb().isEmpty()
+                ? DropReason.EMPTY
+                : Messages.validate(message, routed.group(), member, peers::isRemoved);
+        if (reason == null && (message.getType() == MessageType.MsgSnap) != isTransfer) {
+            reason = DropReason.WRONG_LANE;
+        } else if (reason == null && !routed.isInGroup() && message.getTo() != routed.to()) {
+            reason = DropReason.TO_MISMATCH;
+        } else if (reason == null && !peers.isKnown(routed.to())) {
+            reason = DropReason.UNKNOWN_PEER;
+        }
+        if (reason != null) {
+            throw new InvalidMessageException(routed, reason, explain(reason, routed));
+        }
+        return routed;
+    }
+
+    private RoutedMessage routed(RaftMessage frame, Message message) {
+        // Raft forwards some messages of group 0 with their original sender.
+        long from = frame.getGroup() == Envelope.NO_GROUP && message.hasFrom() ? message.getFrom() : member.value();
+        return new RoutedMessage(frame.getGroup(), from, frame.getMember(), message);
+    }
+
+    private Message parse(RaftMessage frame) throws InvalidMessageException {
+        ByteString encoded = frame.getRaftpb();
+        try {
+            if (encoded.size() <= SMALL_BYTES) {
+                return Messages.parse(encoded);
+            }
+            try (Quota.Charge charge = parsing.open()) {
+                charge.reserve(Messages.heapBytesToParse(encoded, maxMessageBytes));
+                return Messages.parse(encoded);
+            }
+        } catch (InvalidProtocolBufferException e) {
+            throw unparsed(frame, DropReason.MALFORMED, e);
+        } catch (FrameTooLargeException e) {
+            throw unparsed(frame, DropReason.TOO_LARGE, e);
+        } catch (MemoryLimitException e) {
+            throw unparsed(frame, DropReason.MEMORY_LIMIT, e);
+        }
+    }
+
+    private InvalidMessageException unparsed(RaftMessage frame, DropReason reason, Exception cause) {
+        return new InvalidMessageException(
+                routed(frame, Message.getDefaultInstance()),
+                reason,
+                "cannot parse a raftpb.Message of " + frame.getRaftpb().size() + " bytes (limit " + maxMessageBytes
+                        + "): " + cause.getMessage());
+    }
+
+    private String explain(DropReason reason, RoutedMessage routed) {
+        Message message = routed.message();
+        return switch (reason) {
+            case EMPTY -> "the message is empty";
+            case FROM_MISMATCH -> "sender " + id(message.getFrom()) + " is not the local member " + id(member.value());
+            case FROM_REMOVED -> "sender " + id(message.getFrom()) + " has been removed from the cluster";
+            case TO_MISMATCH ->
+                "the message is addressed to " + id(message.getTo()) + ", but its frame names member "
+                        + id(routed.to());
+            case UNKNOWN_PEER -> routed.to() == 0 ? "the message has no recipient" : "unknown peer " + id(routed.to());
+            case WRONG_LANE ->
+                message.getType() == MessageType.MsgSnap
+                        ? "a MsgSnap must be sent as a snapshot, on a connection of its own"
+                        : "the message type is " + MessageText.type(message) + ", not MsgSnap";
+            default -> "cannot send " + MessageText.type(message) + " to a peer: it is a local message type";
+        };
+    }
+
+    /** Formats an ID in hexadecimal, as everywhere else, and also in decimal, as the node probably sees it. */
+    private static String id(long id) {
+        String hex = Long.toHexString(id);
+        String decimal = Long.toUnsignedString(id);
+        return hex.equals(decimal) ? hex : hex + " (decimal " + decimal + ")";
+    }
+
+    /** Shows a snapshot to the observers and the fault rules. Returns false if a rule drops it. */
+    boolean admitSnapshot(RoutedMessage snapshot) {
+        raft.observe(snapshot.group(), member.value(), snapshot.to(), snapshot.message());
+        tap.observe(snapshot);
+        return faults == null || !faults.dropsSnapshot(snapshot, pathToPeer(snapshot));
+    }
+
+    private boolean enqueueWith(FaultInjector injector, RoutedMessage routed, Envelope envelope) {
+        if (injector.fault(routed, routed.lane(), pathToPeer(routed)).isPresent()) {
+            return true;
+        }
+        boolean isQueued = transport.enqueue(envelope);
+        injector.passed(routed);
+        return isQueued;
+    }
+
+    private NodePath pathToPeer(RoutedMessage routed) {
+        Supplier<CompletionStage<Void>> send = () -> {
+            transport.send(routed.toEnvelope());
+            return RaftCallback.ACCEPTED;
+        };
+        return new NodePath(transport, Direction.OUTBOUND, routed, send);
+    }
+}

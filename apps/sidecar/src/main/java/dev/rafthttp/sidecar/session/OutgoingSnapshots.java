@@ -1,0 +1,282 @@
+package dev.rafthttp.sidecar.session;
+
+import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftTransport;
+import dev.rafthttp.SnapshotSource;
+import dev.rafthttp.admin.config.ApiSettings;
+import dev.rafthttp.admin.json.RoutedMessage;
+import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.LimitedExecutor;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.session.FromNode;
+import dev.rafthttp.session.Result;
+import dev.rafthttp.session.SendSnapshot;
+import dev.rafthttp.session.ToNode;
+import dev.rafthttp.sidecar.events.SnapshotEvents;
+import dev.rafthttp.spi.FileSnapshotStore;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.ProtocolException;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends the node's snapshots. Each arrives on a connection of its own, is written to a {@link Spool} and then passed to
+ * the transport. The result is the connection's only response. Thread-safe.
+ */
+public final class OutgoingSnapshots {
+    private static final Logger LOG = LoggerFactory.getLogger(OutgoingSnapshots.class);
+
+    /** The limit on transfers, each of which holds a connection and a file. A peer's first transfer is exempt. */
+    private static final int MAX_TRANSFERS = ApiSettings.MAX_CONNECTIONS / 2;
+
+    /** How long the data of a failed transfer is discarded, for a node that reads the result only after writing. */
+    private static final Duration LINGER = Duration.ofSeconds(30);
+
+    private final RaftTransport transport;
+    private final Outgoing outgoing;
+    private final FileSnapshotStore store;
+    private final SnapshotEvents events;
+    private final Executor disk;
+
+    /** Loads one snapshot at a time into memory, for peers that accept it only as one message. */
+    private final Executor loader;
+
+    /** The transfers whose connection is open, oldest first. Guarded by this. */
+    private final Set<Transfer> transfers = new LinkedHashSet<>();
+
+    /** @throws UncheckedIOException if files that an earlier process left in the store's directory cannot be deleted */
+    public OutgoingSnapshots(
+            RaftTransport transport,
+            Outgoing outgoing,
+            FileSnapshotStore store,
+            SnapshotEvents events,
+            SessionThreads threads) {
+        this.transport = transport;
+        this.outgoing = outgoing;
+        this.store = store;
+        this.events = events;
+        this.disk = threads.disk();
+        this.loader = new LimitedExecutor(threads.pool(), 1);
+        try {
+            Spool.deleteAll(store.directory());
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot clean up " + store.directory() + ": " + Failures.brief(e), e);
+        }
+    }
+
+    /** Starts a transfer on the connection's reading thread. Blocks. */
+    void start(SendSnapshot request, NodeConnection connection) {
+        RoutedMessage routed;
+        try {
+            routed = outgoing.accept(request.getMessage(), true);
+        } catch (Outgoing.InvalidMessageException e) {
+            events.rejected(String.valueOf(e.getMessage()));
+            respond(connection, "cannot send the snapshot: " + e.getMessage());
+            return;
+        }
+        Transfer transfer = new Transfer(request, routed, connection);
+        boolean isAdmitted = admit(transfer);
+        connection.closed().thenRun(() -> remove(transfer));
+        connection.switchTo(transfer);
+        if (isAdmitted) {
+            transfer.open();
+        } else {
+            transfer.complete("too many snapshots are being sent (limit " + MAX_TRANSFERS + ")");
+        }
+    }
+
+    private static void respond(NodeConnection connection, String error) {
+        connection.finish(
+                ToNode.newBuilder()
+                        .setResult(Result.newBuilder().setError(error))
+                        .build(),
+                error,
+                LINGER);
+    }
+
+    private synchronized boolean admit(Transfer transfer) {
+        MemberId peer = transfer.snapshot.peer();
+        return (transfers.size() < MAX_TRANSFERS
+                        || transfers.stream()
+                                .noneMatch(other -> other.snapshot.peer().equals(peer)))
+                && transfers.add(transfer);
+    }
+
+    private synchronized void remove(Transfer transfer) {
+        transfers.remove(transfer);
+    }
+
+    /** Returns the number of transfers in progress. */
+    public synchronized int size() {
+        return transfers.size();
+    }
+
+    /**
+     * Handles the transport's report about a snapshot. It completes a transfer that was sent as one message, which has no
+     * stage of its own.
+     *
+     * @param error the cause of the failure, or the empty string
+     */
+    public void reported(Envelope snapshot, String error) {
+        awaiting(snapshot).ifPresent(transfer -> transfer.complete(error));
+    }
+
+    private synchronized Optional<Transfer> awaiting(Envelope snapshot) {
+        return transfers.stream()
+                .filter(transfer -> transfer.snapshot.peer().equals(snapshot.peer())
+                        && FileSnapshotStore.Key.of(transfer.snapshot).equals(FileSnapshotStore.Key.of(snapshot))
+                        && transfer.awaitsReport.compareAndSet(true, false))
+                .findFirst();
+    }
+
+    private final class Transfer implements NodeConnection.Exchange {
+        private final SendSnapshot request;
+        private final RoutedMessage routed;
+        private final Envelope snapshot;
+        private final NodeConnection connection;
+        private final SnapshotEvents.Sending progress;
+        private final AtomicBoolean awaitsReport = new AtomicBoolean();
+        private final AtomicBoolean isComplete = new AtomicBoolean();
+        private final CompletableFuture<Void> ended = new CompletableFuture<>();
+
+        /** Set while data is expected. Accessed only by the reading thread. */
+        private @Nullable Spool receiving;
+
+        Transfer(SendSnapshot request, RoutedMessage routed, NodeConnection connection) {
+            this.request = request;
+            this.routed = routed;
+            this.snapshot = routed.toEnvelope();
+            this.connection = connection;
+            progress = events.begin(snapshot, request.hasSize() ? request.getSize() : SnapshotSource.UNKNOWN_SIZE);
+        }
+
+        void open() {
+            if (request.getInline()
+                    && !snapshot.message().getSnapshot().getData().isEmpty()) {
+                complete("the data is inline, but the message still contains snapshot.data");
+            } else if (!outgoing.admitSnapshot(routed)) {
+                complete("snapshot dropped by fault injection");
+            } else {
+                try {
+                    Spool spool = new Spool(store, request.getSize());
+                    ended.thenRunAsync(() -> delete(spool), disk);
+                    receiving = spool;
+                } catch (IOException e) {
+                    cannotSpool(e);
+                }
+            }
+        }
+
+        private void delete(Spool spool) {
+            try {
+                spool.close();
+            } catch (IOException e) {
+                LOG.warn("cannot delete the data of a sent snapshot: {}", Failures.brief(e));
+            }
+        }
+
+        private void cannotSpool(IOException cause) {
+            complete("cannot store the snapshot in --snapshot-dir: " + Failures.brief(cause));
+        }
+
+        @Override
+        public Executor executor() {
+            return disk;
+        }
+
+        @Override
+        public boolean blocks() {
+            return true;
+        }
+
+        @Override
+        public void onFrame(FromNode frame) throws ProtocolException {
+            Spool spool = receiving;
+            if (spool != null && frame.hasChunk()) {
+                try {
+                    spool.append(frame.getChunk());
+                } catch (IOException e) {
+                    cannotSpool(e);
+                }
+            } else if (spool != null && frame.hasEnd()) {
+                receiving = null;
+                send(spool);
+            } else if (!frame.hasPing() && frame.getFrameCase() != FromNode.FrameCase.FRAME_NOT_SET) {
+                throw NodeConnection.unexpected(frame, spool == null ? "no frame after the end" : "chunk or end");
+            }
+        }
+
+        @Override
+        public void onSkipped(FrameDecoder.Skipped frame) {
+            complete(frame.error());
+        }
+
+        private void send(Spool spool) {
+            if (request.hasSize() && spool.size() != request.getSize()) {
+                complete("the data has " + spool.size() + " bytes, but " + request.getSize() + " were announced");
+                return;
+            }
+            progress.setTotal(spool.size());
+            CompletionStage<Boolean> uploaded = request.getInline()
+                    ? transport.sendInlineSnapshot(snapshot, spool.source())
+                    : transport.sendSnapshot(snapshot, spool.source()).thenApply(sent -> true);
+            uploaded.whenComplete((isSupported, failure) -> {
+                if (failure != null) {
+                    complete(Failures.brief(failure));
+                } else if (isSupported) {
+                    complete("");
+                } else {
+                    loader.execute(() -> sendAsMessage(spool));
+                }
+            });
+        }
+
+        /** Puts the data back into the message, for a peer that is not a sidecar. */
+        private void sendAsMessage(Spool spool) {
+            long bytes = spool.size() + snapshot.message().getSerializedSize();
+            if (bytes > outgoing.maxMessageBytes()) {
+                complete("MsgSnap of " + bytes + " bytes exceeds the limit of " + outgoing.maxMessageBytes()
+                        + " bytes for a peer that is not a sidecar; send the data separately");
+                return;
+            }
+            Message.Builder message = snapshot.message().toBuilder();
+            try {
+                if (spool.size() > 0) {
+                    message.getSnapshotBuilder().setData(spool.readAll());
+                }
+            } catch (IOException e) {
+                complete("cannot read the snapshot from --snapshot-dir: " + Failures.brief(e));
+            }
+            if (!isComplete.get()) {
+                awaitsReport.set(true);
+                transport.send(new Envelope(snapshot.peer(), snapshot.group(), message.build()));
+            }
+        }
+
+        /** Cancels the transfer. The transport stops its upload when it finds the spool closed. */
+        @Override
+        public void onEnd(String reason) {
+            complete("the transfer was canceled: " + reason);
+        }
+
+        /** @param error the cause of the failure, or the empty string */
+        void complete(String error) {
+            if (isComplete.compareAndSet(false, true)) {
+                ended.complete(null);
+                progress.end(error);
+                respond(connection, error);
+            }
+        }
+    }
+}

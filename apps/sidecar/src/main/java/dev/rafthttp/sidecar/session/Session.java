@@ -1,0 +1,242 @@
+package dev.rafthttp.sidecar.session;
+
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.session.FromNode;
+import dev.rafthttp.session.Goodbye;
+import dev.rafthttp.session.Membership;
+import dev.rafthttp.session.Ping;
+import dev.rafthttp.session.Result;
+import dev.rafthttp.session.ToNode;
+import dev.rafthttp.sidecar.peers.Peers;
+import java.net.ProtocolException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The session of one node process. Everything that waits for that process belongs to the session and ends with it:
+ * messages, reports, offered snapshots and transfers. Thread-safe.
+ *
+ * <p>A session expires when nothing has been read from it for {@link #TIMEOUT}. The node pings every second, so either
+ * the node is dead or this process was suspended. In the second case the sockets may hold stale messages, and Raft would
+ * commit a stale proposal after newer writes. Any thread may be the first to resume, so each checks for expiry before it
+ * forwards a message.
+ */
+final class Session implements NodeConnection.Exchange {
+    /** Slightly shorter than the 5 s after which peers close a silent stream. */
+    static final Duration TIMEOUT = Duration.ofSeconds(4);
+
+    static final Duration PING_INTERVAL = Duration.ofSeconds(1);
+
+    private static final long TIMEOUT_NANOS = TIMEOUT.toNanos();
+    private static final ToNode PING =
+            ToNode.newBuilder().setPing(Ping.getDefaultInstance()).build();
+
+    /** Random, so that a transfer cannot join a session of a restarted sidecar. */
+    private final long id = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
+
+    private final NodeConnection connection;
+    private final Attachment attachment;
+    private final Outgoing outgoing;
+    private final Peers peers;
+    private final Inbox inbox;
+    private final Offers offers;
+    private final Executor executor;
+    private final LongSupplier clock;
+    private final Losses losses = new Losses();
+    private final Queue<ToNode> control = new ConcurrentLinkedQueue<>();
+    private final AtomicBoolean isPingDue = new AtomicBoolean();
+    private final Set<NodeConnection> transfers = ConcurrentHashMap.newKeySet();
+
+    /** Messages that have been queued in the transport since the last flush. Accessed only by the reading thread. */
+    private final List<Envelope> unflushed = new ArrayList<>();
+
+    private volatile long lastReadNanos;
+    private volatile boolean closed;
+
+    Session(
+            NodeConnection connection,
+            Attachment attachment,
+            Outgoing outgoing,
+            Peers peers,
+            Inbox inbox,
+            Offers offers,
+            Executor executor,
+            LongSupplier clock) {
+        this.connection = connection;
+        this.attachment = attachment;
+        this.outgoing = outgoing;
+        this.peers = peers;
+        this.inbox = inbox;
+        this.offers = offers;
+        this.executor = executor;
+        this.clock = clock;
+        lastReadNanos = clock.getAsLong();
+    }
+
+    /** Returns the failure for a message or snapshot whose session has ended. */
+    static RejectedExecutionException detached() {
+        return new RejectedExecutionException("the Raft node has detached");
+    }
+
+    long id() {
+        return id;
+    }
+
+    NodeConnection connection() {
+        return connection;
+    }
+
+    Inbox inbox() {
+        return inbox;
+    }
+
+    Offers offers() {
+        return offers;
+    }
+
+    /** Ends the session if it has expired, and returns whether it is still open. */
+    boolean checkAlive() {
+        long silentNanos = clock.getAsLong() - lastReadNanos;
+        if (silentNanos >= TIMEOUT_NANOS && !closed) {
+            connection.goodbye(
+                    Goodbye.Reason.REASON_TIMEOUT,
+                    "nothing was read from the node for " + TimeUnit.NANOSECONDS.toMillis(silentNanos) + " ms (limit "
+                            + TIMEOUT.toMillis() + " ms)");
+        }
+        return silentNanos < TIMEOUT_NANOS && !closed;
+    }
+
+    /** Ties a snapshot connection to this session, which closes it at the latest when the session ends. */
+    void adopt(NodeConnection transfer) {
+        transfers.add(transfer);
+        transfer.closed().thenRun(() -> transfers.remove(transfer));
+        if (closed) {
+            transfer.close();
+        }
+    }
+
+    @Override
+    public void onEnd(String reason) {
+        attachment.detach(this, reason);
+    }
+
+    /** Discards everything that waits for the node. */
+    void close() {
+        closed = true;
+        inbox.close(detached());
+        offers.close();
+        transfers.forEach(NodeConnection::close);
+    }
+
+    // From the node.
+
+    @Override
+    public Executor executor() {
+        return executor;
+    }
+
+    @Override
+    public boolean blocks() {
+        return false;
+    }
+
+    @Override
+    public void beforeDecode() {
+        if (checkAlive()) {
+            lastReadNanos = clock.getAsLong();
+        }
+    }
+
+    @Override
+    public void onFrame(FromNode frame) throws ProtocolException {
+        switch (frame.getFrameCase()) {
+            case MESSAGE -> outgoing.send(frame.getMessage(), unflushed);
+            case MEMBERSHIP -> apply(frame.getMembership());
+            case PING, FRAME_NOT_SET -> {}
+            default -> throw NodeConnection.unexpected(frame, "message, membership or ping");
+        }
+    }
+
+    @Override
+    public void onSkipped(FrameDecoder.Skipped frame) throws ProtocolException {
+        switch (frame.kind()) {
+            case MESSAGE -> outgoing.unreadable(frame.route(), frame.reason(), frame.error());
+            case MEMBERSHIP -> membershipResult(frame.error());
+            default -> throw new ProtocolException(frame.error());
+        }
+    }
+
+    @Override
+    public void afterDecode() {
+        outgoing.flush(unflushed);
+    }
+
+    void apply(Membership membership) {
+        outgoing.flush(unflushed);
+        membershipResult(peers.apply(membership).orElse(""));
+    }
+
+    private void membershipResult(String error) {
+        write(ToNode.newBuilder()
+                .setMembershipResult(Result.newBuilder().setError(error))
+                .build());
+    }
+
+    // To the node.
+
+    /** Queues a message, and returns a stage that completes when its sender may continue. */
+    CompletionStage<Void> deliver(Envelope envelope) {
+        CompletionStage<Void> accepted = inbox.put(envelope);
+        connection.signal();
+        return closed ? CompletableFuture.failedStage(detached()) : accepted;
+    }
+
+    /** Queues a frame ahead of all messages. */
+    void write(ToNode frame) {
+        control.add(frame);
+        connection.signal();
+    }
+
+    void reportLoss(long member, long group, DropReason reason, String detail) {
+        losses.add(member, group, reason, detail);
+        connection.signal();
+    }
+
+    void ping() {
+        isPingDue.set(true);
+        connection.signal();
+    }
+
+    @Override
+    public NodeConnection.@Nullable Output poll() {
+        if (!checkAlive()) {
+            return null;
+        }
+        List<ToNode> frames = new ArrayList<>();
+        for (ToNode frame = control.poll(); frame != null; frame = control.poll()) {
+            frames.add(frame);
+        }
+        losses.drainTo(loss -> frames.add(ToNode.newBuilder().setLoss(loss).build()));
+        offers.drainTo(
+                offer -> frames.add(ToNode.newBuilder().setSnapshotOffer(offer).build()));
+        if (isPingDue.getAndSet(false)) {
+            frames.add(PING);
+        }
+        return frames.isEmpty() ? inbox.poll() : out -> frames.forEach(frame -> FrameEncoder.put(out, frame));
+    }
+}
