@@ -115,8 +115,7 @@ final class RaftMember implements AutoCloseable {
                 "--peer=" + id + "=" + advertised,
                 "--listen-peer-urls=" + peers,
                 "--listen-node=" + sidecarUrl,
-                "--snapshot-dir=" + directory.resolve("snapshots"),
-                "--state-dir=" + directory.resolve("state")));
+                "--snapshot-dir=" + directory.resolve("snapshots")));
         arguments.addAll(List.of(extraArgs));
         return arguments;
     }

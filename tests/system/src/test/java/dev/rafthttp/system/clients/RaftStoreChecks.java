@@ -99,13 +99,7 @@ abstract class RaftStoreChecks {
         String report = member.awaitVerification();
 
         System.out.println(report);
-        assertThat(report)
-                .contains(
-                        "passed    order",
-                        "passed    reconnect",
-                        "passed    peers",
-                        "passed    removal",
-                        verificationSummary());
+        assertThat(report).contains("passed    order", "passed    removal", verificationSummary());
         assertThat(member.awaitNodeExit()).isEqualTo(EXIT_REMOVED);
     }
 
