@@ -69,6 +69,7 @@ nav:
           - guides/safety-checker.md
   - Reference:
       - reference/options.md
+      - reference/session.md
       - reference/http-api.md
       - reference/javadoc.md
       - reference/metrics.md
