@@ -71,8 +71,6 @@ spec:
             # Containers in a pod share the loopback interface. The probes also use this address.
             - name: RAFTHTTP_LISTEN_NODE
               value: http://127.0.0.1:2381
-            - name: RAFTHTTP_STATE_DIR
-              value: /var/lib/rafthttp/state
             - name: RAFTHTTP_SNAPSHOT_DIR
               value: /var/lib/rafthttp/snapshots
             # Use half of the container memory for the heap instead of the default quarter.
