@@ -58,8 +58,7 @@ class ConformanceIT {
                 "--peer-dialect=" + dialect.name().toLowerCase(Locale.ROOT),
                 "--peer-compression=zstd",
                 "--listen-node={node-url}",
-                "--snapshot-dir={dir}/snapshots",
-                "--state-dir={dir}/state");
+                "--snapshot-dir={dir}/snapshots");
     }
 
     /** Runs the suite. Fails if a required case is skipped or an optional feature is unsupported. */

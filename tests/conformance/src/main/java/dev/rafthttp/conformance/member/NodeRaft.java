@@ -1,41 +1,129 @@
 package dev.rafthttp.conformance.member;
 
-import dev.rafthttp.conformance.wire.FrameReader;
-import dev.rafthttp.conformance.wire.Frames;
+import com.google.protobuf.ByteString;
 import dev.rafthttp.conformance.wire.HttpConnection;
 import dev.rafthttp.conformance.wire.Request;
-import dev.rafthttp.conformance.wire.Response;
-import dev.rafthttp.conformance.wire.StreamKind;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.session.FetchSnapshot;
+import dev.rafthttp.session.FromNode;
+import dev.rafthttp.session.Hello;
+import dev.rafthttp.session.Member;
+import dev.rafthttp.session.Membership;
+import dev.rafthttp.session.Ping;
+import dev.rafthttp.session.RaftMessage;
+import dev.rafthttp.session.Result;
+import dev.rafthttp.session.SnapshotOffer;
+import dev.rafthttp.session.ToNode;
+import java.io.ByteArrayOutputStream;
+import java.io.EOFException;
 import java.io.IOException;
+import java.io.InputStream;
 import java.time.Duration;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/**
- * Simulates the Raft node behind a sidecar. It reads delivered messages from {@code GET /v1/messages} and can also send
- * messages through the sidecar.
- */
+/** Simulates the Raft node behind a sidecar. It exchanges messages over a session, and accepts every snapshot. */
 public final class NodeRaft implements Raft {
-    private static final Duration START_TIMEOUT = Duration.ofMinutes(1);
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+    private static final Request UPGRADE =
+            new Request("GET", "/v1/session").with("Connection", "Upgrade").with("Upgrade", "rafthttp-session");
 
     private final int port;
-    private final long other;
+    private final Ids ids;
     private final Consumer<Delivery> delivered;
-    private final StreamFollower follower;
+    private final BlockingQueue<Result> membershipResults = new LinkedBlockingQueue<>();
+    private final ScheduledExecutorService pings = Executors.newSingleThreadScheduledExecutor();
 
     /** Held while the node is paused. */
     private final Semaphore reading = new Semaphore(1);
 
-    NodeRaft(int port, long other, Consumer<Delivery> delivered) throws IOException, InterruptedException {
+    private final StreamFollower session;
+    private final Future<?> pinging;
+
+    NodeRaft(int port, Ids ids, Consumer<Delivery> delivered) throws IOException, InterruptedException {
         this.port = port;
-        this.other = other;
+        this.ids = ids;
         this.delivered = delivered;
-        this.follower = new StreamFollower(
-                port,
-                new Request("GET", "/v1/messages"),
-                body -> new FrameReader(body, StreamKind.MESSAGE, 0, 0),
-                this::receive);
-        follower.awaitAttached(START_TIMEOUT);
+        session = new StreamFollower(port, UPGRADE, this::hello, this::receive);
+        session.awaitAttached(TIMEOUT);
+        pinging = pings.scheduleWithFixedDelay(this::ping, 0, 1, TimeUnit.SECONDS);
+    }
+
+    private StreamFollower.Source hello(HttpConnection connection) throws IOException {
+        InputStream in = StreamFollower.body(connection, 101);
+        connection.write(encode(FromNode.newBuilder()
+                .setHello(Hello.newBuilder().setMember(ids.member()).setCluster(ids.cluster()))));
+        long id = expect(ToNode.FrameCase.WELCOME, read(in)).getWelcome().getSession();
+        return () -> nextMessage(in, id);
+    }
+
+    private byte[] nextMessage(InputStream in, long sessionId) throws IOException {
+        while (true) {
+            ToNode frame = read(in);
+            if (frame.hasMessage()) {
+                return frame.getMessage().getRaftpb().toByteArray();
+            } else if (frame.hasSnapshotOffer()) {
+                return fetch(sessionId, frame.getSnapshotOffer());
+            } else if (frame.hasMembershipResult()) {
+                membershipResults.add(frame.getMembershipResult());
+            }
+        }
+    }
+
+    /** Accepts a snapshot, and returns its MsgSnap as the peer sent it. */
+    private byte[] fetch(long sessionId, SnapshotOffer offer) throws IOException {
+        ByteString data = ByteString.EMPTY;
+        try (HttpConnection connection = HttpConnection.to(port)) {
+            connection.send(UPGRADE);
+            InputStream in = StreamFollower.body(connection, 101);
+            connection.write(encode(FromNode.newBuilder()
+                    .setFetchSnapshot(
+                            FetchSnapshot.newBuilder().setSession(sessionId).setId(offer.getId()))));
+            for (ToNode frame = read(in); !frame.hasEnd(); frame = read(in)) {
+                data = data.concat(expect(ToNode.FrameCase.CHUNK, frame).getChunk());
+            }
+            connection.write(encode(FromNode.newBuilder().setResult(Result.getDefaultInstance())));
+        }
+        Message.Builder message = Message.parseFrom(offer.getMessage().getRaftpb()).toBuilder();
+        if (offer.getInline() && !data.isEmpty()) {
+            message.getSnapshotBuilder().setData(data);
+        }
+        return message.build().toByteArray();
+    }
+
+    private static ToNode read(InputStream in) throws IOException {
+        ToNode frame = ToNode.parseDelimitedFrom(in);
+        if (frame == null) {
+            throw new EOFException("the sidecar closed the connection");
+        }
+        return frame;
+    }
+
+    private static ToNode expect(ToNode.FrameCase kind, ToNode frame) throws IOException {
+        if (frame.getFrameCase() != kind) {
+            throw new IOException("expected a " + kind + " frame, but got " + frame);
+        }
+        return frame;
+    }
+
+    private static byte[] encode(FromNode.Builder frame) throws IOException {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        frame.build().writeDelimitedTo(bytes);
+        return bytes.toByteArray();
+    }
+
+    private void ping() {
+        try {
+            session.write(encode(FromNode.newBuilder().setPing(Ping.getDefaultInstance())));
+        } catch (IOException ended) {
+            // The reading thread opens another session.
+        }
     }
 
     private void receive(byte[] message) {
@@ -55,23 +143,10 @@ public final class NodeRaft implements Raft {
 
     /** Submits a message for the implementation to send. */
     public void send(byte[] message) throws IOException {
-        byte[] frame = Frames.message(message);
-        Response response = exchange(
-                new Request("POST", "/v1/messages")
-                        .with("Content-Type", "application/octet-stream")
-                        .with(Request.LENGTH, Integer.toString(frame.length)),
-                frame);
-        if (response.status() != 200) {
-            throw new IOException("failed to send message through the sidecar: " + response);
-        }
-    }
-
-    private Response exchange(Request request, byte[] body) throws IOException {
-        try (HttpConnection connection = HttpConnection.to(port)) {
-            connection.send(request);
-            connection.write(body);
-            return connection.readResponse();
-        }
+        session.write(encode(FromNode.newBuilder()
+                .setMessage(RaftMessage.newBuilder()
+                        .setMember(Message.parseFrom(message).getTo())
+                        .setRaftpb(ByteString.copyFrom(message)))));
     }
 
     @Override
@@ -85,15 +160,20 @@ public final class NodeRaft implements Raft {
     }
 
     @Override
-    public void removeOther(long term) throws IOException {
-        Response response = exchange(new Request("DELETE", "/v1/peers/" + Long.toHexString(other)), new byte[0]);
-        if (response.status() != 204) {
-            throw new IOException("failed to remove member: " + response);
+    public void removeOther(long term) throws IOException, InterruptedException {
+        session.write(encode(FromNode.newBuilder()
+                .setMembership(Membership.newBuilder()
+                        .addMembers(Member.newBuilder().setId(ids.other()).setStatus(Member.Status.STATUS_REMOVED)))));
+        Result result = membershipResults.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        if (result == null || !result.getError().isEmpty()) {
+            throw new IOException("failed to remove member: " + (result == null ? "no response" : result.getError()));
         }
     }
 
     @Override
     public void close() throws IOException {
-        follower.close();
+        pinging.cancel(false);
+        pings.shutdown();
+        session.close();
     }
 }

@@ -27,7 +27,7 @@ final class RelayedRaft implements Raft {
             throws IOException, InterruptedException {
         this.delivered = delivered;
         for (StreamKind kind : StreamKind.values()) {
-            StreamFollower follower = new StreamFollower(
+            StreamFollower follower = StreamFollower.ofStream(
                     port,
                     request.apply(kind),
                     body -> new FrameReader(body, kind, ids.peer(), ids.member()),

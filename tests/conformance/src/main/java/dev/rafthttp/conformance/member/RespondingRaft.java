@@ -36,7 +36,7 @@ final class RespondingRaft implements Raft {
             throws IOException, InterruptedException {
         this.ids = ids;
         this.peer = peer;
-        this.follower = new StreamFollower(
+        this.follower = StreamFollower.ofStream(
                 port,
                 request,
                 body -> new FrameReader(body, StreamKind.MESSAGE, ids.member(), ids.peer()),

@@ -12,7 +12,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads messages from a streaming response on a dedicated thread and reconnects when the response ends. The connection
+ * Reads messages from a streaming response or a session on a dedicated thread and reconnects when it ends. The connection
  * is guarded by {@code this}.
  */
 final class StreamFollower implements AutoCloseable {
@@ -21,16 +21,41 @@ final class StreamFollower implements AutoCloseable {
 
     private final int port;
     private final Request request;
-    private final Function<InputStream, FrameReader> frames;
+    private final Handshake handshake;
     private final Consumer<byte[]> messages;
     private final Thread thread = new Thread(this::run, "tail");
     private @Nullable HttpConnection connection;
     private boolean isClosed;
 
-    StreamFollower(int port, Request request, Function<InputStream, FrameReader> frames, Consumer<byte[]> messages) {
+    /** Continues a connection after its request has been sent. */
+    interface Handshake {
+        Source complete(HttpConnection connection) throws IOException;
+    }
+
+    /** Returns the next encoded message. */
+    interface Source {
+        byte[] next() throws IOException;
+    }
+
+    /** Follows a stream of the peer protocol. */
+    static StreamFollower ofStream(
+            int port, Request request, Function<InputStream, FrameReader> frames, Consumer<byte[]> messages) {
+        return new StreamFollower(port, request, opened -> frames.apply(body(opened, 200))::next, messages);
+    }
+
+    /** Reads the response's headers, and returns what follows them. Throws if the status is not the expected one. */
+    static InputStream body(HttpConnection opened, int status) throws IOException {
+        Headers headers = opened.readHeaders();
+        if (headers.status() != status) {
+            throw new IOException("request rejected: " + headers.start());
+        }
+        return opened.body(headers);
+    }
+
+    StreamFollower(int port, Request request, Handshake handshake, Consumer<byte[]> messages) {
         this.port = port;
         this.request = request;
-        this.frames = frames;
+        this.handshake = handshake;
         this.messages = messages;
         thread.setDaemon(true);
         thread.start();
@@ -49,12 +74,8 @@ final class StreamFollower implements AutoCloseable {
     }
 
     private void read(HttpConnection opened) throws IOException {
-        Headers headers = opened.readHeaders();
-        if (headers.status() != 200) {
-            throw new IOException("stream request rejected: " + headers.start());
-        }
+        Source reader = handshake.complete(opened);
         opened.setReadTimeout(SILENCE);
-        FrameReader reader = frames.apply(opened.body(headers));
         if (attach(opened)) {
             while (true) {
                 messages.accept(reader.next());
@@ -85,6 +106,14 @@ final class StreamFollower implements AutoCloseable {
             isClosed = true;
             Thread.currentThread().interrupt();
         }
+    }
+
+    /** Writes to the current connection. Throws if there is none. */
+    synchronized void write(byte[] bytes) throws IOException {
+        if (connection == null) {
+            throw new IOException("not connected to port " + port);
+        }
+        connection.write(bytes);
     }
 
     /** Waits until the stream is established. */

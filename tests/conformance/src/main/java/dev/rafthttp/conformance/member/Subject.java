@@ -112,7 +112,7 @@ public final class Subject implements AutoCloseable {
             return new RelayedRaft(fixture.peerFrontend(), this::relayedStream, fixture.ids(), delivered::add);
         }
         if (fixture.hasNode()) {
-            return new NodeRaft(fixture.nodePort(), fixture.ids().other(), delivered::add);
+            return new NodeRaft(fixture.nodePort(), fixture.ids(), delivered::add);
         }
         return new RespondingRaft(fixture.port(), pull(StreamKind.MESSAGE), fixture.ids(), peer, delivered::add);
     }

@@ -5,20 +5,10 @@ import dev.rafthttp.raftpb.MessageType;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 
 /** Decodes the messages of one stream, restoring the fields that AppEntries frames omit. Not thread-safe. */
 public final class FrameReader {
     private static final byte[] LINK_HEARTBEAT = new byte[0];
-
-    /** The marker that a sidecar writes before a group message. The group ID and member ID follow the marker. */
-    private static final long ENVELOPE =
-            ByteBuffer.wrap("ENVELOPE".getBytes(StandardCharsets.US_ASCII)).getLong();
-
-    /** Marker that precedes a MsgSnap whose snapshot data is transferred separately. The data size follows. */
-    private static final long SEPARATE =
-            ByteBuffer.wrap("SEPARATE".getBytes(StandardCharsets.US_ASCII)).getLong();
 
     private final DataInputStream in;
     private final StreamKind kind;
@@ -82,14 +72,6 @@ public final class FrameReader {
 
     private byte[] sized() throws IOException {
         long length = in.readLong();
-        if (length == SEPARATE) {
-            in.skipNBytes(Long.BYTES);
-            length = in.readLong();
-        }
-        if (length == ENVELOPE) {
-            in.skipNBytes(2 * Long.BYTES);
-            length = in.readLong();
-        }
         byte[] bytes = in.readNBytes(Math.toIntExact(length));
         if (bytes.length < length) {
             throw new IOException("stream ended in the middle of a " + length + "-byte frame");
