@@ -20,6 +20,8 @@ import java.util.regex.Pattern;
 
 /** A {@code bin/rafthttp sidecar} process started from this checkout. */
 public final class SidecarProcess implements AutoCloseable {
+    static final long CLUSTER = 1;
+
     private static final Path CHECKOUT_LAUNCHER = Checkout.resolve("bin/rafthttp");
     private static final Duration BUILD_TIMEOUT = Duration.ofMinutes(20);
     private static final Duration START_TIMEOUT = Duration.ofMinutes(2);
@@ -51,7 +53,7 @@ public final class SidecarProcess implements AutoCloseable {
                 launcher,
                 "sidecar",
                 "--member-id=" + (index + 1),
-                "--cluster-id=1",
+                "--cluster-id=" + Long.toHexString(CLUSTER),
                 "--listen-node=" + api,
                 "--log-level=warn"));
         for (int i = 0; i < peers.size(); i++) {
