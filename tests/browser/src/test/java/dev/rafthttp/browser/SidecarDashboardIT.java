@@ -11,22 +11,28 @@ import com.microsoft.playwright.options.AriaRole;
 import com.microsoft.playwright.options.ColorScheme;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.config.TokenFile;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.session.ToNode;
 import dev.rafthttp.sidecar.Sidecar;
+import dev.rafthttp.sidecar.fixture.NodeSocket;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.sidecar.fixture.Sidecars;
-import dev.rafthttp.sidecarclient.internal.NodeFrames;
-import java.io.DataInputStream;
+import dev.rafthttp.sidecar.fixture.TestNode;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.OutputStream;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
+import java.nio.file.Files;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -62,9 +68,31 @@ class SidecarDashboardIT extends SidecarFixture {
         browser.open(nodeA.resolve("/"), width, scheme);
     }
 
-    /** Attaches a node that reads messages, so that the sidecar reports no problems. */
-    private void attachNodeOfA() throws Exception {
-        lines(nodeA.resolve("/v1/messages"));
+    /** Starts sidecar b with a node that accepts every snapshot and discards all messages. */
+    private Sidecar startB() throws IOException {
+        Sidecar sidecar = start(optionsOfB());
+        TestNode node = attach(optionsOfB());
+        Thread reader = new Thread(() -> acceptSnapshots(node), "node-b");
+        reader.setDaemon(true);
+        reader.start();
+        return sidecar;
+    }
+
+    private static void acceptSnapshots(TestNode node) {
+        try {
+            while (true) {
+                ToNode frame = node.socket().read();
+                if (frame.hasSnapshotOffer()) {
+                    node.fetch(frame.getSnapshotOffer(), OutputStream.nullOutputStream(), "");
+                }
+            }
+        } catch (IOException ended) {
+            // The test has stopped the sidecar or the node.
+        }
+    }
+
+    private static Message[] messages(int count) {
+        return LongStream.rangeClosed(1, count).mapToObj(Sidecars::message).toArray(Message[]::new);
     }
 
     private double metric(String series) throws Exception {
@@ -90,15 +118,11 @@ class SidecarDashboardIT extends SidecarFixture {
 
     @Test
     void shouldShowCountersFromStatusAndMetrics() throws Exception {
-        a();
-        b(Optional.empty());
+        TestNode a = startWithNode(optionsOfA());
+        startB();
         awaitStreams();
         open(1280, ColorScheme.LIGHT);
-        DataInputStream in = read();
-        post(frames(1, 1_234));
-        for (int i = 0; i < 1_234; i++) {
-            next(in);
-        }
+        a.send(messages(1_234));
 
         assertThat(visible("#lanes tr[data-key=message]")).containsText("1,234");
 
@@ -117,16 +141,15 @@ class SidecarDashboardIT extends SidecarFixture {
         assertThat(laneCell("Acknowledged")).hasText("1,234");
         // Keep sending messages, because the charts show only the traffic that occurs between two samples.
         await().pollInSameThread().atMost(Chromium.TIMEOUT).untilAsserted(() -> {
-            post(frames(1, 1));
+            a.send(messages(1));
             assertThat(visible("#charts figure").innerText()).contains("MsgAppResp");
         });
     }
 
     @Test
     void shouldShowPeerOutageAndRecovery() throws Exception {
-        a();
-        attachNodeOfA();
-        Sidecar b = b(Optional.empty());
+        startWithNode(optionsOfA());
+        Sidecar b = startB();
         open(1280, ColorScheme.LIGHT);
         assertThat(visible(HEADLINE)).containsText("The peer is connected");
         assertThat(visible("#links tbody")).containsText(Pattern.compile("bert.*connected"));
@@ -140,47 +163,39 @@ class SidecarDashboardIT extends SidecarFixture {
         assertThat(visible("#events")).containsText("bert has been unreachable from anna");
         browser.screenshot("sidecar-1280-peer-stopped");
 
-        b(Optional.empty());
+        startB();
 
         assertThat(visible(HEADLINE)).containsText("The peer is connected");
         assertThat(visible("#events")).containsText("bert is reachable again. It was unreachable from anna");
         assertThat(visible("#events")).not().containsText("has been unreachable");
     }
 
-    /** Returns a JSON line with a group message for the given member. */
-    private static String inGroup(int group, int member, String type, int index) {
-        return "{\"group\":\"%d\",\"member\":\"%d\",\"type\":\"%s\",\"from\":\"1\",\"to\":\"2\",\"term\":\"3\",\"index\":\"%d\",\"commit\":\"%d\"}\n"
-                .formatted(group, member, type, index, index);
+    private static Envelope inGroup(int group, MemberId member, MessageType type, int index) {
+        Message.Builder message =
+                Message.newBuilder().setType(type).setFrom(1).setTo(2).setTerm(3);
+        return new Envelope(
+                member, group, message.setIndex(index).setCommit(index).build());
     }
 
     @Test
     void shouldShowLeaderCountsAndUnhealthyGroups() throws Exception {
-        a();
-        attachNodeOfA();
-        b(Optional.empty());
+        TestNode a = startWithNode(optionsOfA());
+        TestNode b = startWithNode(optionsOfB());
         open(1280, ColorScheme.LIGHT);
         assertThat(visible(HEADLINE)).hasText("The peer is connected");
-        StringBuilder ofA = new StringBuilder(inGroup(31, 0xb, "MsgVote", 0));
-        StringBuilder ofB = new StringBuilder();
+        List<Envelope> ofA = new ArrayList<>(List.of(inGroup(31, Sidecars.B, MessageType.MsgVote, 0)));
+        List<Envelope> ofB = new ArrayList<>();
         for (int group = 1; group <= 20; group++) {
-            ofA.append(inGroup(group, 0xb, "MsgApp", 50));
-            ofB.append(inGroup(group, 0xa, "MsgAppResp", group == 9 ? 8 : 50));
+            ofA.add(inGroup(group, Sidecars.B, MessageType.MsgApp, 50));
+            ofB.add(inGroup(group, Sidecars.A, MessageType.MsgAppResp, group == 9 ? 8 : 50));
         }
         for (int group = 21; group <= 30; group++) {
-            ofB.append(inGroup(group, 0xa, "MsgHeartbeat", 50));
+            ofB.add(inGroup(group, Sidecars.A, MessageType.MsgHeartbeat, 50));
         }
 
         await().pollInSameThread().atMost(Chromium.TIMEOUT).untilAsserted(() -> {
-            request(
-                    "POST",
-                    nodeA.resolve("/v1/messages"),
-                    "application/json",
-                    ofA.toString().getBytes(StandardCharsets.UTF_8));
-            request(
-                    "POST",
-                    nodeB.resolve("/v1/messages"),
-                    "application/json",
-                    ofB.toString().getBytes(StandardCharsets.UTF_8));
+            a.sendAll(ofA);
+            b.sendAll(ofB);
             assertThat(page.locator("#groups").innerText().replaceAll("\\s+", " "))
                     .contains(
                             "31 groups 30 with a leader · 1 without",
@@ -203,27 +218,25 @@ class SidecarDashboardIT extends SidecarFixture {
         assertThat(http.send(put, BodyHandlers.discarding()).statusCode()).isEqualTo(200);
     }
 
-    private void postSnapshot(long group, int bytes) throws Exception {
+    private NodeSocket sendSnapshot(TestNode node, long group, int bytes) throws Exception {
         Message.Builder message = Sidecars.message(1).toBuilder().setType(MessageType.MsgSnap);
         message.getSnapshotBuilder().getMetadataBuilder().setTerm(1).setIndex(1);
-        byte[] frame = NodeFrames.toBytes(List.of(new Envelope(new MemberId(message.getTo()), group, message.build())));
-        HttpRequest post = HttpRequest.newBuilder(nodeA.resolve("/v1/snapshots"))
-                .header("Content-Type", "application/octet-stream")
-                .POST(BodyPublishers.ofByteArray(Arrays.copyOf(frame, frame.length + bytes)))
-                .build();
-        assertThat(http.send(post, BodyHandlers.discarding()).statusCode()).isEqualTo(202);
+        NodeSocket transfer = node.sendSnapshot(
+                new Envelope(Sidecars.B, group, message.build()), new ByteArrayInputStream(new byte[bytes]));
+        running.add(0, transfer);
+        return transfer;
     }
 
     @Test
     void shouldListActiveSnapshotFirstWithoutDuplicates() throws Exception {
-        a();
-        b(Optional.empty());
+        TestNode a = startWithNode(optionsOfA());
+        startB();
         awaitStreams();
         limitSnapshots(100_000);
         for (int group = 1; group <= 12; group++) {
-            postSnapshot(group, 1);
+            assertThat(TestNode.result(sendSnapshot(a, group, 1))).isEmpty();
         }
-        postSnapshot(13, 20 << 20);
+        sendSnapshot(a, 13, 20 << 20);
 
         open(1280, ColorScheme.LIGHT);
 
@@ -235,18 +248,17 @@ class SidecarDashboardIT extends SidecarFixture {
 
     @Test
     void shouldShowProgressAndRetriesWhenSnapshotIsInterrupted() throws Exception {
-        a();
-        attachNodeOfA();
-        Sidecar b = b(Optional.empty());
+        TestNode a = startWithNode(optionsOfA());
+        Sidecar b = startB();
         awaitStreams();
         open(1280, ColorScheme.LIGHT);
         limitSnapshots(100_000);
-        postSnapshot(Envelope.NO_GROUP, 20 << 20);
+        sendSnapshot(a, Envelope.NO_GROUP, 20 << 20);
         Locator row = visible("#snapshots li");
         assertThat(row).containsText(Pattern.compile("To bert.* of 20 MiB, .*/s, .* remaining"));
 
         b.close();
-        b(Optional.empty());
+        startB();
 
         assertThat(row).containsText(Pattern.compile("remaining.*Retries: .*Last error: "));
         browser.screenshot("sidecar-1280-snapshot");
@@ -256,9 +268,8 @@ class SidecarDashboardIT extends SidecarFixture {
 
     @Test
     void shouldFitDesktopAndMobileViewports() throws Exception {
-        a();
-        attachNodeOfA();
-        b(Optional.empty());
+        TestNode a = startWithNode(optionsOfA());
+        startB();
         for (int width : new int[] {1280, 400}) {
             for (ColorScheme scheme : List.of(ColorScheme.LIGHT, ColorScheme.DARK)) {
                 open(width, scheme);
@@ -267,7 +278,7 @@ class SidecarDashboardIT extends SidecarFixture {
                 named(AriaRole.BUTTON, "Watch").click();
                 // The tap shows only messages sent after it connects, so keep sending.
                 await().pollInSameThread().atMost(Chromium.TIMEOUT).untilAsserted(() -> {
-                    post(frames(1, 20));
+                    a.send(messages(20));
                     assertThat(page.locator("#tap ol:visible").allInnerTexts().toString())
                             .contains("anna → bert MsgAppResp");
                 });
@@ -280,7 +291,8 @@ class SidecarDashboardIT extends SidecarFixture {
 
     @Test
     void shouldPromptForTokenWithoutPersistingToken() throws Exception {
-        startWithToken("s3cret");
+        TokenFile token = TokenFile.read(Files.writeString(directory.resolve("token"), "s3cret\n"));
+        start(Sidecars.options(Sidecars.A, peerA, Sidecars.B, peerB, nodeA, directory, Optional.of(token)));
         open(400, ColorScheme.LIGHT);
         assertThat(visible("#ask")).containsText("--node-token-file");
         browser.screenshot("token-400-light");
@@ -306,9 +318,8 @@ class SidecarDashboardIT extends SidecarFixture {
 
     @Test
     void shouldProvideAccessibleNames() throws Exception {
-        a();
-        attachNodeOfA();
-        b(Optional.empty());
+        startWithNode(optionsOfA());
+        startB();
         open(400, ColorScheme.LIGHT);
         assertThat(visible(HEADLINE)).containsText("The peer is connected");
 
