@@ -18,10 +18,10 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.SidecarOptions;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.sidecar.fixture.Sidecars;
+import dev.rafthttp.sidecar.fixture.TestNode;
 import dev.rafthttp.testkit.KubernetesCorpus;
 import dev.rafthttp.testkit.TunnelProxy;
 import dev.rafthttp.zstd.ZstdCompression;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -54,10 +54,9 @@ class KubernetesCorpusIT extends SidecarFixture {
      */
     private long replay(List<Message> corpus, PeerEncoding encoding) throws Exception {
         TunnelProxy proxy = new TunnelProxy();
-        start(options(LEADER, peerA, FOLLOWER, peerB, nodeA, encoding, proxy));
-        start(options(FOLLOWER, peerB, LEADER, peerA, nodeB, encoding, proxy));
+        TestNode leader = startWithNode(options(LEADER, peerA, FOLLOWER, peerB, nodeA, encoding, proxy));
+        TestNode follower = startWithNode(options(FOLLOWER, peerB, LEADER, peerA, nodeB, encoding, proxy));
         running.add(proxy);
-        DataInputStream follower = read();
         await().atMost(AWAIT_TIMEOUT)
                 .until(() -> firstPeerOf(nodeA)
                         .getAsJsonObject("lanes")
@@ -66,8 +65,8 @@ class KubernetesCorpusIT extends SidecarFixture {
                         .getAsBoolean());
 
         for (Message message : corpus) {
-            assertThat(post(Sidecars.frame(message)).statusCode()).isEqualTo(200);
-            assertThat(next(follower)).isEqualTo(message);
+            leader.send(message);
+            assertThat(follower.nextMessage()).isEqualTo(message);
         }
 
         long bytes = proxy.bytes();
@@ -79,14 +78,7 @@ class KubernetesCorpusIT extends SidecarFixture {
     private SidecarOptions options(
             long member, URI memberUrl, long other, URI otherUrl, URI node, PeerEncoding encoding, TunnelProxy proxy) {
         SidecarOptions defaults = Sidecars.options(
-                new MemberId(member),
-                memberUrl,
-                new MemberId(other),
-                otherUrl,
-                node,
-                directory,
-                Optional.empty(),
-                Optional.empty());
+                new MemberId(member), memberUrl, new MemberId(other), otherUrl, node, directory, Optional.empty());
         return defaults.withTransport(TransportSettings.DEFAULT
                 .withEncoding(encoding)
                 .with(builder -> builder.forwardProxy(proxy.url()).unreachableTimeout(AWAIT_TIMEOUT)));

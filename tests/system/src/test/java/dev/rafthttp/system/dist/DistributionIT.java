@@ -153,7 +153,6 @@ class DistributionIT {
                         "--name=a",
                         "--initial-cluster=a=" + FreeUrls.next(),
                         "--listen-node=" + FreeUrls.next(),
-                        "--state-dir=" + directory.resolve("state"),
                         "--snapshot-dir=" + directory.resolve("snapshots"),
                         "--peer-compression=zstd")
                 .env("JAVA_OPTS", "-XX:TieredStopAtLevel=1 -Djava.io.tmpdir=" + directory.resolve("absent"));

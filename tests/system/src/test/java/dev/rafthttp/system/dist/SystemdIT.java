@@ -70,9 +70,8 @@ class SystemdIT {
     }
 
     @Test
-    void shouldKeepSidecarStateAcrossSystemdRestart() {
+    void shouldRestartSandboxedSidecarWhenItIsKilled() {
         inside("systemctl", "start", SIDECAR).check();
-        sidecarApi("/v1/peers/b", "-X", "PUT", "--json", "{\"urls\": [\"http://127.0.0.1:2390\"]}");
         String killed = property(SIDECAR, "MainPID");
         assertThat(inside("cat", "/proc/" + killed + "/status").check())
                 .contains("Seccomp:\t2", "NoNewPrivs:\t1", "CapBnd:\t0000000000000000")
@@ -83,7 +82,8 @@ class SystemdIT {
         await().atMost(TIMEOUT)
                 .until(() -> property(SIDECAR, "NRestarts").equals("1")
                         && property(SIDECAR, "ActiveState").equals("active"));
-        assertThat(sidecarApi("/v1/peers")).contains("http://127.0.0.1:2390");
+        inside("curl", "-sSf", "--unix-socket", "/run/rafthttp/sidecar/api.sock", "http://localhost/healthz")
+                .check();
         assertStopsCleanly(SIDECAR);
     }
 
@@ -109,13 +109,6 @@ class SystemdIT {
         inside("systemctl", "stop", unit).check();
         // A nonzero exit status would leave the unit in the "failed" state.
         assertThat(property(unit, "ActiveState")).isEqualTo("inactive");
-    }
-
-    private String sidecarApi(String path, String... options) {
-        Stream<String> curl =
-                Stream.of("curl", "-sSf", "--unix-socket", "/run/rafthttp/sidecar/api.sock", "http://localhost" + path);
-        return inside(Stream.concat(curl, Stream.of(options)).toArray(String[]::new))
-                .check();
     }
 
     private String property(String unit, String name) {

@@ -1,18 +1,20 @@
 package dev.rafthttp.system.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.sidecar.fixture.Sidecars;
+import dev.rafthttp.sidecar.fixture.TestNode;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Jvm;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.LongStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -32,8 +34,7 @@ class HostNamesIT extends SidecarFixture {
                                 "--peer-dialect=" + dialect,
                                 "--server-version=3.4.23",
                                 "--listen-node=" + node,
-                                "--snapshot-dir=" + directory.resolve("snapshots-" + id),
-                                "--state-dir=" + directory.resolve("state-" + id)))
+                                "--snapshot-dir=" + directory.resolve("snapshots-" + id)))
                 .start(directory.resolve(id + ".log"));
         running.add(sidecar);
         return sidecar;
@@ -48,24 +49,28 @@ class HostNamesIT extends SidecarFixture {
         ChildProcess second = start("b", nodeB, dialect, a, b);
         first.awaitHealthy(nodeA);
         second.awaitHealthy(nodeB);
-        DataInputStream received = attach(nodeB);
+        TestNode sender = attach(optionsOfA());
+        TestNode receiver = attach(optionsOfB());
         awaitStreams();
         // Retry, because sidecar b may time out a stream after one second on a loaded machine.
-        postUntilReceived(frames(1, 1));
+        await().atMost(AWAIT_TIMEOUT).until(() -> {
+            sender.send(Sidecars.message(1));
+            return firstPeerOf(nodeB).get("received").getAsLong() > 0;
+        });
 
-        assertThat(post(frames(2, 100)).statusCode()).isEqualTo(200);
+        sender.send(LongStream.rangeClosed(2, 100).mapToObj(Sidecars::message).toArray(Message[]::new));
 
         for (long index = 2; index <= 100; index++) {
-            Message message = next(received);
+            Message message = receiver.nextMessage();
             // Skip duplicates of the first message. A retry that was sent as a POST is not ordered relative to the
             // stream, so it can arrive at any time.
             while (message.equals(Sidecars.message(1))) {
-                message = next(received);
+                message = receiver.nextMessage();
             }
             assertThat(message).isEqualTo(Sidecars.message(index));
         }
         assertThat(get(peerA.resolve("/version")).body())
                 .isEqualTo("{\"etcdserver\":\"3.4.23\",\"etcdcluster\":\"3.0.0\",\"storage\":\"unknown\"}");
-        assertThat(get(nodeA.resolve("/v1/peers")).body()).contains("http://node.1:" + peerB.getPort());
+        assertThat(get(nodeA.resolve("/v1/status")).body()).contains("http://node.1:" + peerB.getPort());
     }
 }

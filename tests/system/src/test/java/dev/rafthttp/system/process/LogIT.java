@@ -22,10 +22,8 @@ class LogIT extends SidecarFixture {
                                 "--cluster-id=cafe",
                                 "--peer=a=" + peerA,
                                 "--listen-node=" + nodeA,
-                                // Include a "." segment in the paths, as resolving a relative path such as ./snapshots
-                                // would.
+                                // Include a "." segment, as resolving a relative path such as ./snapshots would.
                                 "--snapshot-dir=" + directory + "/./snapshots",
-                                "--state-dir=" + directory + "/./state",
                                 "--log-level=" + level))
                 .start(directory.resolve("a.log"));
         running.add(sidecar);

@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.admin.fixture.EventReader;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.session.Goodbye;
+import dev.rafthttp.session.ToNode;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.sidecar.fixture.Sidecars;
+import dev.rafthttp.sidecar.fixture.TestNode;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Jvm;
-import java.io.DataInputStream;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -18,7 +20,7 @@ class ShutdownIT extends SidecarFixture {
     private static final String LONG_GRACE = "3600s";
 
     private ChildProcess sidecar;
-    private DataInputStream node;
+    private TestNode node;
 
     private void startAndSignal(String grace) throws Exception {
         sidecar = Jvm.rafthttp(List.of(
@@ -29,22 +31,18 @@ class ShutdownIT extends SidecarFixture {
                         "--peer=b=" + peerB,
                         "--listen-node=" + nodeB,
                         "--snapshot-dir=" + directory.resolve("snapshots"),
-                        "--state-dir=" + directory.resolve("state"),
                         "--shutdown-grace=" + grace))
                 .start(directory.resolve("log"));
         running.add(sidecar);
         sidecar.awaitHealthy(nodeB);
-        node = attach(nodeB);
-        try (EventReader events = EventReader.open(http, nodeB, "")) {
-            sidecar.process().toHandle().destroy();
-            events.await("draining");
-        }
+        node = attach(optionsOfB());
+        sidecar.process().toHandle().destroy();
+        node.next(ToNode.FrameCase.DRAINING);
     }
 
     @Test
     void shouldDeliverMessagesInBothDirectionsUntilNodeDetaches() throws Exception {
-        a();
-        attach(nodeA);
+        TestNode a = startWithNode(optionsOfA());
         startAndSignal(LONG_GRACE);
         awaitStreams(nodeA);
         awaitStreams(nodeB);
@@ -53,24 +51,25 @@ class ShutdownIT extends SidecarFixture {
                 .setTo(Sidecars.A.value())
                 .build();
 
-        post(frames(1, 1));
-        assertThat(next(node)).isEqualTo(Sidecars.message(1));
+        a.send(Sidecars.message(1));
+        assertThat(node.nextMessage()).isEqualTo(Sidecars.message(1));
         assertThat(get(nodeB.resolve("/readyz")).statusCode()).isEqualTo(503);
         assertThat(get(nodeB.resolve("/healthz")).statusCode()).isEqualTo(200);
         try (EventReader late = EventReader.open(http, nodeB, "")) {
             late.await("draining", "\"graceSeconds\":3600.0");
         }
-        request("POST", nodeB.resolve("/v1/messages"), "application/octet-stream", Sidecars.frame(reply));
+        node.send(reply);
         node.close();
 
         assertThat(sidecar.awaitExit(AWAIT_TIMEOUT)).isZero();
-        assertThat(firstPeerOf(nodeA).get("received").getAsLong()).isOne();
+        assertThat(a.nextMessage()).isEqualTo(reply);
     }
 
     @Test
     void shouldExitAfterGracePeriodWhenNodeRemainsAttached() throws Exception {
         startAndSignal("1s");
 
+        assertThat(node.goodbye().getReason()).isEqualTo(Goodbye.Reason.REASON_SHUTDOWN);
         assertThat(sidecar.awaitExit(AWAIT_TIMEOUT)).isZero();
     }
 

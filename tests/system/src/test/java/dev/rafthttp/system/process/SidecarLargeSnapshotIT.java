@@ -3,18 +3,14 @@ package dev.rafthttp.system.process;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.rafthttp.ClusterId;
 import dev.rafthttp.Envelope;
-import dev.rafthttp.MemberId;
-import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.fixture.RecordingCallback;
-import dev.rafthttp.fixture.RecordingCallback.SnapshotReport;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.session.SnapshotOffer;
+import dev.rafthttp.sidecar.fixture.NodeSocket;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.sidecar.fixture.Sidecars;
-import dev.rafthttp.sidecarclient.SidecarClient;
-import dev.rafthttp.sidecarclient.SnapshotEvent;
+import dev.rafthttp.sidecar.fixture.TestNode;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.GeneratedData;
@@ -29,6 +25,7 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.DigestInputStream;
+import java.security.DigestOutputStream;
 import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.List;
@@ -38,8 +35,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.eclipse.jetty.util.IO;
 import org.junit.jupiter.api.Tag;
@@ -63,56 +58,52 @@ class SidecarLargeSnapshotIT extends SidecarFixture {
         running.add(link);
         ChildProcess sender = sidecar("a", peerA, nodeA, 0);
         ChildProcess receiver = sidecar("b", peerB, nodeB, 0);
-        RecordingCallback raftA = new RecordingCallback();
-        RecordingCallback raftB = new RecordingCallback();
-        AtomicReference<SnapshotEvent> last = new AtomicReference<>();
-        SidecarClient a = client(nodeA, Sidecars.A, raftA, last::set);
-        SidecarClient b = client(nodeB, Sidecars.B, raftB, event -> {});
-        await().atMost(STEP_TIMEOUT).until(() -> a.isConnected() && a.isReachable(Sidecars.B));
+        TestNode a = attach(optionsOfA());
+        TestNode b = attach(optionsOfB());
+        awaitStreams();
         Message.Builder message = Sidecars.message(0).toBuilder().setType(MessageType.MsgSnap);
         message.getSnapshotBuilder().getMetadataBuilder().setTerm(1).setIndex(9);
         long start = System.nanoTime();
 
-        Future<byte[]> sent = threads.submit(() -> {
-            MessageDigest digest = MessageDigest.getInstance("SHA-256");
-            a.sendSnapshot(Envelope.of(message.build()), new DigestInputStream(new GeneratedData(39, SIZE), digest));
-            return digest.digest();
-        });
+        MessageDigest sent = MessageDigest.getInstance("SHA-256");
+        NodeSocket transfer =
+                a.sendSnapshot(Envelope.of(message.build()), new DigestInputStream(new GeneratedData(39, SIZE), sent));
+        Future<String> result = threads.submit(() -> TestNode.result(transfer));
         for (int fault = 1; fault <= FAULTS; fault++) {
             await().atMost(STEP_TIMEOUT)
                     .pollInterval(Duration.ofMillis(10))
-                    .failFast(() -> !raftA.snapshots().isEmpty())
+                    .failFast(() -> assertThat(result).as(sender::output).isNotDone())
                     .until(link::isBroken);
             if (KILLS.contains(fault)) {
                 receiver.kill();
                 receiver = sidecar("b", peerB, nodeB, fault);
+                b = attach(optionsOfB());
             }
             link.reset(fault < FAULTS ? (fault + 1) * Link.BETWEEN_FAULTS : Long.MAX_VALUE);
         }
-        await().atMost(STEP_TIMEOUT).until(() -> last.get().state().matches("finished|failed"));
+        SnapshotOffer offer = b.nextOffer();
+        MessageDigest received = MessageDigest.getInstance("SHA-256");
+        b.fetch(offer, new DigestOutputStream(OutputStream.nullOutputStream(), received), "");
 
+        assertThat(result.get()).as(sender.output()).isEmpty();
         System.out.printf(
-                "sent %d bytes for a %d-byte snapshot (%.4fx) in %d s; %s%n",
+                "sent %d bytes for a %d-byte snapshot (%.4fx) in %d s%n",
                 link.bytes.get(),
                 SIZE,
                 (double) link.bytes.get() / SIZE,
-                Duration.ofNanos(System.nanoTime() - start).toSeconds(),
-                last.get());
-        assertThat(last.get().state()).as(sender.output()).isEqualTo("finished");
+                Duration.ofNanos(System.nanoTime() - start).toSeconds());
         assertThat(link.bytes).hasValueLessThanOrEqualTo(SIZE + SIZE / 10);
-        MessageDigest received = MessageDigest.getInstance("SHA-256");
-        try (InputStream data = new DigestInputStream(b.readSnapshot(0, 1, 9), received)) {
-            data.transferTo(OutputStream.nullOutputStream());
-        }
-        assertThat(received.digest()).isEqualTo(sent.get());
-        await().atMost(STEP_TIMEOUT).until(() -> !raftB.processed().isEmpty());
-        assertThat(b.deleteSnapshot(0, 1, 9)).isTrue();
-        assertThat(raftB.processed()).containsExactly(message.build());
-        assertThat(raftA.snapshots()).containsExactly(new SnapshotReport(Sidecars.B, SnapshotStatus.FINISH));
+        assertThat(received.digest()).isEqualTo(sent.digest());
+        assertThat(TestNode.envelope(offer.getMessage()).message()).isEqualTo(message.build());
+        assertThat(nodeStatus(nodeB).get("waitingMessages").getAsInt())
+                .as("further offers")
+                .isZero();
         for (String member : List.of("a", "b")) {
-            try (Stream<Path> files = Files.list(directory.resolve(member))) {
-                assertThat(files).containsExactly(directory.resolve(member).resolve("rafthttp.lock"));
-            }
+            await().atMost(STEP_TIMEOUT).untilAsserted(() -> {
+                try (Stream<Path> files = Files.list(directory.resolve(member))) {
+                    assertThat(files).containsExactly(directory.resolve(member).resolve("rafthttp.lock"));
+                }
+            });
         }
         assertThat(sender.output() + receiver.output()).doesNotContain("OutOfMemory");
     }
@@ -131,21 +122,10 @@ class SidecarLargeSnapshotIT extends SidecarFixture {
                                 "--listen-node=" + node,
                                 // Use a long snapshot timeout, because a restart may be slow on a busy machine.
                                 "--peer-snapshot-timeout=5m",
-                                "--snapshot-dir=" + directory.resolve(member),
-                                "--state-dir=" + directory.resolve("state-" + member)))
+                                "--snapshot-dir=" + directory.resolve(member)))
                 .start(directory.resolve(member + run + ".log"));
         running.add(0, sidecar);
         return sidecar.awaitHealthy(node);
-    }
-
-    private SidecarClient client(URI node, MemberId member, RecordingCallback raft, Consumer<SnapshotEvent> progress) {
-        SidecarClient client = SidecarClient.builder(node, member, ClusterId.parse("cafe"), raft)
-                .snapshotProgress(progress)
-                .separateSnapshots((snapshot, bytes) -> raft.process(snapshot))
-                .build();
-        running.add(0, client);
-        client.start();
-        return client;
     }
 
     /**

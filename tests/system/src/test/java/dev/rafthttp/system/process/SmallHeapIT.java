@@ -1,21 +1,26 @@
 package dev.rafthttp.system.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.awaitility.Awaitility.await;
 
-import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.WireFormat;
+import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
-import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.raftpb.Snapshot;
+import dev.rafthttp.session.FromNode;
+import dev.rafthttp.session.RaftMessage;
+import dev.rafthttp.sidecar.fixture.NodeSocket;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
-import dev.rafthttp.sidecarclient.internal.NodeFrames;
+import dev.rafthttp.sidecar.fixture.Sidecars;
+import dev.rafthttp.sidecar.fixture.TestNode;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Jvm;
 import java.io.BufferedReader;
-import java.io.DataInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.OutputStream;
@@ -50,7 +55,7 @@ class SmallHeapIT extends SidecarFixture {
 
     private final List<Socket> sockets = new ArrayList<>();
     private ChildProcess sidecar;
-    private DataInputStream node;
+    private TestNode node;
     private int limit;
 
     @BeforeEach
@@ -64,16 +69,12 @@ class SmallHeapIT extends SidecarFixture {
                                 "--peer=a=" + peerA,
                                 "--peer=b=" + peerB,
                                 "--listen-node=" + nodeA,
-                                "--snapshot-dir=" + directory.resolve("snapshots"),
-                                "--state-dir=" + directory.resolve("state")))
+                                "--snapshot-dir=" + directory.resolve("snapshots")))
                 .start(directory.resolve("a.log"));
         running.add(sidecar);
         sidecar.awaitHealthy(nodeA);
-        node = attach(nodeA);
-        limit = JsonParser.parseString(get(nodeA.resolve("/v1/status")).body())
-                .getAsJsonObject()
-                .get("maxMessageBytes")
-                .getAsInt();
+        node = attach(optionsOfA());
+        limit = Math.toIntExact(node.welcome().getMaxMessageBytes());
     }
 
     @AfterEach
@@ -127,6 +128,47 @@ class SmallHeapIT extends SidecarFixture {
         }
     }
 
+    /** Writes a frame with a payload of {@code bytes} zeros, but omits the last {@code withheld} of them. */
+    private static void writeFrame(NodeSocket socket, int field, int bytes, int withheld) throws IOException {
+        // The content is a RaftMessage without a route.
+        int content = 1 + CodedOutputStream.computeUInt32SizeNoTag(bytes) + bytes;
+        ByteArrayOutputStream header = new ByteArrayOutputStream();
+        CodedOutputStream out = CodedOutputStream.newInstance(header);
+        out.writeUInt32NoTag(1 + CodedOutputStream.computeUInt32SizeNoTag(content) + content);
+        out.writeTag(field, WireFormat.WIRETYPE_LENGTH_DELIMITED);
+        out.writeUInt32NoTag(content);
+        out.writeTag(RaftMessage.RAFTPB_FIELD_NUMBER, WireFormat.WIRETYPE_LENGTH_DELIMITED);
+        out.writeUInt32NoTag(bytes);
+        out.flush();
+        // Hold the socket's lock, so that no ping is written in the middle of the frame.
+        synchronized (socket) {
+            socket.write(header.toByteArray());
+            for (int left = bytes - withheld; left > 0; left -= CHUNK_BYTES) {
+                socket.write(new byte[Math.min(CHUNK_BYTES, left)]);
+            }
+        }
+    }
+
+    /** Opens a snapshot connection and writes its first frame. Stops writing if the sidecar rejects the frame. */
+    private NodeSocket beginTransfer(int bytes, int withheld) throws IOException {
+        NodeSocket transfer = NodeSocket.open(NodeSocket.Address.of(nodeA));
+        running.add(transfer);
+        try {
+            writeFrame(transfer, FromNode.SEND_SNAPSHOT_FIELD_NUMBER, bytes, withheld);
+        } catch (SocketException rejected) {
+            // The caller checks that the connection has ended.
+        }
+        return transfer;
+    }
+
+    /** Asserts that the sidecar ends a connection. A reset can overtake its goodbye. */
+    private static void assertEnds(NodeSocket transfer) {
+        assertThatIOException().isThrownBy(() -> {
+            assertThat(transfer.read().hasGoodbye()).isTrue();
+            transfer.read();
+        });
+    }
+
     private static byte[] length(long length) {
         return ByteBuffer.allocate(Long.BYTES).putLong(length).array();
     }
@@ -154,7 +196,7 @@ class SmallHeapIT extends SidecarFixture {
             Socket post = send(peerA, "/raft", PEER_HEADERS, body.length, body, body.length);
             assertThat(outcome(post)).isEqualTo("204");
         });
-        assertThat(next(node)).isEqualTo(message);
+        assertThat(node.nextMessage()).isEqualTo(message);
         assertThat(get(nodeA.resolve("/healthz")).statusCode()).isEqualTo(200);
     }
 
@@ -166,10 +208,9 @@ class SmallHeapIT extends SidecarFixture {
                 .isEqualTo("413");
         assertThat(outcome(send(peerA, "/raft/snapshot", PEER_HEADERS, HUGE, length(HUGE - 8), HUGE)))
                 .isEqualTo("400");
-        assertThat(outcome(send(nodeA, "/v1/messages", "", HUGE, length(HUGE - 8), HUGE)))
-                .isEqualTo("413");
-        assertThat(outcome(send(nodeA, "/v1/snapshots", "", HUGE, length(HUGE - 8), HUGE)))
-                .isEqualTo("413");
+        writeFrame(node.socket(), FromNode.MESSAGE_FIELD_NUMBER, HUGE, 0);
+        assertThat(node.nextLoss(DropReason.TOO_LARGE).getDetail()).contains("limit of " + limit);
+        assertEnds(beginTransfer(HUGE, 0));
         Socket stream = send(peerA, "/raft/stream/message", PEER_HEADERS, HUGE, length(HUGE - 8), HUGE);
         assertThat(stream.getInputStream().readAllBytes())
                 .asString(StandardCharsets.US_ASCII)
@@ -180,20 +221,16 @@ class SmallHeapIT extends SidecarFixture {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void shouldNotAccumulateReportsWhenSnapshotsFailContinuously(boolean inGroups) throws Exception {
-        Message snapshot = Message.newBuilder()
-                .setType(MessageType.MsgSnap)
-                .setFrom(0xa)
-                .setTo(0xb)
-                .setSnapshot(Snapshot.newBuilder().setData(ByteString.copyFrom(new byte[512])))
-                .build();
-        byte[] body = NodeFrames.toBytes(LongStream.rangeClosed(1, 200_000)
-                .mapToObj(group -> new Envelope(new MemberId(0xb), inGroups ? group : Envelope.NO_GROUP, snapshot))
-                .toList());
+    void shouldNotAccumulateReportsWhenNodeDoesNotReadThem(boolean inGroups) throws Exception {
+        // Each of these is reported, because a MsgSnap does not belong on the session.
+        Message snapshot = Sidecars.snapshot(512);
+        for (long first = 1; first <= 200_000; first += 1_000) {
+            node.sendAll(LongStream.range(first, first + 1_000)
+                    .mapToObj(group -> new Envelope(Sidecars.B, inGroups ? group : Envelope.NO_GROUP, snapshot))
+                    .toList());
+        }
 
-        assertThat(outcome(send(nodeA, "/v1/messages", "", body.length, body, body.length)))
-                .isEqualTo("200");
-
+        assertThat(node.nextLoss(DropReason.WRONG_LANE).getMember()).isEqualTo(Sidecars.B.value());
         assertMessagesFlow();
     }
 
@@ -241,9 +278,9 @@ class SmallHeapIT extends SidecarFixture {
             all.computeIfAbsent("post", any -> new ArrayList<>())
                     .add(send(peerA, "/raft", PEER_HEADERS, limit, messageHeader(limit), limit - 1));
         }
+        List<NodeSocket> transfers = new ArrayList<>();
         for (int i = 0; i < 12; i++) {
-            all.computeIfAbsent("node", any -> new ArrayList<>())
-                    .add(send(nodeA, "/v1/messages", "", limit + 8, length(limit), limit));
+            transfers.add(beginTransfer(limit, 1));
         }
         for (int i = 0; i < 20; i++) {
             all.computeIfAbsent("snapshot", any -> new ArrayList<>())
@@ -270,6 +307,14 @@ class SmallHeapIT extends SidecarFixture {
         assertThat(outcomes.values().stream().flatMap(each -> each.keySet().stream()))
                 .as("%s", outcomes)
                 .contains("503");
+        for (NodeSocket transfer : transfers) {
+            try {
+                transfer.write(new byte[1]);
+            } catch (SocketException ignored) {
+                // Expected if the frame was already rejected.
+            }
+            assertEnds(transfer);
+        }
         closeSockets();
 
         assertMessagesFlow();

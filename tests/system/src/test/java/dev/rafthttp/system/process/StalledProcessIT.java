@@ -5,11 +5,12 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.cli.options.Shutdown;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import dev.rafthttp.sidecar.fixture.Sidecars;
+import dev.rafthttp.sidecar.fixture.TestNode;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.Jvm;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -26,7 +27,6 @@ class StalledProcessIT extends SidecarFixture {
                 "--peer=b=" + peerB,
                 "--listen-node=" + nodeA,
                 "--snapshot-dir=" + directory.resolve("snapshots"),
-                "--state-dir=" + directory.resolve("state"),
                 "--shutdown-grace=30s",
                 // At this level Jetty logs from every thread, which fills the pipe quickly.
                 "--log-level=trace"));
@@ -34,7 +34,7 @@ class StalledProcessIT extends SidecarFixture {
 
     @Test
     void shouldDeliverMessagesAndExitWhenStderrIsBlocked() throws Exception {
-        b(Optional.empty());
+        startWithNode(optionsOfB());
         ChildProcess sidecar = sidecar().startUnread();
         running.add(sidecar);
         sidecar.awaitHealthy(nodeA);
@@ -44,7 +44,13 @@ class StalledProcessIT extends SidecarFixture {
         for (int i = 0; i < 100; i++) {
             assertThat(get(nodeA.resolve("/healthz")).statusCode()).isEqualTo(200);
         }
-        postUntilReceived(frames(1, 1));
+        try (TestNode node = attach(optionsOfA())) {
+            // Retry, because messages written to a closing stream are lost.
+            await().atMost(AWAIT_TIMEOUT).until(() -> {
+                node.send(Sidecars.message(1));
+                return firstPeerOf(nodeB).get("received").getAsLong() > 0;
+            });
+        }
 
         // Signal through the process handle, because Process.destroy would close the pipes and unblock the log writer.
         sidecar.process().toHandle().destroy();

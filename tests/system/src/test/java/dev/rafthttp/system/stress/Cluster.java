@@ -111,6 +111,7 @@ final class Cluster implements AutoCloseable {
         all.add(hubAddress);
         List<String> arguments =
                 new ArrayList<>(List.of("relay", "--follow-members=false", "--member-ids=" + byName(all, Address::id)));
+        arguments.add("--state-dir=" + directory.resolve("state"));
         if (scenario.topology() == Topology.RELAY_ALONE) {
             arguments.add("--initial-cluster=" + byName(all, Address::frontend));
             arguments.add("--targets=" + byName(all, Address::own));
@@ -138,7 +139,7 @@ final class Cluster implements AutoCloseable {
      */
     void startMembers(int limit) throws IOException {
         if (scenario.topology() == Topology.SIDECAR) {
-            members.add(new SidecarNode(hubAddress.id(), scenario, subject.api));
+            members.add(new SidecarNode(hubAddress.id(), ID, scenario, subject.api));
         } else {
             JettyRaftTransport.Builder hub = builder(hubAddress, Dialect.ETCD, limit);
             peerAddresses.forEach(peer -> hub.peer(peer.id(), peer.frontend().toString()));

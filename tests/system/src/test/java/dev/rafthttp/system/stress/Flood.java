@@ -30,9 +30,6 @@ final class Flood implements AutoCloseable {
     /** Limits the message count so that a flood of small messages finishes quickly. */
     private static final int MAX_MESSAGES_PER_SHAPE = 10_000;
 
-    /** Limits the data sent to a node that reads JSON, because JSON is slow to read. */
-    private static final long MAX_JSON_BYTES = 32 << 20;
-
     private static final long BACKLOG_POLL_MILLIS = 20;
 
     private record Batch(Message template, int messages) {}
@@ -51,10 +48,7 @@ final class Flood implements AutoCloseable {
         this.workload = workload;
         long healthyBytes = scenario.heapBytes() / 2;
         planDirection(cluster.outbound(), MessageType.MsgApp, healthyBytes);
-        planDirection(
-                cluster.inbound().stream().filter(Link::canSend).toList(),
-                workload.inboundType(),
-                scenario.nodeReadsJson() ? Math.min(healthyBytes, MAX_JSON_BYTES) : healthyBytes);
+        planDirection(cluster.inbound().stream().filter(Link::canSend).toList(), workload.inboundType(), healthyBytes);
     }
 
     private void planDirection(List<Link> links, MessageType type, long healthyBytes) {

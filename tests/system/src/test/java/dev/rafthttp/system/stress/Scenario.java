@@ -29,8 +29,6 @@ record Scenario(
         boolean compression,
         boolean compressibleData,
         boolean tls,
-        boolean nodeWritesJson,
-        boolean nodeReadsJson,
         int concurrentSends,
         Tap tap,
         int snapshotKib) {
@@ -94,8 +92,6 @@ record Scenario(
                 isPush && random.nextInt(3) == 0,
                 random.nextBoolean(),
                 random.nextInt(4) == 0,
-                isSidecar && random.nextInt(3) == 0,
-                isSidecar && random.nextInt(3) == 0,
                 pick(random, 1, 1, 2, 8),
                 pick(random, Tap.NONE, Tap.NONE, Tap.NONE, Tap.TEXT, Tap.JSON, Tap.STALLED_JSON),
                 pick(random, 0, 0, 400, 3_000));
@@ -106,21 +102,7 @@ record Scenario(
         List<Stall> peers = new ArrayList<>(List.of(Stall.NONE));
         peers.addAll(Collections.nCopies(frozenPeers, Stall.FREEZE));
         return new Scenario(
-                0,
-                Topology.SIDECAR,
-                Dialect.PUSH,
-                heapMib,
-                peers,
-                false,
-                0,
-                false,
-                false,
-                false,
-                false,
-                false,
-                1,
-                Tap.NONE,
-                0);
+                0, Topology.SIDECAR, Dialect.PUSH, heapMib, peers, false, 0, false, false, false, 1, Tap.NONE, 0);
     }
 
     private static List<Stall> stalls(RandomGenerator random) {

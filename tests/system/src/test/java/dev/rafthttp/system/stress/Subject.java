@@ -36,7 +36,6 @@ final class Subject implements AutoCloseable {
     Subject(Path home, Path directory, Scenario scenario, List<String> arguments) {
         List<String> all = new ArrayList<>(arguments);
         all.add("--listen-node=" + api);
-        all.add("--state-dir=" + directory.resolve("state"));
         all.add("--snapshot-dir=" + directory.resolve("snapshots"));
         // Use only the C1 compiler for faster startup, except with TLS, which needs the C2 intrinsics for AES-GCM.
         String jit = scenario.tls() ? "" : " -XX:TieredStopAtLevel=1";
