@@ -3,19 +3,16 @@ package dev.rafthttp.admin.json;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
-import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor.JavaType;
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageOrBuilder;
 import com.google.protobuf.UnknownFieldSet;
-import com.google.protobuf.WireFormat;
 import java.io.IOException;
 import java.util.Base64;
 import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,15 +24,9 @@ final class UnnamedFields {
     /** The JSON key for unknown fields. No field in raft.proto has this name. */
     static final String NAME = "unknownFields";
 
-    /** An upper bound on the heap used by one unknown field and the copies that are made while building a message. */
-    private static final int FIELD_BYTES = 1 << 10;
-
-    private final LongConsumer reserve;
     private final IdentityHashMap<JsonObject, UnknownFieldSet> byObject = new IdentityHashMap<>();
 
-    private UnnamedFields(LongConsumer reserve) {
-        this.reserve = reserve;
-    }
+    private UnnamedFields() {}
 
     /**
      * Returns the numeric value of an enum field that is set to a single unknown constant, or null otherwise. Proto2
@@ -57,12 +48,10 @@ final class UnnamedFields {
     /**
      * Removes the unknown fields from a JSON message, leaving standard protobuf JSON.
      *
-     * @param reserve called before each set of unknown fields is parsed, with the number of heap bytes that the set
-     *     needs
      * @throws IllegalArgumentException if {@code "unknownFields"} is not base64-encoded protobuf data
      */
-    static UnnamedFields extract(JsonObject json, Descriptor type, LongConsumer reserve) {
-        UnnamedFields extracted = new UnnamedFields(reserve);
+    static UnnamedFields extract(JsonObject json, Descriptor type) {
+        UnnamedFields extracted = new UnnamedFields();
         extracted.extractFrom(json, type);
         return extracted;
     }
@@ -112,29 +101,13 @@ final class UnnamedFields {
         }
     }
 
-    private UnknownFieldSet parse(JsonElement value) {
+    private static UnknownFieldSet parse(JsonElement value) {
         try {
-            byte[] encoded = Base64.getDecoder().decode(value.getAsString());
-            reserve.accept(FIELD_BYTES * countFields(encoded));
-            return UnknownFieldSet.parseFrom(encoded);
+            return UnknownFieldSet.parseFrom(Base64.getDecoder().decode(value.getAsString()));
         } catch (IOException | IllegalArgumentException | IllegalStateException | UnsupportedOperationException e) {
             throw new IllegalArgumentException(
                     "invalid " + NAME + " " + value + ": expected base64-encoded protobuf fields", e);
         }
-    }
-
-    /** Counts the encoded fields, including those inside groups. */
-    private static long countFields(byte[] encoded) throws IOException {
-        CodedInputStream in = CodedInputStream.newInstance(encoded);
-        long count = 0;
-        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-            int wireType = WireFormat.getTagWireType(tag);
-            if (wireType != WireFormat.WIRETYPE_START_GROUP && wireType != WireFormat.WIRETYPE_END_GROUP) {
-                in.skipField(tag);
-            }
-            count++;
-        }
-        return count;
     }
 
     boolean isEmpty() {

@@ -21,6 +21,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests JSON round trips of messages with unknown fields, as sent by raft-rs and newer members. */
 class MessageJsonTest {
@@ -81,9 +83,9 @@ class MessageJsonTest {
 
     @Test
     void shouldSuggestDecimalFormWhenMemberIdIsHexadecimal() {
-        ByteBuffer json = StandardCharsets.UTF_8.encode("{\"group\":\"7\",\"member\":\"b\"}");
+        JsonObject json = JsonParser.parseString("{group: '7', member: 'b'}").getAsJsonObject();
 
-        assertThatThrownBy(() -> MessageJson.parseSent(json, new MemberId(1), bytes -> {}))
+        assertThatThrownBy(() -> MessageJson.parseSent(json, new MemberId(1)))
                 .hasMessageContaining("invalid member \"b\": expected a decimal number")
                 .hasMessageEndingWith("for member b, write 11");
     }
@@ -151,6 +153,21 @@ class MessageJsonTest {
 
         assertThat(message.getTo()).isEqualTo(5);
         assertThat(message.getUnknownFields().asMap()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+        {"entries":[{},{"Data":"a"}]}         | invalid entries[1].Data "a": expected Base64
+        {"entries":[{"data":""}]}             | unknown field "entries[0].data" (supported:
+        {"entries":{}}                        | invalid entries {}: expected an array
+        {"entries":[null]}                    | invalid entries[0] null: expected an object
+        {"snapshot":{"metadata":{"term":-1}}} | invalid snapshot.metadata.term -1: expected a decimal number
+        {"reject":3}                          | invalid reject 3: expected true or false
+        {"type":"MsgNone"}                    | invalid type "MsgNone": expected one of MsgHup, MsgBeat
+        {"term":null,"to":"b"}                | invalid to "b": expected a decimal number below 2^64; JSON messages use
+        """)
+    void shouldNameFieldWhenValueIsInvalid(String json, String error) {
+        assertThatThrownBy(() -> parse(json)).hasMessageStartingWith(error);
     }
 
     @Test
