@@ -1,5 +1,6 @@
 package dev.rafthttp.cli;
 
+import dev.rafthttp.cli.attach.AttachCommand;
 import dev.rafthttp.cli.check.CheckCommand;
 import dev.rafthttp.cli.decode.DecodeCommand;
 import dev.rafthttp.cli.options.Commands;
@@ -99,6 +100,7 @@ public final class Main {
         return List.of(
                 new SidecarCommand(stop),
                 new RelayCommand(stop),
+                new AttachCommand(System.in, out, err, stop),
                 new StatusCommand(out),
                 new TapCommand(out, stop),
                 new CheckCommand(System.in, out, err),

@@ -4,15 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.ClusterIdentity;
+import dev.rafthttp.cli.attach.AttachCommand;
+import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.testkit.FreeUrls;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.net.StandardProtocolFamily;
 import java.net.URI;
-import java.net.UnixDomainSocketAddress;
-import java.nio.ByteBuffer;
-import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -94,7 +93,6 @@ class TapCommandTest {
                 "--listen-node=unix:" + socket,
                 "--node-token-file=" + token,
                 "--snapshot-dir=" + directory.resolve("snapshots"),
-                "--state-dir=" + directory.resolve("state"),
                 "--shutdown-grace=100ms",
                 "--log-level=error");
         await().atMost(TIMEOUT).until(() -> Files.exists(socket));
@@ -115,19 +113,17 @@ class TapCommandTest {
         return run(stop, args.toArray(String[]::new));
     }
 
-    private void post() throws IOException {
-        try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
-            channel.connect(UnixDomainSocketAddress.of(socket));
-            channel.write(ByteBuffer.wrap(("POST /v1/messages HTTP/1.0\r\nAuthorization: Bearer secret\r\n"
-                            + "Content-Type: application/json\r\nContent-Length: " + message.length() + "\r\n\r\n"
-                            + message)
-                    .getBytes(StandardCharsets.US_ASCII)));
-            ByteBuffer response = ByteBuffer.allocate(1 << 10);
-            while (channel.read(response) >= 0) {
-                // Read until EOF.
-            }
-            assertThat(new String(response.array(), StandardCharsets.US_ASCII)).startsWith("HTTP/1.1 200");
-        }
+    /** Attaches a node that sends one message and exits. */
+    private void send() {
+        PrintStream ignored = print(new ByteArrayOutputStream());
+        AttachCommand attach = new AttachCommand(
+                new ByteArrayInputStream(message.getBytes(StandardCharsets.UTF_8)),
+                ignored,
+                System.err,
+                new CountDownLatch(1));
+        String[] args = {"attach", "--node=unix:" + socket, "--node-token-file=" + token, "--log-level=error"};
+        assertThat(Commands.run(args, Map.of(), ignored, System.err, List.of(attach)))
+                .isZero();
     }
 
     @Test
@@ -135,9 +131,9 @@ class TapCommandTest {
         CountDownLatch stop = new CountDownLatch(1);
         Running tap = tap(stop, "--type=MsgHeartbeat", "--to=b");
 
-        // Keep posting messages, because the tap misses any that are sent before it attaches.
+        // Keep sending messages, because the tap misses any that are sent before it attaches.
         await().atMost(TIMEOUT).until(() -> {
-            post();
+            send();
             return !tap.text().isEmpty();
         });
 
@@ -155,7 +151,7 @@ class TapCommandTest {
         Running tap = tap(stop, "--output=" + trace);
         await().atMost(TIMEOUT).until(() -> Files.exists(trace));
 
-        post();
+        send();
         await().atMost(TIMEOUT).until(() -> Files.readString(trace).endsWith("\n"));
         stop.countDown();
         assertThat(tap.status().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isZero();
@@ -183,7 +179,7 @@ class TapCommandTest {
 
     @Test
     void shouldPrintProblemsInStatus() throws Exception {
-        post();
+        send();
 
         Running status = run(
                 new CountDownLatch(1),
@@ -203,7 +199,7 @@ class TapCommandTest {
     void shouldFailWhenSidecarStops() throws Exception {
         Running tap = tap(new CountDownLatch(1), "--json");
         await().atMost(TIMEOUT).until(() -> {
-            post();
+            send();
             return tap.text().contains("\"message\":{");
         });
 

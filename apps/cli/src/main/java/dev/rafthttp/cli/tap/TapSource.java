@@ -50,7 +50,18 @@ public final class TapSource {
      * @param json whether to request JSON instead of text
      */
     public TapClient connect(boolean json) {
-        URI url = Objects.requireNonNull(argument != null ? argument : node);
-        return new TapClient(url, Optional.ofNullable(token), Optional.ofNullable(trustedCa), json);
+        return new TapClient(url(), token(), trustedCa(), json);
+    }
+
+    public URI url() {
+        return Objects.requireNonNull(argument != null ? argument : node);
+    }
+
+    public Optional<TokenFile> token() {
+        return Optional.ofNullable(token);
+    }
+
+    public Optional<TrustedCa> trustedCa() {
+        return Optional.ofNullable(trustedCa);
     }
 }
