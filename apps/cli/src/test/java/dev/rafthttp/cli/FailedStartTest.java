@@ -59,7 +59,8 @@ class FailedStartTest {
             String address = "127.0.0.1:" + used.getLocalPort();
 
             assertThat(run(command.replace("$USED", "http://" + address)
-                            + " --state-dir=$DIR/new/state --snapshot-dir=$DIR/new/snapshots"))
+                            + (command.startsWith("relay") ? " --state-dir=$DIR/new/state" : "")
+                            + " --snapshot-dir=$DIR/new/snapshots"))
                     .isOne();
 
             assertThat(error()).contains(": " + option + ": cannot listen on ", address + ": Address already in use");
@@ -72,7 +73,7 @@ class FailedStartTest {
         Path existing = Files.createDirectory(directory.resolve("existing"));
         Path file = Files.createFile(directory.resolve("file"));
 
-        assertThat(run("sidecar --name=a --initial-cluster=a=$FREE --listen-node=$FREE"
+        assertThat(run("relay --initial-cluster=a=$FREE --targets=a=$FREE --listen-node=$FREE"
                         + " --snapshot-dir=$DIR/existing/new --state-dir=$DIR/file/state"))
                 .isOne();
 
@@ -84,10 +85,9 @@ class FailedStartTest {
     @Test
     void shouldKeepCreatedDirectoriesWhenStartSucceeds() {
         assertThat(run("sidecar --name=a --initial-cluster=a=$FREE --listen-node=$FREE"
-                        + " --snapshot-dir=$DIR/snapshots --state-dir=$DIR/state"))
+                        + " --snapshot-dir=$DIR/snapshots"))
                 .isZero();
 
-        assertThat(directory.resolve("state")).isDirectory();
         assertThat(directory.resolve("snapshots")).isDirectory();
     }
 
@@ -96,7 +96,6 @@ class FailedStartTest {
             strings = {
                 "--node-token-file=$FIFO",
                 "--config-file=$FIFO",
-                "--node-trusted-ca-file=$FIFO --callback-url=https://127.0.0.1:1/",
                 "--node-key-file=$FIFO --node-cert-file=$CERT --listen-node=https://127.0.0.1:1",
                 "--peer-trusted-ca-file=$FIFO",
                 "--peer-crl-file=$FIFO",
@@ -114,13 +113,13 @@ class FailedStartTest {
 
     @Test
     void shouldRejectFifoInStateDirectory() throws Exception {
-        fifo("peers.json");
+        fifo("members.json");
 
-        assertThat(run("sidecar --name=a --initial-cluster=a=$FREE --listen-node=$FREE"
+        assertThat(run("relay --initial-cluster=a=$FREE --targets=a=$FREE --listen-node=$FREE"
                         + " --snapshot-dir=$DIR --state-dir=$DIR"))
                 .isOne();
 
-        assertThat(error()).contains("peers.json", "not a regular file");
+        assertThat(error()).contains("members.json", "not a regular file");
     }
 
     private Path fifo(String name) throws IOException, InterruptedException {

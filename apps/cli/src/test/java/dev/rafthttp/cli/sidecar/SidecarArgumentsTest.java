@@ -103,16 +103,12 @@ class SidecarArgumentsTest {
     }
 
     @Test
-    void shouldDeriveDefaultDirectoriesFromMemberId() {
-        Path memberDirectory = Path.of("./2d1b1a9e7e94b7cb.rafthttp");
-
-        assertThat(parse("$LAB").storage())
-                .isEqualTo(new Storage(
-                        memberDirectory.resolve("state"), memberDirectory.resolve("snapshots"), Storage.NO_QUOTA));
-        SidecarOptions configured = parse("$LAB --state-dir=a --snapshot-source-dir=b --max-snapshot-dir-bytes=2TiB");
-        assertThat(configured.storage())
-                .isEqualTo(new Storage(Path.of("a"), memberDirectory.resolve("snapshots"), 2L << 40));
-        assertThat(configured.snapshotSourceDir()).contains(Path.of("b"));
+    void shouldDeriveDefaultSnapshotDirectoryFromMemberId() {
+        assertThat(parse("$LAB").snapshotDir()).isEqualTo(Path.of("./2d1b1a9e7e94b7cb.rafthttp/snapshots"));
+        assertThat(parse("$LAB").snapshotQuota()).isEqualTo(Storage.NO_QUOTA);
+        SidecarOptions configured = parse("$LAB --snapshot-dir=a --max-snapshot-dir-bytes=2TiB");
+        assertThat(configured.snapshotDir()).isEqualTo(Path.of("a"));
+        assertThat(configured.snapshotQuota()).isEqualTo(2L << 40);
     }
 
     @Test
@@ -130,14 +126,11 @@ class SidecarArgumentsTest {
     }
 
     @Test
-    void shouldConfigureTlsForApiAndCallback() {
+    void shouldConfigureTlsForApi() {
         SidecarOptions options = parse("$LAB --listen-node=https://127.0.0.1:2381 --node-cert-file=" + files.certFile()
-                + " --node-key-file=" + files.keyFile() + " --callback-url=HTTPS://127.0.0.1:8080/take"
-                + " --node-trusted-ca-file=" + files.trustedCaFile().orElseThrow());
+                + " --node-key-file=" + files.keyFile());
 
         assertThat(options.api().tls()).contains(PeerTls.of(files.certFile(), files.keyFile()));
-        assertThat(options.callback().orElseThrow().url()).hasToString("https://127.0.0.1:8080/take");
-        assertThat(options.callback().orElseThrow().trustedCa()).isPresent();
     }
 
     @ParameterizedTest
@@ -150,6 +143,7 @@ class SidecarArgumentsTest {
         --name=a --initial-cluster=a=http://a:1,b=http://a:1 | --initial-cluster "b=http://a:1": duplicate URL
         $LAB --member-id=1                      | --name cannot be combined with --member-id, --cluster-id or --peer
         --member-id=1 --peer=1=http://a:1       | missing --cluster-id
+        --peer=2                                | --peer "2": expected ID=URL
         --member-id=x                           | --member-id "x": expected 1 to 16 hexadecimal digits
         --peer=a=http://127.0.0.1               | --peer "a=http://127.0.0.1": expected http(s)://HOST:PORT; missing port
         --member-id=a --cluster-id=1 --peer=z=http://a:1 | --peer "z": expected 1 to 16 hexadecimal digits
@@ -165,9 +159,6 @@ class SidecarArgumentsTest {
         $LAB --node-cert-file=a --node-key-file=b | --node-cert-file requires an https --listen-node
         $LAB --node-cert-file=a --node-key-file=b --listen-node=https://127.0.0.1:1 | --node-cert-file: certificate file a does not exist
         $LAB --node-token-file=$DIR/absent      | --node-token-file "$DIR/absent": no such file
-        $LAB --callback-url=ftp://x             | --callback-url "ftp://x": expected http(s)://HOST:PORT/PATH
-        $LAB --callback-url=http://localhost:2381/x | points back to this process, which listens on http://127.0.0.1:2381 (--listen-node)
-        $LAB --callback-url=http://127.0.0.2:1/x --listen-peer-urls=http://0.0.0.0:1 | (--listen-peer-urls)
         $LAB --peer-unreachable-timeout=soon    | --peer-unreachable-timeout "soon": expected a duration such as
         $LAB --peer-unreachable-timeout=1ms     | --peer-unreachable-timeout: the unreachable timeout is 0.001s, but must be between 0.1s and
         $LAB --shutdown-grace=0                 | --shutdown-grace: the close timeout is 0s, but must be between 0.001s and
@@ -212,12 +203,6 @@ class SidecarArgumentsTest {
                 .startsWith("--peer-key-file: key file " + otherKey + " does not match the certificate");
     }
 
-    @Test
-    void shouldRejectNodeCaWhenCallbackIsNotHttps() {
-        assertThat(error("$LAB --node-trusted-ca-file=" + files.trustedCaFile().orElseThrow()))
-                .isEqualTo("--node-trusted-ca-file requires an https --callback-url");
-    }
-
     @ParameterizedTest
     @ValueSource(
             strings = {
@@ -229,7 +214,7 @@ class SidecarArgumentsTest {
                 "--peer-proxy-url=http://user:hunter2^@proxy:3128",
                 "--peer-proxy=http://user:hunter2@proxy:3128",
                 "http://user:hunter2@proxy:3128",
-                "--callback-url=http://user:a@b/hunter2@node:1/",
+                "--listen-node=http://user:a@b/hunter2@node:1/",
                 "--listen-node=http://user:hunter2@127.0.0.1:1",
                 "--listen-peer-urls=http://127.0.0.1:1,http://user:hunter2@127.0.0.1:2",
                 "--peer=1=http://user:a,hunter2@a:1",
