@@ -106,7 +106,7 @@ class MainTest {
     void shouldWarnWhenEnvironmentVariableIsUnrecognized() {
         environment.put("RAFTHTTP_INITIAL_CLUSTR", "x");
         environment.put("RAFTHTTP_CONFIG", "x");
-        environment.put("RAFTHTTP_CALLBACK_URL", "http://127.0.0.1:1");
+        environment.put("RAFTHTTP_ADVERTISE_URL", "http://127.0.0.1:1");
         environment.put("RAFTHTTP_JAVA_OPTS", "-Xmx1g");
         environment.put("ETCD_NAME", "x");
 
@@ -114,7 +114,7 @@ class MainTest {
 
         assertThat(errLines())
                 .containsExactly(
-                        "rafthttp member-id: warning: ignoring unrecognized environment variable RAFTHTTP_CALLBACK_URL",
+                        "rafthttp member-id: warning: ignoring unrecognized environment variable RAFTHTTP_ADVERTISE_URL",
                         "rafthttp member-id: warning: ignoring unrecognized environment variable RAFTHTTP_CONFIG",
                         "rafthttp member-id: warning: ignoring unrecognized environment variable RAFTHTTP_INITIAL_CLUSTR");
     }
@@ -204,6 +204,19 @@ class MainTest {
         assertThat(run(arguments.split(" ", -1))).isEqualTo(2);
 
         assertThat(errLines()).hasSize(3).element(1).asString().contains(suggestion);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        sidcar --name a  | rafthttp: unknown command "sidcar"
+        help frobnicate  | rafthttp: unknown command "frobnicate"
+        member-id a b    | rafthttp member-id: unexpected argument "a"
+        member-id --naem | rafthttp member-id: Unknown option: '--naem'
+        """)
+    void shouldNameKindOfWordWhenItIsNotRecognized(String arguments, String error) {
+        assertThat(run(arguments.split(" ", -1))).isEqualTo(2);
+
+        assertThat(errLines().get(0)).isEqualTo(error);
     }
 
     @Test

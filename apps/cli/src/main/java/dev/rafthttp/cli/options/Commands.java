@@ -52,7 +52,7 @@ public final class Commands {
         try {
             return execute(root, words, environment, out, warning -> err.println(prefix + "warning: " + warning));
         } catch (UnmatchedArgumentException e) {
-            err.println(prefix + Terminal.oneLine(PeerUrls.redact(String.valueOf(e.getMessage()))));
+            err.println(prefix + Terminal.oneLine(PeerUrls.redact(describeUnmatched(e))));
             e.printSuggestions(new PrintWriter(err, true, StandardCharsets.UTF_8));
             err.println("Run '" + command.getCommandSpec().qualifiedName() + " --help' for usage.");
             return CommandLine.ExitCode.USAGE;
@@ -84,6 +84,10 @@ public final class Commands {
         boolean helpOrVersion = words.stream().anyMatch(word -> word.matches("-h|--help|--version"));
         Settings settings = helpOrVersion ? Settings.of(List.of(), Map.of()) : Settings.of(words, environment);
         root.setDefaultValueProvider(settings).parseArgs(words.toArray(String[]::new));
+        if (!root.getUnmatchedArguments().isEmpty()) {
+            // picocli ignores an unknown command if help is requested.
+            throw new UnmatchedArgumentException(root, root.getUnmatchedArguments());
+        }
         if (command.isVersionHelpRequested()) {
             out.println("rafthttp " + Version.text());
             return CommandLine.ExitCode.OK;
@@ -167,6 +171,14 @@ public final class Commands {
 
     private static String nameOf(Object command) {
         return command.getClass().getAnnotation(CommandLine.Command.class).name();
+    }
+
+    private static String describeUnmatched(UnmatchedArgumentException failure) {
+        if (failure.isUnknownOption() || failure.getUnmatched().isEmpty()) {
+            return String.valueOf(failure.getMessage());
+        }
+        String kind = failure.getCommandLine().getParent() == null ? "unknown command" : "unexpected argument";
+        return kind + " \"" + failure.getUnmatched().get(0) + "\"";
     }
 
     /** Formats a parse error. Converter failures use the same format as {@link OptionException}. */

@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import picocli.CommandLine.ITypeConverter;
 
 /**
  * A {@code NAME=URL,NAME=URL} list, as used by {@code --initial-cluster}. As in etcd, names may repeat.
@@ -17,8 +18,20 @@ public record NamedUrls(Map<String, List<URI>> byName) {
     /** The value of an unset option. */
     public static final NamedUrls NONE = new NamedUrls(Map.of());
 
+    /** Converts a list whose names are member IDs. */
+    public static final class ById implements ITypeConverter<NamedUrls> {
+        @Override
+        public NamedUrls convert(String text) {
+            return parse(text, "ID=URL");
+        }
+    }
+
     /** Parses the list. A URL without a name is assigned to the preceding name. */
     static NamedUrls parse(String text) {
+        return parse(text, "NAME=URL");
+    }
+
+    private static NamedUrls parse(String text, String syntax) {
         if (text.contains("@")) {
             // Check this first: the errors below quote parts of the text and could leak a password.
             throw new IllegalArgumentException("URLs must not contain user information");
@@ -32,7 +45,7 @@ public record NamedUrls(Map<String, List<URI>> byName) {
             }
             String quoted = text.contains(",") ? "in \"" + part.strip() + "\", " : "";
             if (name.isEmpty()) {
-                throw new IllegalArgumentException(quoted + "expected NAME=URL");
+                throw new IllegalArgumentException(quoted + "expected " + syntax);
             }
             try {
                 urls.computeIfAbsent(name, any -> new ArrayList<>())

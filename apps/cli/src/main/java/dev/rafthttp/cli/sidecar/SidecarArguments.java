@@ -77,9 +77,11 @@ public final class SidecarArguments {
 
         @Option(
                 names = PEER,
-                paramLabel = "HEX=URL,...",
-                description = "Member ID and peer URLs. Repeat for every member, including this one. Requires"
-                        + " --member-id.")
+                paramLabel = "ID=URL,...",
+                converter = NamedUrls.ById.class,
+                description =
+                        "Hexadecimal member ID and peer URLs. Repeat for every member, including this one. Requires"
+                                + " --member-id.")
         List<NamedUrls> peers = new ArrayList<>();
 
         @Option(
