@@ -229,12 +229,6 @@
       </dependency>
       <dependency>
         <groupId>dev.rafthttp</groupId>
-        <artifactId>rafthttp-sidecar-client</artifactId>
-        <version>${project.version}</version>
-        <type>test-jar</type>
-      </dependency>
-      <dependency>
-        <groupId>dev.rafthttp</groupId>
         <artifactId>rafthttp-admin</artifactId>
         <version>${project.version}</version>
         <type>test-jar</type>

@@ -12,7 +12,7 @@
 
   <artifactId>rafthttp-sidecar-client</artifactId>
   <name>rafthttp sidecar client</name>
-  <description>A Java client for the sidecar API (messages, events and status), built on jetty-client.</description>
+  <description>Connects a Raft node in Java to its sidecar.</description>
 
   <dependencies>
     <dependency>
@@ -20,12 +20,8 @@
       <artifactId>rafthttp-core</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.eclipse.jetty</groupId>
-      <artifactId>jetty-client</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.google.code.gson</groupId>
-      <artifactId>gson</artifactId>
+      <groupId>dev.rafthttp</groupId>
+      <artifactId>rafthttp-session-protocol</artifactId>
     </dependency>
     <dependency>
       <!-- Test fixtures. -->
@@ -35,36 +31,9 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- Used to simulate the sidecar in tests. -->
-      <groupId>org.eclipse.jetty</groupId>
-      <artifactId>jetty-server</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.eclipse.jetty</groupId>
-      <artifactId>jetty-unixdomain-server</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-testkit</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>
-
-  <build>
-    <plugins>
-      <plugin>
-        <!-- Publishes the test fixtures for use by other modules. -->
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-jar-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>fixtures</id>
-            <phase>package</phase>
-          </execution>
-        </executions>
-      </plugin>
-    </plugins>
-  </build>
 </project>

@@ -66,12 +66,6 @@
     </dependency>
     <dependency>
       <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-sidecar-client</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-admin</artifactId>
       <type>test-jar</type>
       <scope>test</scope>

@@ -15,19 +15,16 @@ module dev.rafthttp.core {
     exports dev.rafthttp.tls;
     exports dev.rafthttp.internal.codec to
             dev.rafthttp.client,
-            dev.rafthttp.server,
-            dev.rafthttp.sidecarclient;
+            dev.rafthttp.server;
     exports dev.rafthttp.internal.config to
             dev.rafthttp.client,
             dev.rafthttp.server;
     exports dev.rafthttp.internal.error to
             dev.rafthttp.client,
-            dev.rafthttp.server,
-            dev.rafthttp.sidecarclient;
+            dev.rafthttp.server;
     exports dev.rafthttp.internal.memory to
             dev.rafthttp.client,
-            dev.rafthttp.server,
-            dev.rafthttp.sidecarclient;
+            dev.rafthttp.server;
     exports dev.rafthttp.internal.net to
             dev.rafthttp.client,
             dev.rafthttp.microraft,
@@ -38,10 +35,7 @@ module dev.rafthttp.core {
             dev.rafthttp.server;
     exports dev.rafthttp.internal.protocol to
             dev.rafthttp.client,
-            dev.rafthttp.server,
-            dev.rafthttp.sidecarclient;
-    exports dev.rafthttp.internal.queue to
-            dev.rafthttp.sidecarclient;
+            dev.rafthttp.server;
     exports dev.rafthttp.internal.relay to
             dev.rafthttp.client,
             dev.rafthttp.server;
@@ -53,8 +47,7 @@ module dev.rafthttp.core {
             dev.rafthttp.server;
     exports dev.rafthttp.internal.tls to
             dev.rafthttp.client,
-            dev.rafthttp.server,
-            dev.rafthttp.sidecarclient;
+            dev.rafthttp.server;
     exports dev.rafthttp.internal.util to
             dev.rafthttp.client,
             dev.rafthttp.microraft,

@@ -1,8 +1,7 @@
-/** The Java client for the sidecar's HTTP API. */
+/** Connects a Raft node to its sidecar. */
 module dev.rafthttp.sidecarclient {
     requires transitive dev.rafthttp.core;
-    requires com.google.gson;
-    requires transitive org.eclipse.jetty.client;
+    requires dev.rafthttp.session;
     requires org.slf4j;
 
     exports dev.rafthttp.sidecarclient;

@@ -16,7 +16,7 @@ public final class RemovedMemberException extends RaftTransportException {
         this.reportedBy = reportedBy;
     }
 
-    /** Returns the peer that reported the removal. */
+    /** Returns the peer that reported the removal, or the local member if the report came through its sidecar. */
     public MemberId reportedBy() {
         return reportedBy;
     }

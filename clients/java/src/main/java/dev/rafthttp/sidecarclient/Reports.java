@@ -4,91 +4,95 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.RemovedMemberException;
-import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.internal.util.RateLimitedLogger;
+import java.util.Arrays;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notifies Raft of drops, snapshot results and member removal. The callbacks run on an executor, so they never run
- * inside {@code send} or under a lock. Thread-safe.
+ * Calls the application's reports and listener in order on one thread, so never from within {@code send} or under a
+ * lock. Thread-safe.
  */
-final class Reports {
-    private static final Logger LOG = LoggerFactory.getLogger(Reports.class);
+final class Reports implements Executor {
+    static final Logger LOG = LoggerFactory.getLogger(SidecarClient.class);
 
+    private final RateLimitedLogger lossLog = new RateLimitedLogger(SidecarClient.class);
+    private final RateLimitedLogger failureLog = new RateLimitedLogger(SidecarClient.class);
+    private final MemberId local;
     private final RaftCallback callback;
-    private final Executor executor;
-    private final LongAdder droppedMessages = new LongAdder();
-    private final AtomicBoolean isRemoved = new AtomicBoolean();
+    private final SidecarListener listener;
+    private final Executor thread;
 
-    /** Identifies the callbacks that are queued on the executor, so that duplicates can be coalesced. */
-    private final Set<Object> queued = ConcurrentHashMap.newKeySet();
+    /** Equal losses are merged while they wait, so that a flood of drops cannot fill the thread's queue. */
+    private final Set<Loss> pending = ConcurrentHashMap.newKeySet();
 
-    private record Drop(MemberId peer, long group, DropReason reason) {}
-
-    Reports(RaftCallback callback, Executor executor) {
+    Reports(MemberId local, RaftCallback callback, SidecarListener listener, Executor thread) {
+        this.local = local;
         this.callback = callback;
-        this.executor = executor;
+        this.listener = listener;
+        this.thread = thread;
+    }
+
+    @Override
+    public void execute(Runnable report) {
+        thread.execute(() -> call(report));
+    }
+
+    private void call(Runnable report) {
+        try {
+            report.run();
+        } catch (RuntimeException e) {
+            failureLog.warn("a report to the application failed", e);
+        }
+    }
+
+    void toListener(Consumer<SidecarListener> event) {
+        execute(() -> event.accept(listener));
     }
 
     void unreachable(MemberId peer) {
-        coalesce(peer, raft -> raft.reportUnreachable(peer));
+        loss(new Loss(peer.value(), List.of(), DropReason.UNREACHABLE.label(), ""));
     }
 
-    void groupDropped(MemberId peer, long group, DropReason reason) {
-        coalesce(new Drop(peer, group, reason), raft -> raft.reportDropped(peer, group, reason));
+    void queueFull(Envelope dropped) {
+        List<Long> groups = dropped.group() == Envelope.NO_GROUP ? List.of() : List.of(dropped.group());
+        String detail = "the send queue to the sidecar is full (" + (MessageQueues.MAX_BYTES >> 20) + " MiB)";
+        loss(new Loss(dropped.peer().value(), groups, DropReason.QUEUE_FULL.label(), detail));
     }
 
-    /** Counts and reports a dropped outgoing message. */
-    void dropped(Envelope envelope, DropReason reason) {
-        droppedMessages.increment();
-        if (envelope.group() == Envelope.NO_GROUP || reason == DropReason.UNREACHABLE) {
-            unreachable(envelope.peer());
-        } else {
-            groupDropped(envelope.peer(), envelope.group(), reason);
-        }
-    }
-
-    long droppedMessages() {
-        return droppedMessages.sum();
-    }
-
-    void snapshot(Envelope snapshot, SnapshotStatus status) {
-        report(raft -> raft.reportSnapshot(snapshot, status));
-    }
-
-    /**
-     * Reports the member's removal to Raft. Only the first call has an effect, because the sidecar repeats the removal
-     * event in every session.
-     */
-    void removed(RemovedMemberException cause) {
-        if (isRemoved.compareAndSet(false, true)) {
-            report(raft -> raft.reportRemoved(cause));
-        }
-    }
-
-    private void coalesce(Object subject, Consumer<RaftCallback> report) {
-        if (queued.add(subject)) {
-            report(raft -> {
-                queued.remove(subject);
-                report.accept(raft);
+    void loss(Loss loss) {
+        if (pending.add(loss)) {
+            execute(() -> {
+                pending.remove(loss);
+                if (!loss.detail().isEmpty()) {
+                    lossLog.warn(
+                            "dropped messages to member {} ({}): {}",
+                            Long.toHexString(loss.member()),
+                            loss.reason(),
+                            loss.detail());
+                }
+                call(() -> listener.onLoss(loss));
+                if (loss.member() != 0 && loss.member() != local.value()) {
+                    reportToRaft(new MemberId(loss.member()), loss);
+                }
             });
         }
     }
 
-    private void report(Consumer<RaftCallback> report) {
-        executor.execute(() -> {
-            try {
-                report.accept(callback);
-            } catch (RuntimeException failure) {
-                LOG.warn("Raft callback threw an exception while handling a report", failure);
-            }
-        });
+    private void reportToRaft(MemberId peer, Loss loss) {
+        if (loss.groups().isEmpty()) {
+            callback.reportUnreachable(peer);
+            return;
+        }
+        DropReason reason = Arrays.stream(DropReason.values())
+                .filter(known -> known.label().equals(loss.reason()))
+                .findAny()
+                .orElse(DropReason.UNREACHABLE);
+        loss.groups().forEach(group -> call(() -> callback.reportDropped(peer, group, reason)));
     }
 }

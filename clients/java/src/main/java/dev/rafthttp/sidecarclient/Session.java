@@ -1,208 +1,365 @@
 package dev.rafthttp.sidecarclient;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.sidecarclient.internal.SidecarHttp;
-import java.io.EOFException;
+import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.RateLimitedLogger;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.session.FromNode;
+import dev.rafthttp.session.Goodbye;
+import dev.rafthttp.session.Hello;
+import dev.rafthttp.session.Membership;
+import dev.rafthttp.session.Ping;
+import dev.rafthttp.session.RaftMessage;
+import dev.rafthttp.session.Result;
+import dev.rafthttp.session.ToNode;
+import dev.rafthttp.session.Welcome;
 import java.io.IOException;
-import java.io.InputStream;
+import java.net.ProtocolException;
+import java.net.SocketTimeoutException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Map;
-import java.util.concurrent.CountDownLatch;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Consumer;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.LongSupplier;
-import org.eclipse.jetty.util.IO;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A set of streaming requests to the sidecar, with their queues and threads. When any request terminates, all are
- * closed and the queues are discarded.
+ * One session with the sidecar. Thread-safe.
  *
- * <p>One thread calls {@link #connect}, {@link #awaitEnd} and {@link #close}; the other methods are thread-safe.
+ * <p>The thread that calls {@link #open} and {@link #read} delivers the messages. Another thread writes, a third
+ * delivers proposals, and the timer pings. Every failure leads to {@link #end}, which releases all of them.
  */
-final class Session implements AutoCloseable {
-    /**
-     * The maximum time for which the process may be suspended without ending the session. After a longer suspension,
-     * received messages are discarded, because a stale proposal could overwrite newer writes.
-     */
-    static final Duration MAX_SUSPENSION = Duration.ofSeconds(4);
+final class Session {
+    private static final int CONNECT_TIMEOUT_SECONDS = 5;
 
-    /** The polling interval for detecting process suspension. */
-    private static final long TICK_MILLIS = 250;
+    /** The limit for silence and for a suspension of this process. The sidecar uses the same. */
+    private static final int TIMEOUT_SECONDS = 4;
 
-    /**
-     * How long to wait for the threads to exit. Interrupted threads exit promptly unless they are blocked in a
-     * callback.
-     */
-    private static final long JOIN_NANOS = TimeUnit.SECONDS.toNanos(2);
+    private static final FromNode PING =
+            FromNode.newBuilder().setPing(Ping.getDefaultInstance()).build();
 
     private final Context context;
-    private final Outbox outbox;
-    private final EventReader events;
-    private final AtomicReference<@Nullable Throwable> endCause = new AtomicReference<>();
-    private final CountDownLatch ended = new CountDownLatch(1);
-    private final List<AutoCloseable> resources = new ArrayList<>();
-    private final List<Thread> threads = new ArrayList<>();
-    private volatile long lastTickNanos;
-    private volatile boolean isConnected;
+    private final Connection connection;
 
-    /**
-     * The dependencies shared by all sessions of a client.
-     *
-     * @param executor drains the backlogs of received messages
-     * @param inlinesSnapshotData whether the sidecar should deliver separate data inside the message
-     * @param clock a nanosecond clock such as {@link System#nanoTime}
-     */
+    /** Holds suppliers, so that messages are encoded on the writer's thread and not on Raft's. */
+    private final MessageQueues<Supplier<FromNode>> outbox = new MessageQueues<>();
+
+    private final MessageQueues<Envelope> proposals = new MessageQueues<>();
+    private final Set<MemberId> recipients = ConcurrentHashMap.newKeySet();
+    private final Queue<CompletableFuture<Result>> membershipResults = new ConcurrentLinkedQueue<>();
+    private final Set<CompletableFuture<?>> operations = ConcurrentHashMap.newKeySet();
+    private final CompletableFuture<Exception> ended = new CompletableFuture<>();
+    private volatile CompletableFuture<?> lastMembershipResult = CompletableFuture.completedFuture(null);
+    private volatile Welcome welcome = Welcome.getDefaultInstance();
+    private volatile long lastTickNanos;
+    private volatile boolean isClosing;
+
+    /** What all sessions of a client share. The timer never runs the application's code. */
     record Context(
-            LocalSidecar sidecar,
-            DesiredPeers peers,
-            Reports reports,
+            Endpoint endpoint,
+            MemberId member,
             RaftCallback callback,
-            Executor executor,
-            boolean inlinesSnapshotData,
-            SeparateSnapshotHandler separateSnapshots,
-            Consumer<SnapshotEvent> progress,
-            Runnable draining,
+            Reports reports,
+            RateLimitedLogger deliveryLog,
+            Executor threads,
+            ScheduledExecutorService timer,
             LongSupplier clock) {}
 
-    private interface Task {
-        void run() throws IOException, InterruptedException;
+    /** A task that may block, and whose failure ends something. */
+    interface Task {
+        void run() throws Exception;
     }
 
     Session(Context context) {
         this.context = context;
-        this.outbox = new Outbox(context.reports());
-        this.events = new EventReader(context.reports(), outbox.snapshots(), context.progress(), context.draining());
+        connection = new Connection(context.endpoint);
     }
 
-    /**
-     * Opens the streaming requests. The event stream is opened first, so that no dropped message or snapshot result
-     * goes unreported.
-     *
-     * @param publish called as soon as outgoing messages can be queued. It runs before any message is received, so that
-     *     Raft's responses are not dropped
-     */
-    void connect(Runnable publish) throws IOException, InterruptedException, WrongSidecarException {
-        SidecarHttp http = context.sidecar().http();
-        context.sidecar().status();
-        ServerSentEvents stream = new ServerSentEvents(register(http.get("/v1/events", Map.of())));
-        if (stream.next().filter(first -> first.name().equals("run")).isEmpty()) {
-            throw new IOException("the event stream did not start with a 'run' event");
-        }
-        // Fetch the status again, because the peers may have changed before the event stream was opened.
-        SidecarStatus status = context.sidecar().status();
-        events.active().addAll(status.active());
-        context.peers().attach(outbox, status.peers());
-        lastTickNanos = context.clock().getAsLong();
-        publish.run();
-        start("events", () -> events.read(stream));
-        start("peers", context.peers()::synchronize);
-        startReader("reader", MessageWriter.PATH + (context.inlinesSnapshotData() ? "?snapshot-data=inline" : ""));
-        startReader("snapshot reader", MessageWriter.PATH + "/snapshots");
-
-        MessageWriter writer = new MessageWriter(http, outbox);
-        SidecarPost post = register(new SidecarPost(http, MessageWriter.PATH, this::end));
-        post.open();
-        start("writer", () -> writer.writeMessages(post));
-        start("snapshot writer", writer::writeLargeSnapshots);
-        isConnected = true;
-    }
-
-    private void startReader(String name, String path) throws IOException, InterruptedException {
-        InputStream response = register(context.sidecar().http().get(path, Map.of()));
-        MessageReader reader = register(new MessageReader(
-                context.callback(), context.separateSnapshots(), context.executor(), outbox, this::isLive));
-        start(name, () -> reader.read(response));
-    }
-
-    private <T extends AutoCloseable> T register(T resource) {
-        resources.add(resource);
-        return resource;
-    }
-
-    private void start(String name, Task task) {
-        Thread thread = new Thread(
-                () -> {
-                    try {
-                        task.run();
-                        end(new EOFException("response closed by the sidecar"));
-                    } catch (Throwable failure) {
-                        end(failure);
-                    }
-                },
-                name + " of sidecar " + context.sidecar());
-        thread.setDaemon(true);
-        threads.add(thread);
-        thread.start();
-    }
-
-    private void end(Throwable cause) {
-        endCause.compareAndSet(null, cause);
-        ended.countDown();
-    }
-
-    /** Returns whether received messages may be delivered. Terminates the session if the process was suspended. */
-    private boolean isLive() {
-        return isLiveAt(context.clock().getAsLong());
-    }
-
-    private boolean isLiveAt(long nowNanos) {
-        long gapNanos = nowNanos - lastTickNanos;
-        if (gapNanos >= MAX_SUSPENSION.toNanos()) {
-            end(new IOException("the process was suspended for " + TimeUnit.NANOSECONDS.toMillis(gapNanos) + " ms"));
-        }
-        return endCause.get() == null;
-    }
-
-    /**
-     * Blocks until the session terminates and returns the cause. While waiting, periodically records the time so that a
-     * process suspension can be detected.
-     */
-    Throwable awaitEnd() throws InterruptedException {
-        while (true) {
-            long now = context.clock().getAsLong();
-            if (isLiveAt(now)) {
-                lastTickNanos = now;
-            }
-            Throwable cause = ended.await(TICK_MILLIS, TimeUnit.MILLISECONDS) ? endCause.get() : null;
-            if (cause != null) {
-                return cause;
-            }
-        }
-    }
-
-    Outbox outbox() {
-        return outbox;
-    }
-
-    boolean isConnected() {
-        return isConnected && endCause.get() == null;
-    }
-
-    boolean isReachable(MemberId peer) {
-        return endCause.get() == null && events.active().contains(peer);
-    }
-
-    /** Closes the requests, discards the queues and reports the lost messages to Raft. */
-    @Override
-    public void close() {
-        outbox.close();
-        end(new IOException("the session was closed"));
-        threads.forEach(Thread::interrupt);
-        resources.forEach(IO::close);
-        resources.clear();
-        long deadline = System.nanoTime() + JOIN_NANOS;
+    /** Connects, and waits for the sidecar's Welcome. */
+    void open(Hello hello) throws IOException {
+        Runnable timeout = () -> end(new SocketTimeoutException("no session after " + CONNECT_TIMEOUT_SECONDS + " s"));
+        Future<?> deadline = context.timer.schedule(timeout, CONNECT_TIMEOUT_SECONDS, SECONDS);
         try {
-            for (Thread thread : threads) {
-                TimeUnit.NANOSECONDS.timedJoin(thread, deadline - System.nanoTime());
-            }
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
+            connection.open();
+            connection.writeAndFlush(FromNode.newBuilder().setHello(hello));
+            welcome = read(connection, ToNode.FrameCase.WELCOME).getWelcome();
+        } finally {
+            deadline.cancel(false);
         }
+        lastTickNanos = context.clock.getAsLong();
+        Future<?> ticks = context.timer.scheduleWithFixedDelay(this::tick, 1, 1, SECONDS);
+        var unused = ended.thenRun(() -> ticks.cancel(false));
+        context.threads.execute(() -> run(this::write));
+        context.threads.execute(() -> run(this::deliverProposals));
+    }
+
+    /** Runs a task, and ends the session if it fails. */
+    void run(Task task) {
+        try {
+            task.run();
+        } catch (Exception e) {
+            end(e);
+        } catch (Error e) {
+            Reports.LOG.error("the session with the sidecar failed", e);
+            end(new IOException(e));
+        }
+    }
+
+    Welcome welcome() {
+        return welcome;
+    }
+
+    /** Queues a message, or reports it as lost. */
+    void send(Envelope envelope) {
+        MessageType type = envelope.message().getType();
+        recipients.add(envelope.peer());
+        if (!outbox.offer(
+                () -> FromNode.newBuilder().setMessage(encode(envelope)).build(),
+                MessageQueues.weight(envelope.message()),
+                type != MessageType.MsgApp && type != MessageType.MsgProp)) {
+            if (isClosing || hasEnded()) {
+                context.reports.unreachable(envelope.peer());
+            } else {
+                context.reports.queueFull(envelope);
+            }
+        }
+    }
+
+    void send(Membership membership) {
+        outbox.offer(() -> FromNode.newBuilder().setMembership(membership).build(), 0, true);
+    }
+
+    /** Returns the result of the next membership that is sent. */
+    CompletableFuture<Result> expectResult() {
+        CompletableFuture<Result> result = newOperation();
+        if (!result.isDone()) {
+            membershipResults.add(result);
+        }
+        lastMembershipResult = result;
+        return result;
+    }
+
+    CompletableFuture<?> lastMembershipResult() {
+        return lastMembershipResult;
+    }
+
+    /** Returns a future that fails when the session ends, unless it has been completed before. */
+    <T> CompletableFuture<T> newOperation() {
+        CompletableFuture<T> operation = new CompletableFuture<>();
+        operations.add(operation);
+        var unused = operation.whenComplete((value, failure) -> operations.remove(operation));
+        if (hasEnded()) {
+            abort(operation);
+        }
+        return operation;
+    }
+
+    private void abort(CompletableFuture<?> operation) {
+        Exception cause = ended.join();
+        operation.completeExceptionally(
+                new IOException("the session with the sidecar ended: " + Failures.brief(cause), cause));
+    }
+
+    private void write() throws IOException, InterruptedException {
+        for (Supplier<FromNode> frame = outbox.take(); frame != null; frame = outbox.take()) {
+            for (; frame != null; frame = outbox.poll()) {
+                connection.write(frame.get());
+            }
+            connection.flush();
+        }
+        // The sidecar now reads the rest and closes. Closing here could reset the connection and discard that data.
+        connection.shutdownOutput();
+    }
+
+    private void tick() {
+        long now = context.clock.getAsLong();
+        if (!isLive(now)) {
+            return;
+        }
+        lastTickNanos = now;
+        if (connection.silentNanos() >= SECONDS.toNanos(TIMEOUT_SECONDS)) {
+            end(new SocketTimeoutException("no data from the sidecar for " + TIMEOUT_SECONDS + " s"));
+        }
+        outbox.offer(() -> PING, 0, true);
+    }
+
+    /** Returns whether a received message may still be delivered. Ends the session if the process was suspended. */
+    boolean isLive() {
+        return isLive(context.clock.getAsLong()) && !isClosing;
+    }
+
+    private boolean isLive(long now) {
+        long stalledNanos = now - lastTickNanos;
+        if (stalledNanos >= SECONDS.toNanos(TIMEOUT_SECONDS)) {
+            end(new IOException("this process was suspended for " + stalledNanos / 1_000_000 + " ms"));
+        }
+        return !hasEnded();
+    }
+
+    /** Dispatches the sidecar's frames until the session ends. */
+    void read(Snapshots snapshots) throws IOException {
+        while (!hasEnded()) {
+            ToNode frame = connection.read();
+            switch (frame.getFrameCase()) {
+                case MESSAGE -> receive(decode(frame.getMessage()));
+                case SNAPSHOT_OFFER -> snapshots.fetch(this, frame.getSnapshotOffer());
+                case LOSS -> {
+                    var loss = frame.getLoss();
+                    context.reports.loss(
+                            new Loss(loss.getMember(), loss.getGroupsList(), loss.getReason(), loss.getDetail()));
+                }
+                case MEMBERSHIP_RESULT -> {
+                    CompletableFuture<Result> expected = membershipResults.poll();
+                    if (expected == null) {
+                        throw new ProtocolException("the sidecar sent a membership_result without a membership");
+                    }
+                    expected.complete(frame.getMembershipResult());
+                }
+                case DRAINING -> {
+                    Duration grace = Duration.ofMillis(frame.getDraining().getGraceMillis());
+                    Reports.LOG.info("the sidecar is shutting down within {} ms", grace.toMillis());
+                    context.reports.toListener(listener -> listener.onDraining(grace));
+                }
+                case GOODBYE -> throw goodbye(frame.getGoodbye());
+                default -> {}
+            }
+        }
+    }
+
+    /** Reads up to the next frame of one of the given kinds. */
+    ToNode read(Connection source, ToNode.FrameCase... kinds) throws IOException {
+        while (true) {
+            ToNode frame = source.read();
+            if (frame.hasGoodbye()) {
+                throw goodbye(frame.getGoodbye());
+            }
+            if (Set.of(kinds).contains(frame.getFrameCase())) {
+                return frame;
+            }
+        }
+    }
+
+    /** Returns the cause of a goodbye, or throws it if the client must stop. */
+    private IOException goodbye(Goodbye goodbye) {
+        return switch (goodbye.getReason()) {
+            case REASON_WRONG_MEMBER -> throw new WrongSidecarException(goodbye.getDetail());
+            case REASON_REMOVED -> throw new RemovedMemberException(context.member, goodbye.getDetail());
+            default -> new IOException("closed by the sidecar: " + goodbye.getDetail());
+        };
+    }
+
+    private void receive(Envelope envelope) {
+        Message message = envelope.message();
+        if (envelope.group() != Envelope.NO_GROUP || message.getType() != MessageType.MsgProp) {
+            deliver(envelope);
+        } else if (!proposals.offer(envelope, MessageQueues.weight(message), false) && !hasEnded()) {
+            context.deliveryLog.warn("dropped a proposal from member {}: the proposal queue is full", envelope.peer());
+        }
+    }
+
+    private void deliverProposals() throws InterruptedException {
+        for (Envelope proposal = proposals.take(); proposal != null; proposal = proposals.take()) {
+            deliver(proposal);
+        }
+    }
+
+    private void deliver(Envelope envelope) {
+        if (!isLive()) {
+            return;
+        }
+        try {
+            CompletionStage<Void> accepted = context.callback.process(envelope);
+            if (envelope.group() == Envelope.NO_GROUP) {
+                await(accepted);
+            } else if (accepted != RaftCallback.ACCEPTED) {
+                // Waiting for one group would stall the others.
+                accepted.whenComplete((done, failure) -> logRejection(envelope, failure));
+            }
+        } catch (Exception e) {
+            logRejection(envelope, e);
+        }
+    }
+
+    private void logRejection(Envelope envelope, @Nullable Throwable failure) {
+        if (failure != null && !hasEnded()) {
+            context.deliveryLog.warn(
+                    "Raft rejected {} from member {}",
+                    envelope.message().getType(),
+                    envelope.peer(),
+                    Failures.cause(failure));
+        }
+    }
+
+    /** @throws CompletionException if the stage fails or the session ends first */
+    void await(CompletionStage<Void> stage) {
+        if (stage != RaftCallback.ACCEPTED) {
+            CompletableFuture<Void> operation = newOperation();
+            stage.whenComplete((done, failure) -> complete(operation, failure));
+            operation.join();
+        }
+    }
+
+    static void complete(CompletableFuture<Void> future, @Nullable Throwable failure) {
+        if (failure == null) {
+            future.complete(null);
+        } else {
+            future.completeExceptionally(failure);
+        }
+    }
+
+    /** Writes what is queued, for at most a second, and then ends the session. */
+    void close(Exception cause) {
+        isClosing = true;
+        outbox.close();
+        ended.copy().completeOnTimeout(cause, 1, SECONDS).join();
+        end(cause);
+    }
+
+    boolean hasEnded() {
+        return ended.isDone();
+    }
+
+    /** Ends the session without blocking, unless it has already ended. */
+    void end(Exception cause) {
+        if (ended.complete(cause)) {
+            connection.close();
+            outbox.discard();
+            proposals.discard();
+            operations.forEach(this::abort);
+            if (!isClosing) {
+                recipients.forEach(context.reports::unreachable);
+            }
+        }
+    }
+
+    /** Waits for the session to end, and returns the cause. */
+    Exception endCause() {
+        return ended.join();
+    }
+
+    static RaftMessage encode(Envelope envelope) {
+        return RaftMessage.newBuilder()
+                .setMember(envelope.peer().value())
+                .setGroup(envelope.group())
+                .setRaftpb(envelope.message().toByteString())
+                .build();
+    }
+
+    static Envelope decode(RaftMessage frame) throws IOException {
+        return new Envelope(new MemberId(frame.getMember()), frame.getGroup(), Message.parseFrom(frame.getRaftpb()));
     }
 }

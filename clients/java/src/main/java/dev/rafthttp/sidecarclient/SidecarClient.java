@@ -1,89 +1,103 @@
 package dev.rafthttp.sidecarclient;
 
+import static dev.rafthttp.session.Member.Status.STATUS_FORGOTTEN;
+import static dev.rafthttp.session.Member.Status.STATUS_REMOVED;
+import static dev.rafthttp.sidecarclient.Reports.LOG;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.SnapshotSource;
+import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.sidecarclient.internal.SidecarHttp;
-import dev.rafthttp.sidecarclient.internal.TokenFile;
-import dev.rafthttp.sidecarclient.internal.TrustedCa;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.session.Hello;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.Set;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionHandler;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Connects a Raft node to its peers through a sidecar process.
+ * Connects a Raft node to its peers through a sidecar process. Thread-safe.
  *
- * <p>The client maintains one session with the sidecar. If any request in the session terminates, or the process is
- * suspended for 4 s, the client discards its queues in both directions, reports the lost messages to Raft, and reconnects
- * after 100 ms to 1 s.
- *
- * <p>The owner calls {@link #start} and then {@link #close}, once each; all other methods are thread-safe. The client
- * uses at most 16 daemon threads, regardless of the number of peers.
+ * <p>The client keeps one session with the sidecar. If the session ends, or this process is suspended for 4 s, the
+ * client discards its queues in both directions, reports the recipients as unreachable, and reconnects after 100 ms to
+ * 1 s. It uses five daemon threads, and up to two more for each snapshot in flight. Returned futures complete on the
+ * thread that calls the reports, so dependent actions must not block.
  */
 public final class SidecarClient implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(SidecarClient.class);
+    private static final Duration MIN_BACKOFF = Duration.ofMillis(100);
+    private static final Duration MAX_BACKOFF = Duration.ofSeconds(1);
 
-    /**
-     * How long an upload waits for the client to connect. If the sidecar is running, connecting takes far less time
-     * than this.
-     */
-    private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(5);
+    private final ClusterId cluster;
+    private final ThreadPoolExecutor threads;
+    private final ThreadPoolExecutor reportThread;
+    private final Session.Context context;
+    private final PeerTable peers;
+    private final Snapshots snapshots;
+    private final CompletableFuture<Void> stopped = new CompletableFuture<>();
 
-    private final LocalSidecar sidecar;
-    private final Reports reports;
-    private final DesiredPeers peers;
-    private final SidecarSnapshots snapshots;
-    private final SessionLoop sessions;
-    private final ThreadPoolExecutor callbackThread = new ThreadPoolExecutor(
-            0,
-            1,
-            10,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(),
-            task -> {
-                Thread thread = new Thread(task, "sidecar-callbacks");
-                thread.setDaemon(true);
-                return thread;
-            },
-            new ThreadPoolExecutor.DiscardPolicy());
+    /** Guards writes to the following fields, and is notified when they change. */
+    private final Object lock = new Object();
+
+    private boolean isStarted;
+    private volatile boolean isStopped;
+
+    /** The most recent session, which may still be connecting. */
+    private @Nullable Session latest;
+
+    private volatile @Nullable Session connected;
 
     private SidecarClient(Builder builder) {
-        SidecarHttp http = new SidecarHttp(builder.address, builder.token, builder.trusted);
-        sidecar = new LocalSidecar(http, builder.member, builder.cluster);
-        reports = new Reports(builder.callback, callbackThread);
-        peers = new DesiredPeers(http);
-        snapshots = new SidecarSnapshots(http);
-        sessions = new SessionLoop(
-                new Session.Context(
-                        sidecar,
-                        peers,
-                        reports,
-                        builder.callback,
-                        callbackThread,
-                        builder.separateSnapshots.isEmpty(),
-                        builder.separateSnapshots.orElse(snapshots::discard),
-                        builder.progress,
-                        builder.draining,
-                        builder.clock),
-                builder.onWrongSidecar);
+        Endpoint endpoint = new Endpoint(builder.address, builder.token, builder.tls);
+        ThreadFactory factory = task -> {
+            Thread thread = new Thread(task, "sidecar-client-" + builder.member);
+            thread.setDaemon(true);
+            return thread;
+        };
+        // A snapshot is reported even after close.
+        RejectedExecutionHandler afterClose =
+                (task, pool) -> factory.newThread(task).start();
+        threads = new ThreadPoolExecutor(
+                0, Integer.MAX_VALUE, 10, SECONDS, new SynchronousQueue<>(), factory, afterClose);
+        reportThread = new ThreadPoolExecutor(1, 1, 0, SECONDS, new LinkedBlockingQueue<>(), factory, afterClose);
+        Reports reports = new Reports(builder.member, builder.callback, builder.listener, reportThread);
+        cluster = builder.cluster;
+        context = new Session.Context(
+                endpoint,
+                builder.member,
+                builder.callback,
+                reports,
+                new RateLimitedLogger(SidecarClient.class),
+                threads,
+                new ScheduledThreadPoolExecutor(1, factory),
+                builder.clock);
+        peers = new PeerTable(reports);
+        snapshots = new Snapshots(context, builder.snapshotHandler);
     }
 
     /**
@@ -92,172 +106,256 @@ public final class SidecarClient implements AutoCloseable {
      * @param address the sidecar's {@code --listen-node} address: {@code http(s)://HOST:PORT} or {@code unix:/PATH}
      * @param member the local member ID
      * @param cluster the cluster ID
-     * @param callback receives messages and reports concurrently on the client's threads, and must not block. An
-     *     incomplete stage from {@link RaftCallback#process} applies backpressure to all later messages, except that a
-     *     MsgProp delays only later proposals and a group message delays only that group. Those backlogs are bounded
-     *     and drop messages when full. Exceptions are logged. {@link RaftCallback#isIdRemoved} is never called, because
-     *     the sidecar tracks removed members
+     * @param callback receives messages and reports, as it does from the library. An incomplete stage from {@link
+     *     RaftCallback#process} delays all later messages, except that a MsgProp delays only later proposals. The
+     *     client does not wait for the stage of a group's message, so a node with groups needs its own bounded queue
+     *     per group. {@code isIdRemoved} and {@code reportSlow} are never called; see {@link #removePeer}
      */
     public static Builder builder(URI address, MemberId member, ClusterId cluster, RaftCallback callback) {
         return new Builder(address, member, cluster, callback);
     }
 
-    /** Starts the client, which connects in the background as soon as the sidecar is available. */
-    public void start() {
-        sidecar.http().start();
-        sessions.start();
-    }
-
     /**
-     * Sends a message to the member in its {@code to} field. Never blocks or throws. A MsgSnap has no size limit.
+     * Starts connecting in the background. The sidecar need not be running yet. Peers that were set before this call
+     * apply before the first message is delivered.
      *
-     * <p>Heartbeats, votes and responses are sent ahead of queued entries. The message is dropped and reported if the
-     * client is disconnected, or if 4,096 messages or 32 MiB are queued for the peer.
+     * @throws IllegalStateException if the client was already started or closed
      */
+    public void start() {
+        synchronized (lock) {
+            if (isStarted || isStopped) {
+                throw new IllegalStateException("the sidecar client was already started or closed");
+            }
+            isStarted = true;
+        }
+        threads.execute(this::keepSession);
+    }
+
+    private void keepSession() {
+        Duration backoff = MIN_BACKOFF;
+        String lastProblem = "";
+        for (Session session = nextSession(); session != null; session = nextSession()) {
+            boolean hasConnected = run(session);
+            Exception cause = session.endCause();
+            String problem = Failures.brief(cause);
+            if (cause instanceof RaftTransportException permanent) {
+                stop(permanent);
+            } else if (hasConnected && !isStopped) {
+                LOG.warn("lost the session with the sidecar at {}: {}; reconnecting", url(), problem);
+            } else if (!problem.equals(lastProblem) && !isStopped) {
+                LOG.warn("cannot connect to the sidecar at {}: {}; retrying", url(), problem);
+            }
+            lastProblem = hasConnected ? "" : problem;
+            backoff = hasConnected ? MIN_BACKOFF : backoff.multipliedBy(2);
+            backoff = backoff.compareTo(MAX_BACKOFF) < 0 ? backoff : MAX_BACKOFF;
+            try {
+                await(() -> false, backoff);
+            } catch (InterruptedException e) {
+                // A callback interrupted this thread, which closed the channel. The next session is unaffected.
+                LOG.debug("the session thread was interrupted", e);
+            }
+        }
+    }
+
+    private @Nullable Session nextSession() {
+        synchronized (lock) {
+            latest = isStopped ? null : new Session(context);
+            return latest;
+        }
+    }
+
+    /** Runs a session to its end, and returns whether the sidecar accepted it. */
+    private boolean run(Session session) {
+        Hello.Builder hello =
+                Hello.newBuilder().setMember(context.member().value()).setCluster(cluster.value());
+        peers.attach(session).ifPresent(hello::setMembership);
+        session.run(() -> session.open(hello.build()));
+        if (session.hasEnded()) {
+            return false;
+        }
+        LOG.info("member {} connected to the sidecar at {}", context.member(), url());
+        setConnected(session);
+        context.reports().toListener(SidecarListener::onConnect);
+        session.run(() -> session.read(snapshots));
+        setConnected(null);
+        context.reports().toListener(listener -> listener.onDisconnect(session.endCause()));
+        return true;
+    }
+
+    private void setConnected(@Nullable Session session) {
+        synchronized (lock) {
+            connected = session;
+            lock.notifyAll();
+        }
+    }
+
+    /** Waits until a condition holds, the client stops, or the timeout expires. */
+    private void await(BooleanSupplier condition, Duration timeout) throws InterruptedException {
+        long start = System.nanoTime();
+        synchronized (lock) {
+            long remaining = NANOSECONDS.convert(timeout);
+            while (remaining > 0 && !isStopped && !condition.getAsBoolean()) {
+                NANOSECONDS.timedWait(lock, remaining);
+                remaining = NANOSECONDS.convert(timeout) - (System.nanoTime() - start);
+            }
+        }
+    }
+
+    /** Sends an ungrouped message to the member in its {@code to} field, like {@link #send(Envelope)}. */
     public void send(Message message) {
-        // MemberId cannot represent ID 0, so address the envelope to the local member. The sidecar drops such a message
-        // and counts the drop.
-        send(message.getTo() == 0 ? new Envelope(sidecar.member(), Envelope.NO_GROUP, message) : Envelope.of(message));
+        // MemberId cannot represent 0. The sidecar drops and reports a message that is addressed to the local member.
+        send(message.getTo() == 0 ? new Envelope(context.member(), Envelope.NO_GROUP, message) : Envelope.of(message));
     }
 
     /**
-     * Sends a group message, with the same semantics as {@link #send(Message)}. Each group has its own queue and a fair
-     * share of the bandwidth. Drops and snapshot results are reported through {@link RaftCallback}.
+     * Sends a message without blocking or throwing. MsgApp and MsgProp share a queue of 32 MiB; all other types have
+     * another, which is written first. A message is dropped and reported if its queue is full or there is no session.
+     *
+     * <p>A MsgSnap may have any size, and its result is reported once through {@link RaftCallback#reportSnapshot}.
      */
     public void send(Envelope envelope) {
-        sessions.current().outbox().send(envelope);
-    }
-
-    /**
-     * Sets the desired peers without blocking. The client retries until the sidecar accepts the set, and sends it again
-     * after each reconnect. Messages to a new peer are held until the sidecar has added the peer. Both arguments may
-     * include the local member.
-     *
-     * @param urls the peer URLs of each member
-     * @param removed former members, which the sidecar notifies of their removal
-     * @return a future that completes on a client thread when the sidecar accepts this set or a later one. It fails
-     *     with {@link IllegalArgumentException} if the set is invalid, in which case the previous set remains in
-     *     effect, or with {@link IllegalStateException} if the client is closed first
-     */
-    public CompletableFuture<Void> setPeers(Map<MemberId, List<URI>> urls, Set<MemberId> removed) {
-        return peers.set(urls, removed);
-    }
-
-    /** Returns the number of outgoing messages that the client has dropped. */
-    public long dropped() {
-        return reports.droppedMessages();
-    }
-
-    /**
-     * Sends a snapshot and streams its data, which need not fit in memory. Blocks until the sidecar has read all the data
-     * or rejected the request. The upload is limited by the sidecar's disk speed, or by the peer if the data does not
-     * fit on that disk. At most eight uploads per peer run concurrently; further calls wait in FIFO order.
-     *
-     * <p>{@link RaftCallback#reportSnapshot} is called exactly once, even if this method throws an IOException or the
-     * sidecar restarts.
-     *
-     * @param snapshot a MsgSnap
-     * @param snapshotData the data, which is read and closed on the calling thread
-     * @throws IllegalArgumentException if the message is not a MsgSnap; {@code snapshotData} is then neither read nor
-     *     closed
-     * @throws IOException if the sidecar is unreachable or rejects the snapshot, or if the data cannot be read
-     */
-    public void sendSnapshot(Envelope snapshot, InputStream snapshotData) throws IOException, InterruptedException {
-        snapshots.send(snapshot, snapshotData, awaitPendingSnapshots());
-    }
-
-    /**
-     * Sends a snapshot like {@link #sendSnapshot}, but the sidecar reads the data from a file. Blocks until the sidecar
-     * has opened the file, which may then be deleted but must not be modified. Retries while the sidecar has too many
-     * snapshots pending.
-     *
-     * @param name the name of a file in the sidecar's {@code --snapshot-source-dir}, without a directory
-     */
-    public void sendSnapshotFile(Envelope snapshot, String name) throws IOException, InterruptedException {
-        snapshots.sendFile(snapshot, name, awaitPendingSnapshots());
-    }
-
-    /**
-     * Returns the current session's snapshot tracker, waiting for a connection first. A connection is required because
-     * snapshot results arrive on the session's event stream.
-     */
-    private PendingSnapshots awaitPendingSnapshots() {
-        try {
-            return sessions.awaitSession(SESSION_TIMEOUT).outbox().snapshots();
-        } catch (InterruptedException interrupted) {
-            // Restore the interrupt flag, so that the upload fails and the failure is reported to Raft.
-            Thread.currentThread().interrupt();
-            return sessions.current().outbox().snapshots();
+        Session session = connected;
+        if (envelope.message().getType() == MessageType.MsgSnap) {
+            snapshots.sendInline(session, envelope);
+        } else if (isStopped) {
+            LOG.debug("dropped a message to member {}: the sidecar client has stopped", envelope.peer());
+        } else if (session == null) {
+            context.reports().unreachable(envelope.peer());
+        } else {
+            session.send(envelope);
         }
     }
 
     /**
-     * Limits the combined rate of all outbound snapshots until the sidecar restarts. Blocks for at most 5 s.
+     * Sends a MsgSnap with separate data, which need not fit in memory. Does not block. The result is also reported
+     * once through {@link RaftCallback#reportSnapshot}.
      *
-     * @param bytesPerSecond at least 32 KiB, or 0 for no limit
-     * @throws IOException if the sidecar is unreachable or rejects the rate
+     * @param data the data, which is closed before the transfer's result is reported
+     * @return a future that completes when the peer's Raft node has accepted the snapshot. It fails if the snapshot is
+     *     rejected, the data cannot be read, or the session is absent or ends. Canceling it cancels the transfer
+     * @throws IllegalArgumentException if the message is not a MsgSnap, in which case {@code data} is not closed
      */
-    public void setSnapshotRate(long bytesPerSecond) throws IOException, InterruptedException {
-        snapshots.setRate(bytesPerSecond);
+    public CompletableFuture<Void> sendSnapshot(Envelope snapshot, SnapshotSource data) {
+        if (snapshot.message().getType() != MessageType.MsgSnap) {
+            throw new IllegalArgumentException(
+                    "cannot send " + snapshot.message().getType() + " as a snapshot");
+        }
+        return snapshots.send(connected, snapshot, data, false);
     }
 
     /**
-     * Opens the snapshot data of a MsgSnap that was passed to the {@link Builder#separateSnapshots} handler.
+     * Replaces the membership, including the peers in the sidecar's options. Does not block. Like every membership
+     * change, it applies to all later messages, and is repeated for each new session.
      *
-     * @param group the envelope's group, or 0 for an ungrouped snapshot
-     * @param term the term in the snapshot's metadata
-     * @param index the index in the snapshot's metadata
-     * @return the data stream, which the caller must close. Closing it from any thread aborts a blocked read
-     * @throws IOException if the data does not exist or the sidecar is unreachable
+     * @param members the voters and learners, which may include the local member
+     * @param removed former members; see {@link #removePeer}
+     * @return a future that completes when the sidecar has applied the change, and thus not before there is a session.
+     *     It fails with {@link IllegalArgumentException} while the membership has an invalid entry (the other entries
+     *     still apply), and with {@link IllegalStateException} if the client stops first
      */
-    public InputStream readSnapshot(long group, long term, long index) throws IOException, InterruptedException {
-        return snapshots.read(group, term, index);
+    public CompletableFuture<Void> setPeers(Collection<Peer> members, Collection<MemberId> removed) {
+        return peers.replace(Stream.concat(
+                        members.stream().map(PeerTable::entry),
+                        removed.stream().map(id -> PeerTable.entry(id, STATUS_REMOVED)))
+                .toList());
+    }
+
+    /** Adds or updates one member, for example to promote a learner. Otherwise behaves like {@link #setPeers}. */
+    public CompletableFuture<Void> addPeer(Peer peer) {
+        return peers.update(List.of(PeerTable.entry(peer)));
+    }
+
+    /** Stops treating a member as a peer, but allows it to return. Otherwise behaves like {@link #setPeers}. */
+    public CompletableFuture<Void> forgetPeer(MemberId id) {
+        return peers.update(List.of(PeerTable.entry(id, STATUS_FORGOTTEN)));
     }
 
     /**
-     * Deletes a snapshot's data from the sidecar. Call this once for each MsgSnap passed to the {@link
-     * Builder#separateSnapshots} handler. Blocks for at most 5 s.
-     *
-     * @return whether the data existed
-     * @throws IOException if the sidecar is unreachable
+     * Marks a member as removed from the cluster, so that the sidecar rejects it and notifies it of its removal.
+     * Otherwise behaves like {@link #setPeers}.
      */
-    public boolean deleteSnapshot(long group, long term, long index) throws IOException, InterruptedException {
-        return snapshots.delete(group, term, index);
+    public CompletableFuture<Void> removePeer(MemberId id) {
+        return peers.update(List.of(PeerTable.entry(id, STATUS_REMOVED)));
     }
 
-    /** Returns whether the client is connected to the sidecar. */
+    /** Returns whether the client has a session. */
     public boolean isConnected() {
-        return sessions.current().isConnected();
+        return maxMessageBytes().isPresent();
     }
 
-    /** Returns whether the sidecar last reported the peer as active. Returns false while disconnected. */
-    public boolean isReachable(MemberId peer) {
-        return sessions.current().isReachable(peer);
+    /** Waits for a session. Returns false if the timeout expires or the client stops first. */
+    public boolean awaitConnected(Duration timeout) throws InterruptedException {
+        await(this::isConnected, timeout);
+        return isConnected();
     }
 
     /**
-     * Fetches the sidecar's status. Blocks for at most 5 s. May be called only between {@link #start} and {@link
-     * #close}.
-     *
-     * @throws WrongSidecarException if the sidecar belongs to another member
-     * @throws IOException if the request fails or the response is invalid
+     * Returns the sidecar's size limit for an encoded message other than MsgSnap, or empty without a session. A peer's
+     * limit may be lower.
      */
-    public SidecarStatus status() throws IOException, InterruptedException, WrongSidecarException {
-        return sidecar.status();
+    public OptionalLong maxMessageBytes() {
+        Session session = connected;
+        return session == null || session.hasEnded()
+                ? OptionalLong.empty()
+                : OptionalLong.of(session.welcome().getMaxMessageBytes());
     }
 
-    /** Stops sending and receiving, and drops queued messages. Blocks for at most 6 seconds. */
+    /**
+     * Returns a future that completes when the client stops for good. It completes normally after {@link #close}, and
+     * fails with {@link WrongSidecarException} or {@link RemovedMemberException} if the node must stop. A removal is
+     * first reported through {@link RaftCallback#reportRemoved}.
+     */
+    public CompletableFuture<Void> stopped() {
+        return stopped.copy();
+    }
+
+    /**
+     * Writes the queued messages for at most a second, ends the session, and fails all pending futures. Idempotent. A
+     * callback that is running or already due may still complete afterward.
+     */
     @Override
     public void close() {
-        sessions.close();
-        peers.close();
-        sidecar.http().close();
-        callbackThread.shutdown();
+        stop(null);
+    }
+
+    private void stop(@Nullable RaftTransportException failure) {
+        Session session;
+        synchronized (lock) {
+            if (isStopped) {
+                return;
+            }
+            isStopped = true;
+            session = latest;
+            lock.notifyAll();
+        }
+        IllegalStateException cause = failure == null
+                ? new IllegalStateException("the sidecar client is closed")
+                : new IllegalStateException("the sidecar client has stopped: " + failure.getMessage(), failure);
+        if (session != null && session == connected) {
+            session.close(cause);
+        } else if (session != null) {
+            session.end(cause);
+        }
+        peers.stop(cause);
+        if (failure != null) {
+            LOG.error("the sidecar at {} rejected member {}: {}", url(), context.member(), failure.getMessage());
+        }
+        if (failure instanceof RemovedMemberException removed) {
+            context.reports().execute(() -> context.callback().reportRemoved(removed));
+        }
+        context.reports().execute(() -> Session.complete(stopped, failure));
+        context.timer().shutdownNow();
+        threads.shutdown();
+        reportThread.shutdown();
+    }
+
+    private URI url() {
+        return context.endpoint().url();
     }
 
     @Override
     public String toString() {
-        return "sidecar " + sidecar + (isConnected() ? ", connected, " : ", not connected, ") + dropped() + " dropped";
+        return "sidecar " + url() + (isConnected() ? ", connected" : ", not connected");
     }
 
     /** Builds a {@link SidecarClient}. Not thread-safe. */
@@ -266,14 +364,11 @@ public final class SidecarClient implements AutoCloseable {
         private final MemberId member;
         private final ClusterId cluster;
         private final RaftCallback callback;
-        private Optional<Supplier<String>> token = Optional.empty();
-        private Optional<TrustedCa> trusted = Optional.empty();
-        private Consumer<SnapshotEvent> progress = event -> {};
-        private Optional<SeparateSnapshotHandler> separateSnapshots = Optional.empty();
+        private Endpoint.@Nullable Credential<String> token;
+        private Endpoint.@Nullable Credential<SSLContext> tls;
+        private @Nullable SnapshotHandler snapshotHandler;
+        private SidecarListener listener = new SidecarListener() {};
         private LongSupplier clock = System::nanoTime;
-        private Runnable draining = () -> {};
-        private Consumer<WrongSidecarException> onWrongSidecar =
-                cause -> LOG.error("sidecar client stopped: {}", cause.getMessage());
 
         private Builder(URI address, MemberId member, ClusterId cluster, RaftCallback callback) {
             this.address = address;
@@ -282,87 +377,65 @@ public final class SidecarClient implements AutoCloseable {
             this.callback = callback;
         }
 
-        /** Sets the bearer token, which must match the sidecar's {@code --node-token-file}. The default is none. */
-        public Builder token(String nodeToken) {
-            return token(() -> nodeToken);
-        }
-
-        /**
-         * Sets a supplier that provides the bearer token for each request. Most callers should use {@link #tokenFile}.
-         */
+        /** Sets the source of the token in the sidecar's {@code --node-token-file}. Called for each connection. */
         public Builder token(Supplier<String> nodeToken) {
-            token = Optional.of(nodeToken);
+            token = nodeToken::get;
             return this;
         }
 
         /**
-         * Sets the token file, which is reread for each request.
+         * Sets the token file, which is reread for each connection.
          *
          * @throws UncheckedIOException if the file cannot be read or contains no valid token
          */
         public Builder tokenFile(Path file) {
-            try {
-                return token(TokenFile.read(file));
-            } catch (IOException e) {
-                throw new UncheckedIOException("cannot read token file " + file + ": " + e.getMessage(), e);
-            }
+            token = checked("token file " + file, () -> Endpoint.checkToken(Files.readString(file)));
+            return this;
         }
 
         /**
-         * Sets the CAs used to verify an {@code https} sidecar. The default is the JVM's trust store. Changes to the
-         * file apply to new connections within 2 s.
+         * Sets the CAs that verify an {@code https} sidecar. The default is the JVM's trust store.
          *
-         * @param caFile a PEM file with one or more certificates
+         * @param file one or more PEM certificates, which are reread for each connection
          * @throws UncheckedIOException if the file cannot be read or is invalid
          */
-        public Builder trustedCaFile(Path caFile) {
+        public Builder trustedCaFile(Path file) {
+            tls = checked("CA file " + file, () -> Endpoint.trusting(file));
+            return this;
+        }
+
+        /** Sets the TLS context, instead of {@link #trustedCaFile}. The host name is always verified. */
+        public Builder sslContext(SSLContext sslContext) {
+            tls = () -> sslContext;
+            return this;
+        }
+
+        private static <T> Endpoint.Credential<T> checked(String name, Endpoint.Credential<T> credential) {
             try {
-                trusted = Optional.of(TrustedCa.read(caFile));
+                credential.load();
+                return credential;
             } catch (IOException e) {
-                throw new UncheckedIOException("cannot load the trusted CAs: " + e.getMessage(), e);
+                throw new UncheckedIOException("cannot load " + name + ": " + Failures.brief(e), e);
             }
+        }
+
+        /** Sets the listener for sessions, losses and the sidecar's shutdown. These are logged in any case. */
+        public Builder listener(SidecarListener events) {
+            listener = events;
             return this;
         }
 
         /**
-         * Sets the listener to call if the sidecar belongs to another member. It is called once, on a client thread.
-         * The client sends nothing through that sidecar and does not retry. The default listener logs an error.
+         * Sets the handler for snapshot data that was sent separately. Without one, the client puts the data into the
+         * message's {@code snapshot.data}, and rejects the snapshot if that field is in use. Data in a message is
+         * limited to half of the heap, and to 2 GiB.
          */
-        public Builder onWrongSidecar(Consumer<WrongSidecarException> listener) {
-            onWrongSidecar = listener;
+        public Builder snapshotHandler(SnapshotHandler handler) {
+            snapshotHandler = handler;
             return this;
         }
 
-        /**
-         * Sets the listener for snapshot progress. It is called about once per second on the event thread and must not
-         * block.
-         */
-        public Builder snapshotProgress(Consumer<SnapshotEvent> listener) {
-            progress = listener;
-            return this;
-        }
-
-        /**
-         * Sets the listener to call when the sidecar begins to shut down. The sidecar keeps forwarding messages until
-         * this client is closed or the grace period expires, so a leader should transfer leadership at this point. The
-         * listener runs on the event thread, runs again if the client reconnects during the shutdown, and must not
-         * block.
-         */
-        public Builder draining(Runnable listener) {
-            draining = listener;
-            return this;
-        }
-
-        /**
-         * Sets the handler for snapshots whose data is stored at the sidecar. By default, the data is delivered inside
-         * the MsgSnap.
-         */
-        public Builder separateSnapshots(SeparateSnapshotHandler handler) {
-            separateSnapshots = Optional.of(handler);
-            return this;
-        }
-
-        /** Sets the clock used to detect process suspension. Visible for testing. */
+        /** Sets the clock that detects a suspension of the process. Visible for testing. */
         Builder clock(LongSupplier nanos) {
             clock = nanos;
             return this;
@@ -371,7 +444,7 @@ public final class SidecarClient implements AutoCloseable {
         /**
          * Returns a new, unstarted client.
          *
-         * @throws IllegalArgumentException if the address is invalid
+         * @throws IllegalArgumentException if the address is invalid, or TLS is configured but it is not {@code https}
          */
         public SidecarClient build() {
             return new SidecarClient(this);

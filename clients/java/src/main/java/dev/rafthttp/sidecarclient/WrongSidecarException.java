@@ -1,12 +1,15 @@
 package dev.rafthttp.sidecarclient;
 
-/**
- * Thrown when the sidecar's member or cluster ID differs from the node's. The node must not send messages through that
- * sidecar.
- */
-public final class WrongSidecarException extends Exception {
+import dev.rafthttp.RaftTransportException;
 
+/** Indicates that the sidecar belongs to another member or cluster. The node must stop. */
+public final class WrongSidecarException extends RaftTransportException {
     WrongSidecarException(String message) {
         super(message);
+    }
+
+    @Override
+    public boolean isPermanent() {
+        return true;
     }
 }

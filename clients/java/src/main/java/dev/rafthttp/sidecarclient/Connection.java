@@ -1,0 +1,230 @@
+package dev.rafthttp.sidecarclient;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.UnsafeByteOperations;
+import dev.rafthttp.internal.net.UrlHost;
+import dev.rafthttp.internal.util.SelfConnection;
+import dev.rafthttp.session.FromNode;
+import dev.rafthttp.session.ToNode;
+import java.io.BufferedInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.InetSocketAddress;
+import java.net.ProtocolException;
+import java.net.SocketAddress;
+import java.net.StandardProtocolFamily;
+import java.net.StandardSocketOptions;
+import java.nio.ByteBuffer;
+import java.nio.channels.ClosedChannelException;
+import java.nio.channels.SocketChannel;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.SSLSocketFactory;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A blocking connection that carries frames. After {@link #open}, one thread may read while another writes. It has no
+ * timeouts of its own: any thread may call {@link #close}, which makes blocked calls fail.
+ */
+final class Connection {
+    /** Small, because a heartbeat cannot overtake data in a socket buffer. */
+    private static final int SOCKET_BUFFER_BYTES = 128 << 10;
+
+    /** Also limits each system call, for which the JDK allocates and retains a direct buffer of that size. */
+    private static final int BUFFER_BYTES = 64 << 10;
+
+    private static final int MAX_RESPONSE_BYTES = 8 << 10;
+    private static final Pattern CONTENT_LENGTH = Pattern.compile("(?im)^content-length: *(\\d{1,3})$");
+
+    private final Endpoint endpoint;
+    private final InputStream in = new BufferedInputStream(new Input(), BUFFER_BYTES);
+    private final CodedOutputStream out = CodedOutputStream.newInstance(new Output(), BUFFER_BYTES);
+    private volatile @Nullable SocketChannel channel;
+    private volatile @Nullable SSLSocket tls;
+    private volatile boolean isClosed;
+    private volatile boolean isReading;
+    private volatile long readStartNanos;
+
+    Connection(Endpoint endpoint) {
+        this.endpoint = endpoint;
+    }
+
+    /** Connects and upgrades to the session protocol. */
+    void open() throws IOException {
+        connect();
+        if (endpoint.url().getScheme().equals("https")) {
+            startTls();
+        }
+        out.writeRawBytes(endpoint.upgradeRequest().getBytes(UTF_8));
+        out.flush();
+        StringBuilder headers = new StringBuilder();
+        while (headers.indexOf("\r\n\r\n", headers.length() - 4) < 0) {
+            headers.append((char) in.read());
+            if (headers.length() > MAX_RESPONSE_BYTES || (headers.length() == 5 && headers.indexOf("HTTP/") != 0)) {
+                throw new ProtocolException("the response is not HTTP; check the address and whether it needs https");
+            }
+        }
+        if (headers.indexOf("HTTP/1.1 101") != 0) {
+            Matcher length = CONTENT_LENGTH.matcher(headers);
+            byte[] body = in.readNBytes(length.find() ? Integer.parseInt(length.group(1)) : 0);
+            throw new ProtocolException("upgrade rejected with " + headers.substring(0, headers.indexOf("\r\n")) + " "
+                    + new String(body, UTF_8).strip());
+        }
+    }
+
+    private void connect() throws IOException {
+        IOException failure = null;
+        for (SocketAddress address : endpoint.resolve()) {
+            boolean isTcp = address instanceof InetSocketAddress;
+            SocketChannel socket = isTcp ? SocketChannel.open() : SocketChannel.open(StandardProtocolFamily.UNIX);
+            channel = socket;
+            try {
+                if (isClosed) {
+                    throw new ClosedChannelException();
+                }
+                socket.setOption(StandardSocketOptions.SO_SNDBUF, SOCKET_BUFFER_BYTES);
+                socket.setOption(StandardSocketOptions.SO_RCVBUF, SOCKET_BUFFER_BYTES);
+                if (isTcp) {
+                    socket.setOption(StandardSocketOptions.TCP_NODELAY, true);
+                }
+                socket.connect(address);
+                SelfConnection.finishConnect(socket);
+                return;
+            } catch (IOException e) {
+                socket.close();
+                failure = failure == null ? e : failure;
+            }
+        }
+        throw Objects.requireNonNull(failure);
+    }
+
+    private void startTls() throws IOException {
+        UrlHost host = UrlHost.of(endpoint.url());
+        SSLSocketFactory factory = endpoint.tls() == null
+                ? (SSLSocketFactory) SSLSocketFactory.getDefault()
+                : endpoint.tls().load().getSocketFactory();
+        SSLSocket socket = (SSLSocket) factory.createSocket(channel().socket(), host.name(), host.port(), true);
+        SSLParameters parameters = socket.getSSLParameters();
+        parameters.setEndpointIdentificationAlgorithm("HTTPS");
+        socket.setSSLParameters(parameters);
+        socket.startHandshake();
+        tls = socket;
+    }
+
+    /** Buffers a frame until {@link #flush}. */
+    void write(FromNode frame) throws IOException {
+        out.writeMessageNoTag(frame);
+    }
+
+    void flush() throws IOException {
+        out.flush();
+    }
+
+    void writeAndFlush(FromNode.Builder frame) throws IOException {
+        write(frame.build());
+        flush();
+    }
+
+    void shutdownOutput() throws IOException {
+        SSLSocket secure = tls;
+        if (secure == null) {
+            channel().shutdownOutput();
+        } else {
+            secure.shutdownOutput();
+        }
+    }
+
+    /** Reads the next frame, whose {@code bytes} fields share one array. */
+    ToNode read() throws IOException {
+        int size = CodedInputStream.readRawVarint32(in.read(), in);
+        if (size < 0) {
+            throw new ProtocolException("invalid frame length " + size);
+        }
+        byte[] bytes = new byte[size];
+        in.readNBytes(bytes, 0, size);
+        CodedInputStream frame = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
+        frame.enableAliasing(true);
+        return ToNode.parseFrom(frame);
+    }
+
+    /** Returns how long the current read has waited for a byte, or 0 if no thread is reading. */
+    long silentNanos() {
+        return isReading ? System.nanoTime() - readStartNanos : 0;
+    }
+
+    /** Closes the channel beneath TLS, because closing an SSLSocket waits for a blocked write. */
+    void close() {
+        isClosed = true;
+        SocketChannel socket = channel;
+        try {
+            if (socket != null) {
+                socket.close();
+            }
+        } catch (IOException e) {
+            Reports.LOG.warn("failed to close a connection to the sidecar at {}", endpoint.url(), e);
+        }
+    }
+
+    private SocketChannel channel() {
+        return Objects.requireNonNull(channel);
+    }
+
+    // The streams of java.nio.channels.Channels share a lock on Java 17, so a blocked read would block writes.
+
+    /** Throws at the end of the stream, which the protocol never expects. */
+    private final class Input extends BulkInputStream {
+        @Override
+        public int read(byte[] bytes, int offset, int length) throws IOException {
+            SSLSocket secure = tls;
+            readStartNanos = System.nanoTime();
+            isReading = true;
+            int count = secure == null
+                    ? channel().read(ByteBuffer.wrap(bytes, offset, Math.min(length, BUFFER_BYTES)))
+                    : secure.getInputStream().read(bytes, offset, length);
+            isReading = false;
+            if (count < 0) {
+                throw new EOFException("the sidecar closed the connection");
+            }
+            return count;
+        }
+    }
+
+    private final class Output extends OutputStream {
+        @Override
+        public void write(int value) throws IOException {
+            write(new byte[] {(byte) value}, 0, 1);
+        }
+
+        @Override
+        public void write(byte[] bytes, int offset, int length) throws IOException {
+            SSLSocket secure = tls;
+            if (secure != null) {
+                secure.getOutputStream().write(bytes, offset, length);
+                return;
+            }
+            for (int done = 0; done < length; ) {
+                done += channel().write(ByteBuffer.wrap(bytes, offset + done, Math.min(length - done, BUFFER_BYTES)));
+            }
+        }
+    }
+
+    /** A stream that implements only the array form of {@code read}. */
+    abstract static class BulkInputStream extends InputStream {
+        @Override
+        public abstract int read(byte[] bytes, int offset, int length) throws IOException;
+
+        @Override
+        public int read() throws IOException {
+            byte[] one = new byte[1];
+            return read(one, 0, 1) < 0 ? -1 : Byte.toUnsignedInt(one[0]);
+        }
+    }
+}

@@ -1,0 +1,94 @@
+package dev.rafthttp.sidecarclient;
+
+import dev.rafthttp.internal.net.UrlHost;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.net.URI;
+import java.net.UnixDomainSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.util.Arrays;
+import java.util.List;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
+import org.jspecify.annotations.Nullable;
+
+/** The address of a sidecar, and the credentials for connecting to it. */
+record Endpoint(
+        URI url,
+        @Nullable Credential<String> token,
+        @Nullable Credential<SSLContext> tls) {
+    /** A value that is loaded again for each connection, so that it can be rotated. */
+    interface Credential<T> {
+        T load() throws IOException;
+    }
+
+    Endpoint {
+        boolean isValid = switch (String.valueOf(url.getScheme())) {
+            case "unix" -> url.getAuthority() == null && url.getPath() != null;
+            case "http", "https" -> UrlHost.of(url).port() > 0;
+            default -> false;
+        };
+        if (!isValid) {
+            throw new IllegalArgumentException(
+                    "invalid sidecar address \"" + url + "\": expected http(s)://HOST:PORT or unix:/PATH");
+        }
+        if (tls != null && !url.getScheme().equals("https")) {
+            throw new IllegalArgumentException("TLS is configured, but the sidecar address " + url + " is not https");
+        }
+    }
+
+    /** Returns the addresses to try. Blocks on DNS. */
+    List<? extends SocketAddress> resolve() throws IOException {
+        if (url.getScheme().equals("unix")) {
+            return List.of(UnixDomainSocketAddress.of(url.getPath()));
+        }
+        UrlHost host = UrlHost.of(url);
+        return Arrays.stream(InetAddress.getAllByName(host.name()))
+                .map(address -> new InetSocketAddress(address, host.port()))
+                .toList();
+    }
+
+    String upgradeRequest() throws IOException {
+        return "GET /v1/session HTTP/1.1\r\nHost: " + (url.getAuthority() == null ? "localhost" : url.getAuthority())
+                + "\r\nConnection: Upgrade\r\nUpgrade: rafthttp-session\r\n"
+                + (token == null ? "" : "Authorization: Bearer " + checkToken(token.load()) + "\r\n") + "\r\n";
+    }
+
+    static String checkToken(String text) throws IOException {
+        String token = text.strip();
+        if (!token.matches("[!-~]+")) {
+            throw new IOException("the token is empty, or contains whitespace or non-ASCII characters");
+        }
+        return token;
+    }
+
+    /** Returns a context that trusts only the certificates in a PEM file. */
+    static SSLContext trusting(Path caFile) throws IOException {
+        try (InputStream pem = Files.newInputStream(caFile)) {
+            KeyStore anchors = KeyStore.getInstance(KeyStore.getDefaultType());
+            anchors.load(null, null);
+            for (Certificate ca : CertificateFactory.getInstance("X.509").generateCertificates(pem)) {
+                anchors.setCertificateEntry("ca-" + anchors.size(), ca);
+            }
+            if (anchors.size() == 0) {
+                throw new CertificateException("no certificate found");
+            }
+            TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+            trust.init(anchors);
+            SSLContext context = SSLContext.getInstance("TLS");
+            context.init(null, trust.getTrustManagers(), null);
+            return context;
+        } catch (GeneralSecurityException e) {
+            throw new IOException("invalid CA file " + caFile + ": " + e.getMessage(), e);
+        }
+    }
+}

@@ -1,0 +1,36 @@
+package dev.rafthttp.sidecarclient;
+
+import dev.rafthttp.Dialect;
+import dev.rafthttp.MemberId;
+import java.net.URI;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A cluster member, as the node describes it to its sidecar.
+ *
+ * @param urls the peer URLs, {@code http(s)://HOST:PORT}, which are tried in order. Ignored for the local member
+ * @param isLearner whether the member does not count toward the quorum
+ * @param dialect the member's dialect, or empty for the sidecar's {@code --peer-dialect}
+ */
+public record Peer(MemberId id, List<URI> urls, boolean isLearner, Optional<Dialect> dialect) {
+    /** Creates a peer. The sidecar validates the URLs. */
+    public Peer {
+        urls = List.copyOf(urls);
+    }
+
+    /** Returns a voting member with the default dialect. */
+    public static Peer voter(MemberId id, List<URI> urls) {
+        return new Peer(id, urls, false, Optional.empty());
+    }
+
+    /** Returns a learner with the default dialect. */
+    public static Peer learner(MemberId id, List<URI> urls) {
+        return new Peer(id, urls, true, Optional.empty());
+    }
+
+    /** Returns a copy with the given dialect. */
+    public Peer withDialect(Dialect peerDialect) {
+        return new Peer(id, urls, isLearner, Optional.of(peerDialect));
+    }
+}

@@ -1,0 +1,108 @@
+package dev.rafthttp.sidecarclient;
+
+import dev.rafthttp.MemberId;
+import dev.rafthttp.session.Member;
+import dev.rafthttp.session.Membership;
+import dev.rafthttp.session.Result;
+import java.net.URI;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/** The membership according to the node, which is sent in full with each change and each Hello. Thread-safe. */
+final class PeerTable {
+    private final Executor reports;
+    private final Map<Long, Member> members = new LinkedHashMap<>();
+    private boolean isComplete;
+    private long version;
+    private @Nullable Session session;
+    private @Nullable RuntimeException stopCause;
+
+    /** The changes without a result, oldest first. They outlive sessions. */
+    private final Queue<Change> changes = new ConcurrentLinkedQueue<>();
+
+    private record Change(long version, CompletableFuture<Void> result) {}
+
+    PeerTable(Executor reports) {
+        this.reports = reports;
+    }
+
+    static Member entry(MemberId id, Member.Status status) {
+        return Member.newBuilder().setId(id.value()).setStatus(status).build();
+    }
+
+    static Member entry(Peer peer) {
+        return Member.newBuilder()
+                .setId(peer.id().value())
+                .setStatus(peer.isLearner() ? Member.Status.STATUS_LEARNER : Member.Status.STATUS_VOTER)
+                .addAllUrls(peer.urls().stream().map(URI::toString).toList())
+                .setDialect(peer.dialect()
+                        .map(dialect -> switch (dialect) {
+                            case PUSH -> Member.Dialect.DIALECT_PUSH;
+                            case ETCD -> Member.Dialect.DIALECT_ETCD;
+                        })
+                        .orElse(Member.Dialect.DIALECT_DEFAULT))
+                .build();
+    }
+
+    synchronized CompletableFuture<Void> replace(Collection<Member> entries) {
+        members.clear();
+        isComplete = true;
+        return update(entries);
+    }
+
+    synchronized CompletableFuture<Void> update(Collection<Member> entries) {
+        if (stopCause != null) {
+            return CompletableFuture.failedFuture(stopCause);
+        }
+        entries.forEach(entry -> members.put(entry.getId(), entry));
+        Change change = new Change(++version, new CompletableFuture<>());
+        changes.add(change);
+        if (session != null) {
+            session.send(publish(session));
+        }
+        return change.result;
+    }
+
+    /** Directs later changes to a new session, and returns the membership for its Hello. */
+    synchronized Optional<Membership> attach(Session next) {
+        session = next;
+        return version == 0 ? Optional.empty() : Optional.of(publish(next));
+    }
+
+    private Membership publish(Session target) {
+        long published = version;
+        var unused = target.expectResult().thenAcceptAsync(result -> complete(published, failure(result)), reports);
+        return Membership.newBuilder()
+                .addAllMembers(members.values())
+                .setComplete(isComplete)
+                .build();
+    }
+
+    private static @Nullable RuntimeException failure(Result result) {
+        if (result.getError().isEmpty()) {
+            return null;
+        }
+        Reports.LOG.warn("failed to update peers: {}", result.getError());
+        return new IllegalArgumentException(result.getError());
+    }
+
+    private void complete(long published, @Nullable RuntimeException failure) {
+        for (Change next = changes.peek(); next != null && next.version <= published; next = changes.peek()) {
+            changes.remove(next);
+            Session.complete(next.result, failure);
+        }
+    }
+
+    /** Fails the pending changes and all later ones. */
+    synchronized void stop(RuntimeException cause) {
+        stopCause = cause;
+        reports.execute(() -> complete(Long.MAX_VALUE, cause));
+    }
+}

@@ -1,0 +1,252 @@
+package dev.rafthttp.sidecarclient;
+
+import static dev.rafthttp.session.ToNode.FrameCase.CHUNK;
+import static dev.rafthttp.session.ToNode.FrameCase.END;
+import static dev.rafthttp.session.ToNode.FrameCase.RESULT;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.SnapshotSource;
+import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.RateLimitedLogger;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.session.End;
+import dev.rafthttp.session.FetchSnapshot;
+import dev.rafthttp.session.FromNode;
+import dev.rafthttp.session.Result;
+import dev.rafthttp.session.SendSnapshot;
+import dev.rafthttp.session.SnapshotOffer;
+import dev.rafthttp.session.ToNode;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends and fetches snapshots. Thread-safe.
+ *
+ * <p>A transfer is an {@linkplain Session#newOperation operation} with its own connection and threads. Whatever
+ * completes the operation (the result, a failure, a cancellation or the end of the session) closes the connection, and
+ * thereby releases the threads.
+ */
+final class Snapshots {
+    private static final int CHUNK_BYTES = 64 << 10;
+
+    /** The limit for data that is put into a message. Protobuf cannot represent 2 GiB. */
+    private static final long MAX_IN_MEMORY_BYTES =
+            Math.min(Integer.MAX_VALUE, Runtime.getRuntime().maxMemory() / 2);
+
+    private final RateLimitedLogger sendLog = new RateLimitedLogger(SidecarClient.class);
+    private final RateLimitedLogger fetchLog = new RateLimitedLogger(SidecarClient.class);
+    private final Session.Context context;
+    private final @Nullable SnapshotHandler handler;
+
+    Snapshots(Session.Context context, @Nullable SnapshotHandler handler) {
+        this.context = context;
+        this.handler = handler;
+    }
+
+    /** Sends a MsgSnap that contains its data. */
+    void sendInline(@Nullable Session session, Envelope snapshot) {
+        ByteString data = snapshot.message().getSnapshot().getData();
+        var unused = send(session, snapshot, SnapshotSource.of(data.newInput(), data.size()), true);
+    }
+
+    /** @param session the current session, or null to fail the snapshot */
+    CompletableFuture<Void> send(@Nullable Session session, Envelope snapshot, SnapshotSource data, boolean inline) {
+        long size = data.size();
+        Connection connection = new Connection(context.endpoint());
+        CompletableFuture<Void> transfer = session == null
+                ? CompletableFuture.failedFuture(new IOException("not connected to the sidecar"))
+                : session.newOperation();
+        CompletableFuture<Void> result = new CompletableFuture<>();
+        var unused = result.whenComplete((done, failure) -> transfer.cancel(false));
+        unused = transfer.whenCompleteAsync(
+                (done, failure) -> {
+                    connection.close();
+                    try {
+                        data.close();
+                    } catch (IOException | RuntimeException e) {
+                        Reports.LOG.warn("failed to close the data of a snapshot for member {}", snapshot.peer(), e);
+                    }
+                    report(snapshot, failure);
+                    context.reports().execute(() -> Session.complete(result, failure));
+                },
+                context.threads());
+        if (session != null) {
+            // Otherwise, the snapshot could overtake the membership that adds its recipient.
+            CompletableFuture<?> membership = session.lastMembershipResult();
+            start(transfer, () -> {
+                SendSnapshot.Builder request = SendSnapshot.newBuilder()
+                        .setSession(session.welcome().getSession())
+                        .setMessage(Session.encode(inline ? withData(snapshot, ByteString.EMPTY) : snapshot))
+                        .setInline(inline);
+                if (size != SnapshotSource.UNKNOWN_SIZE) {
+                    request.setSize(size);
+                }
+                membership.join();
+                connection.open();
+                connection.writeAndFlush(FromNode.newBuilder().setSendSnapshot(request));
+                // A second thread writes the data, because a failure may be reported before its end.
+                start(transfer, () -> upload(data, connection, transfer));
+                String error = session.read(connection, RESULT).getResult().getError();
+                Session.complete(transfer, error.isEmpty() ? null : new IOException(error));
+            });
+        }
+        return result;
+    }
+
+    private void report(Envelope snapshot, @Nullable Throwable failure) {
+        if (failure != null) {
+            sendLog.warn("failed to send a snapshot to member {}: {}", snapshot.peer(), Failures.brief(failure));
+        }
+        SnapshotStatus status = failure == null ? SnapshotStatus.FINISH : SnapshotStatus.FAILURE;
+        context.reports().execute(() -> context.callback().reportSnapshot(snapshot, status));
+    }
+
+    private static void upload(SnapshotSource data, Connection connection, CompletableFuture<Void> transfer)
+            throws IOException {
+        ByteBuffer buffer = ByteBuffer.allocate(CHUNK_BYTES);
+        long position = 0;
+        while (!transfer.isDone()) {
+            int count = data.read(position, buffer.clear());
+            if (count < 0) {
+                connection.writeAndFlush(FromNode.newBuilder().setEnd(End.getDefaultInstance()));
+                return;
+            } else if (count == 0) {
+                CompletableFuture<Void> readable = new CompletableFuture<>();
+                data.demand(() -> readable.complete(null));
+                CompletableFuture.anyOf(readable, transfer).join();
+            } else {
+                ByteString chunk = UnsafeByteOperations.unsafeWrap(buffer.array(), 0, count);
+                connection.writeAndFlush(FromNode.newBuilder().setChunk(chunk));
+                position += count;
+            }
+        }
+    }
+
+    /** Fetches an offered snapshot in the background, and passes it to Raft. */
+    void fetch(Session session, SnapshotOffer offer) throws IOException {
+        Envelope snapshot = Session.decode(offer.getMessage());
+        Connection connection = new Connection(context.endpoint());
+        CompletableFuture<Void> transfer = session.newOperation();
+        var unused = transfer.whenComplete((done, failure) -> {
+            connection.close();
+            if (failure != null) {
+                fetchLog.warn(
+                        "failed to receive a snapshot from member {}: {}", snapshot.peer(), Failures.brief(failure));
+            }
+        });
+        start(transfer, () -> {
+            connection.open();
+            connection.writeAndFlush(FromNode.newBuilder()
+                    .setFetchSnapshot(FetchSnapshot.newBuilder()
+                            .setSession(session.welcome().getSession())
+                            .setId(offer.getId())));
+            Chunks data = new Chunks(session, connection);
+            Exception rejection = null;
+            try {
+                session.await(receive(session, snapshot, offer, data));
+            } catch (Exception e) {
+                rejection = e;
+            }
+            // The result must follow the end of the data.
+            data.transferTo(OutputStream.nullOutputStream());
+            String error = rejection == null ? "" : Failures.brief(Failures.cause(rejection));
+            connection.writeAndFlush(
+                    FromNode.newBuilder().setResult(Result.newBuilder().setError(error)));
+            Session.complete(transfer, rejection);
+        });
+    }
+
+    private CompletionStage<Void> receive(Session session, Envelope snapshot, SnapshotOffer offer, Chunks data)
+            throws Exception {
+        Envelope received;
+        if (handler != null && !offer.getInline()) {
+            received = handler.receive(snapshot, data, offer.getSize());
+        } else if (offer.getSize() == 0) {
+            received = snapshot;
+        } else if (!snapshot.message().getSnapshot().getData().isEmpty()) {
+            throw new IOException("the snapshot has separate data as well as snapshot.data; set a SnapshotHandler");
+        } else if (offer.getSize() > MAX_IN_MEMORY_BYTES) {
+            throw new IOException("snapshot data of " + offer.getSize() + " bytes exceeds the in-memory limit of "
+                    + MAX_IN_MEMORY_BYTES
+                    + " bytes; increase the node's heap, or send it separately to a SnapshotHandler");
+        } else {
+            received = withData(snapshot, data.readAll());
+        }
+        data.transferTo(OutputStream.nullOutputStream());
+        if (!session.isLive()) {
+            throw new IOException("the session with the sidecar ended");
+        }
+        return offer.getInline()
+                ? context.callback().process(received)
+                : context.callback().processSnapshot(received);
+    }
+
+    private static Envelope withData(Envelope snapshot, ByteString data) {
+        Message.Builder message = snapshot.message().toBuilder();
+        if (!data.isEmpty()) {
+            message.getSnapshotBuilder().setData(data);
+        } else if (!message.getSnapshot().getData().isEmpty()) {
+            message.getSnapshotBuilder().clearData();
+        }
+        return new Envelope(snapshot.peer(), snapshot.group(), message.build());
+    }
+
+    private void start(CompletableFuture<Void> transfer, Session.Task task) {
+        context.threads().execute(() -> {
+            try {
+                task.run();
+            } catch (Exception | Error e) {
+                transfer.completeExceptionally(Failures.cause(e));
+            }
+        });
+    }
+
+    /** The data of a fetched snapshot. Only the sidecar's End frame ends the stream. */
+    private static final class Chunks extends Connection.BulkInputStream {
+        private final Session session;
+        private final Connection connection;
+        private InputStream chunk = InputStream.nullInputStream();
+        private boolean isAtEnd;
+
+        Chunks(Session session, Connection connection) {
+            this.session = session;
+            this.connection = connection;
+        }
+
+        private ByteString next() throws IOException {
+            ToNode frame = session.read(connection, CHUNK, END);
+            isAtEnd = frame.hasEnd();
+            return frame.getChunk();
+        }
+
+        /** Returns all data, without copying the chunks. */
+        ByteString readAll() throws IOException {
+            List<ByteString> chunks = new ArrayList<>();
+            while (!isAtEnd) {
+                chunks.add(next());
+            }
+            return ByteString.copyFrom(chunks);
+        }
+
+        @Override
+        public int read(byte[] bytes, int offset, int length) throws IOException {
+            if (length == 0) {
+                return 0;
+            }
+            while (chunk.available() == 0 && !isAtEnd) {
+                chunk = next().newInput();
+            }
+            return chunk.read(bytes, offset, length);
+        }
+    }
+}
