@@ -1,41 +1,190 @@
 package sidecar
 
 import (
+	"bufio"
+	"bytes"
 	"context"
+	"crypto/tls"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"math"
 	"net"
-	"net/http/httptrace"
-	"sync/atomic"
+	"net/http"
+	"net/url"
+	"os"
+	"strings"
+	"time"
 )
 
-// A conn is a net.Conn that invokes a callback when it is closed. The callback is needed because net/http does not
-// abort a request that is blocked reading its request body, even if the connection is lost.
+const (
+	// Limits connecting, TLS, the upgrade and the Welcome together.
+	connectTimeout = 5 * time.Second
+
+	bufferBytes = 64 << 10
+
+	// Caps a session's socket buffers, in which a heartbeat cannot overtake entries. Linux would grow them to megabytes.
+	socketBufferBytes = 128 << 10
+)
+
+type dialer struct {
+	network, address string
+	host             string      // for the Host header
+	tls              *tls.Config // nil without TLS
+	tokenFile        string
+}
+
+func newDialer(config Config) (*dialer, error) {
+	u, err := url.Parse(config.URL)
+	if err == nil && u.Scheme == "unix" && u.Host == "" && u.Path != "" {
+		return &dialer{network: "unix", address: u.Path, host: "localhost", tokenFile: config.TokenFile}, nil
+	}
+	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Port() == "" || strings.Trim(u.Path, "/") != "" {
+		return nil, fmt.Errorf("sidecar: invalid URL %q: expected http(s)://HOST:PORT or unix:/PATH", config.URL)
+	}
+	d := &dialer{network: "tcp", address: u.Host, host: u.Host, tokenFile: config.TokenFile}
+	if u.Scheme == "https" {
+		if d.tls = config.TLS.Clone(); d.tls == nil {
+			d.tls = &tls.Config{}
+		}
+		if d.tls.ServerName == "" {
+			d.tls.ServerName = u.Hostname()
+		}
+		d.tls.NextProtos = nil // HTTP/2 has no upgrade.
+	}
+	return d, nil
+}
+
+// dial opens and upgrades a connection, which is closed when ctx is done. The caller must clear its deadline. If
+// socketBuffer is 0, the operating system chooses the buffer sizes.
+func (d *dialer) dial(ctx context.Context, socketBuffer int) (*conn, error) {
+	deadline := time.Now().Add(connectTimeout)
+	socket, err := (&net.Dialer{Deadline: deadline}).DialContext(ctx, d.network, d.address)
+	if err != nil {
+		return nil, err
+	}
+	// Close the socket itself, because closing a TLS connection can block.
+	context.AfterFunc(ctx, func() { socket.Close() })
+	socket.SetDeadline(deadline)
+	if socketBuffer > 0 {
+		buffers := socket.(interface {
+			SetReadBuffer(int) error
+			SetWriteBuffer(int) error
+		})
+		if err := errors.Join(buffers.SetReadBuffer(socketBuffer), buffers.SetWriteBuffer(socketBuffer)); err != nil {
+			return nil, err
+		}
+	}
+	c := &conn{Conn: socket}
+	if d.tls != nil {
+		c.Conn = tls.Client(socket, d.tls)
+	}
+	c.r, c.w = bufio.NewReaderSize(c, bufferBytes), bufio.NewWriterSize(c, bufferBytes)
+	return c, d.upgrade(c)
+}
+
+func (d *dialer) upgrade(c *conn) error {
+	request := &http.Request{
+		URL:    &url.URL{Host: d.host, Path: "/v1/session"},
+		Header: http.Header{"Connection": {"Upgrade"}, "Upgrade": {"rafthttp-session"}},
+	}
+	if d.tokenFile != "" {
+		token, err := os.ReadFile(d.tokenFile)
+		if err != nil {
+			return fmt.Errorf("cannot read the token: %w", err)
+		}
+		request.Header.Set("Authorization", "Bearer "+string(bytes.TrimSpace(token)))
+	}
+	if err := request.Write(c.Conn); err != nil {
+		return err
+	}
+	response, err := http.ReadResponse(c.r, request)
+	if err != nil {
+		return err
+	}
+	if response.StatusCode != http.StatusSwitchingProtocols {
+		body, _ := io.ReadAll(io.LimitReader(response.Body, 1<<10)) // A part is good enough for an error.
+		return fmt.Errorf("upgrade rejected with status %s: %s", response.Status, bytes.TrimSpace(body))
+	}
+	return nil
+}
+
+// A conn is an upgraded connection. One goroutine may read while another writes.
 type conn struct {
 	net.Conn
-	isClosed atomic.Bool
-	onClose  atomic.Pointer[func()]
+	r           *bufio.Reader
+	w           *bufio.Writer
+	readTimeout time.Duration // limits each Read, unless it is 0
 }
 
-func (c *conn) Close() error {
-	c.isClosed.Store(true)
-	if onClose := c.onClose.Load(); onClose != nil {
-		(*onClose)()
+func (c *conn) Read(p []byte) (int, error) {
+	if c.readTimeout > 0 {
+		c.SetReadDeadline(time.Now().Add(c.readTimeout))
 	}
-	return c.Conn.Close()
+	n, err := c.Conn.Read(p)
+	if c.readTimeout > 0 && errors.Is(err, os.ErrDeadlineExceeded) {
+		err = fmt.Errorf("the sidecar was silent for %v", c.readTimeout)
+	}
+	return n, err
 }
 
-// withCloseHook returns a context for one request. onClose is called, possibly more than once, when the request's
-// connection is closed or ctx is done.
-func withCloseHook(ctx context.Context, onClose func()) context.Context {
-	context.AfterFunc(ctx, onClose)
-	return httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(info httptrace.GotConnInfo) {
-		netConn := info.Conn
-		if tls, isTLS := netConn.(interface{ NetConn() net.Conn }); isTLS {
-			netConn = tls.NetConn()
+// readFrame returns the next frame, whose body is valid until the next call. It returns a Goodbye as an error.
+func (c *conn) readFrame() (kind int, body []byte, err error) {
+	size, err := binary.ReadUvarint(c.r)
+	switch {
+	case err != nil:
+	case size > math.MaxInt32:
+		err = fmt.Errorf("frame of %d bytes exceeds protobuf's limit of 2 GiB", size)
+	case size > bufferBytes:
+		body = make([]byte, size)
+		_, err = io.ReadFull(c.r, body)
+	default:
+		body, err = c.r.Peek(int(size))
+		c.r.Discard(len(body))
+	}
+	if err == io.EOF {
+		err = fmt.Errorf("the sidecar closed the connection: %w", io.ErrUnexpectedEOF)
+	}
+	if err != nil {
+		return 0, nil, err
+	}
+	return decodeFrame(body)
+}
+
+// await skips frames until one of the given kind arrives, and decodes it.
+func (c *conn) await(want int) (fields, error) {
+	for {
+		kind, body, err := c.readFrame()
+		if err != nil {
+			return fields{}, err
 		}
-		wrapped := netConn.(*conn)
-		wrapped.onClose.Store(&onClose)
-		if wrapped.isClosed.Load() {
-			onClose()
+		if kind == want {
+			return decode(body)
 		}
-	}})
+	}
+}
+
+// writeFrame buffers a frame.
+func (c *conn) writeFrame(f frame) error {
+	if f.encoded != nil {
+		return c.write(f.encoded, nil)
+	}
+	return c.write(appendMessageHeader(c.w.AvailableBuffer(), f.message), f.message.Raftpb)
+}
+
+func (c *conn) write(header, payload []byte) error {
+	c.w.Write(header) // An error recurs in the next call.
+	_, err := c.w.Write(payload)
+	return err
+}
+
+// send writes an encoded frame and flushes the buffer.
+func (c *conn) send(encoded []byte) error {
+	c.w.Write(encoded) // An error recurs in the next call.
+	return c.w.Flush()
+}
+
+func (c *conn) closeWrite() error {
+	return c.Conn.(interface{ CloseWrite() error }).CloseWrite()
 }

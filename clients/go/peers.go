@@ -1,217 +1,139 @@
 package sidecar
 
-import (
-	"context"
-	"fmt"
-	"maps"
-	"net/http"
-	"slices"
-	"sync"
-)
+import "slices"
 
-// The maximum number of peer sets retained as fallbacks. This bounds memory use if the node keeps changing its peers
-// while the sidecar is down.
-const maxPeerSets = 8
+// A Peer is a member of the cluster. The local member may be listed too; its URLs are ignored.
+type Peer struct {
+	ID uint64
 
-// Peers is the cluster membership according to the local Raft node. Both fields may include the local member.
-type Peers struct {
-	// URLs contains the peer URLs of each member, by ID.
-	URLs map[uint64][]string
-	// Removed contains the IDs of former members. The sidecar notifies them of their removal.
-	Removed []uint64
+	// URLs have the form http(s)://HOST:PORT, and are tried in order.
+	URLs []string
+
+	// Learner is true if the member does not count toward the quorum.
+	Learner bool
+
+	Dialect Dialect
 }
 
-// SetPeers sets the desired peers without blocking. The client retries until the sidecar accepts the set, and sends it
-// again after each reconnect. Messages to a new peer are held until the set is accepted. Unchanged peers keep their
-// connections.
+// A Dialect is the variant of the peer protocol that a member speaks.
+type Dialect int
+
+const (
+	DialectDefault Dialect = iota // the sidecar's --peer-dialect
+	DialectPush                   // a sidecar, a relay's uplink or the Java library
+	DialectEtcd                   // an etcd member
+)
+
+func (p Peer) encode() []byte {
+	if p.Learner {
+		return encodeMember(p, statusLearner)
+	}
+	return encodeMember(p, statusVoter)
+}
+
+// SetPeers replaces the membership, including the peers in the sidecar's options. The sidecar rejects the removed
+// members, and tells them to stop.
 //
-// The returned channel yields one value, which the caller may ignore: nil if the set was accepted or superseded; a
-// StatusError if the set is invalid, in which case the previous set remains in effect; or ErrClosed.
-func (c *Client[M]) SetPeers(peers Peers) <-chan error {
-	set := &peerSet{Peers: map[hexID]peerDocument{}, Removed: []hexID{}, result: make(chan error, 1)}
-	for id, urls := range peers.URLs {
-		if id != c.config.Member {
-			set.Peers[hexID(id)] = peerDocument{URLs: slices.Clone(urls)}
+// Like the other membership changes, it does not block and applies to all later messages and sessions. The channel
+// receives the sidecar's result, which requires a session, or [Client.Err]. It may be ignored, since errors are also
+// logged. An invalid peer causes an error until it is replaced, but does not affect the others.
+func (c *Client) SetPeers(peers []Peer, removed []uint64) <-chan error {
+	return c.changeMembership(func(m *membership) {
+		clear(m.members)
+		m.complete = true
+		for _, p := range peers {
+			m.members[p.ID] = p.encode()
 		}
+		for _, id := range removed {
+			m.members[id] = encodeMember(Peer{ID: id}, statusRemoved)
+		}
+	})
+}
+
+// AddPeer adds a peer, or updates the peer with the same ID. See [Client.SetPeers] for the result.
+func (c *Client) AddPeer(p Peer) <-chan error {
+	return c.changeMembership(func(m *membership) { m.members[p.ID] = p.encode() })
+}
+
+// ForgetPeer disconnects a peer that may return under the same ID. See [Client.SetPeers] for the result.
+func (c *Client) ForgetPeer(id uint64) <-chan error {
+	return c.changeMembership(func(m *membership) { m.members[id] = encodeMember(Peer{ID: id}, statusForgotten) })
+}
+
+// RemovePeer marks a member as removed from the cluster, which tells it to stop. See [Client.SetPeers] for the result.
+func (c *Client) RemovePeer(id uint64) <-chan error {
+	return c.changeMembership(func(m *membership) { m.members[id] = encodeMember(Peer{ID: id}, statusRemoved) })
+}
+
+// membership is the node's view of the cluster. It is guarded by Client.mu.
+type membership struct {
+	members  map[uint64][]byte // encoded Member messages; nil until the first change
+	complete bool
+
+	// pending has an element for each Membership whose result is outstanding: the channels that await it.
+	pending [][]chan<- error
+}
+
+// restart returns the Membership for a Hello, or nil if there is none. Its result completes all pending changes.
+func (m *membership) restart() []byte {
+	if m.members == nil {
+		return nil
 	}
-	for _, id := range peers.Removed {
-		set.Removed = append(set.Removed, hexID(id))
+	m.pending = [][]chan<- error{slices.Concat(m.pending...)}
+	return encodeMembership(m.members, m.complete)
+}
+
+// barrier returns a channel that is ready once the sidecar has processed all changes so far.
+func (m *membership) barrier() <-chan error {
+	result := make(chan error, 1)
+	if last := len(m.pending) - 1; last >= 0 {
+		m.pending[last] = append(m.pending[last], result)
+	} else {
+		result <- nil
 	}
-	result := set.result
-	c.peers.push(set)
 	return result
 }
 
-type members = map[uint64]struct{}
-
-// A peerSet is the body of PUT /v1/peers.
-type peerSet struct {
-	Peers   map[hexID]peerDocument `json:"peers"`
-	Removed []hexID                `json:"removed"`
-	// result is set to nil after the result has been sent. Guarded by peerState.mutex.
-	result chan error
+func (c *Client) changeMembership(change func(*membership)) <-chan error {
+	result := make(chan error, 1)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if err := c.Err(); err != nil {
+		result <- err
+		return result
+	}
+	m := &c.membership
+	if m.members == nil {
+		m.members = map[uint64][]byte{}
+	}
+	change(m)
+	m.pending = append(m.pending, []chan<- error{result})
+	if c.session != nil {
+		c.session.enqueueControl(encodeFrame(fromNodeMembership, encodeMembership(m.members, m.complete)))
+	}
+	return result
 }
 
-type peerDocument struct {
-	URLs []string `json:"urls"`
-}
-
-func (s *peerSet) resolve(err error) {
-	if s.result != nil {
-		s.result <- err
-		s.result = nil
+// completeMembershipChange delivers the result of the oldest pending Membership.
+func (c *Client) completeMembershipChange(err error) {
+	if err != nil {
+		c.log.Error("failed to update peers", "error", err)
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if m := &c.membership; len(m.pending) > 0 {
+		for _, result := range m.pending[0] {
+			result <- err
+		}
+		m.pending = m.pending[1:]
 	}
 }
 
-func (s *peerSet) members() members {
-	ids := members{}
-	for id := range s.Peers {
-		ids[uint64(id)] = struct{}{}
+func (c *Client) failMembershipChanges() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, result := range slices.Concat(c.membership.pending...) {
+		result <- c.Err()
 	}
-	return ids
-}
-
-// peerState tracks the desired peers. It holds back messages to a peer until the sidecar has added that peer.
-type peerState struct {
-	mutex sync.Mutex
-	// The requested peer sets, oldest first. The last one is the desired set. Earlier sets are kept as fallbacks in
-	// case the sidecar rejects the desired set.
-	sets   []*peerSet
-	closed bool
-	// changed is closed and replaced on every state change to wake waiting goroutines.
-	changed chan struct{}
-
-	// The remaining fields are reset for each session.
-	queue *sendQueue
-	// known contains the peers that the sidecar has confirmed. missing contains the desired peers that are not yet
-	// confirmed.
-	known, missing members
-	acknowledged   *peerSet
-}
-
-func (p *peerState) update(change func()) {
-	p.mutex.Lock()
-	defer p.mutex.Unlock()
-	change()
-	p.missing = nil
-	if len(p.sets) > 0 {
-		p.missing = p.sets[len(p.sets)-1].members()
-		maps.DeleteFunc(p.missing, func(id uint64, _ struct{}) bool { _, ok := p.known[id]; return ok })
-	}
-	if p.queue != nil {
-		p.queue.hold(p.missing)
-	}
-	close(p.changed)
-	p.changed = make(chan struct{})
-}
-
-// await blocks until condition returns true. The condition is evaluated under the lock.
-func (p *peerState) await(ctx context.Context, condition func() bool) error {
-	for {
-		p.mutex.Lock()
-		ok, changed := condition(), p.changed
-		p.mutex.Unlock()
-		if ok {
-			return ctx.Err()
-		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-	}
-}
-
-// awaitMember blocks until the sidecar has added the member as a peer. It does not block if the member is not a desired
-// peer.
-func (p *peerState) awaitMember(ctx context.Context, member uint64) error {
-	return p.await(ctx, func() bool { _, isMissing := p.missing[member]; return !isMissing })
-}
-
-func (p *peerState) push(set *peerSet) {
-	p.update(func() {
-		if p.closed {
-			set.resolve(ErrClosed)
-			return
-		}
-		if p.sets = append(p.sets, set); len(p.sets) > maxPeerSets {
-			p.sets[1].resolve(nil)
-			p.sets = slices.Delete(p.sets, 1, 2)
-		}
-	})
-}
-
-func (p *peerState) attach(queue *sendQueue, known members) {
-	p.update(func() { p.queue, p.known, p.acknowledged = queue, known, nil })
-}
-
-func (p *peerState) detach() { p.attach(nil, nil) }
-
-func (p *peerState) close() {
-	p.update(func() {
-		p.closed = true
-		for _, set := range p.sets {
-			set.resolve(ErrClosed)
-		}
-	})
-}
-
-// begin is called before a peer set is sent. It marks members that are not in the set as unconfirmed, because the
-// request may remove them. It returns the previously confirmed members.
-func (p *peerState) begin(set *peerSet) (before members) {
-	p.update(func() {
-		before, p.known, p.acknowledged = p.known, maps.Clone(p.known), nil
-		maps.DeleteFunc(p.known, func(id uint64, _ struct{}) bool { _, ok := set.Peers[hexID(id)]; return !ok })
-	})
-	return before
-}
-
-func (p *peerState) accept(set *peerSet) {
-	p.update(func() {
-		p.known, p.acknowledged = set.members(), set
-		if position := slices.Index(p.sets, set); position >= 0 {
-			for _, replaced := range p.sets[:position+1] {
-				replaced.resolve(nil)
-			}
-			p.sets = slices.Delete(p.sets, 0, position)
-		}
-	})
-}
-
-func (p *peerState) reject(set *peerSet, known members, err error) {
-	p.update(func() {
-		set.resolve(err)
-		p.known, p.sets = known, slices.DeleteFunc(p.sets, func(each *peerSet) bool { return each == set })
-	})
-}
-
-// updatePeers sends the desired peer set to the sidecar, retrying until it is acknowledged. Only one request is in
-// flight at a time.
-func (s *session[M]) updatePeers() error {
-	p := &s.peers
-	for retry := (backoff{}); ; {
-		var set *peerSet
-		if err := p.await(s.ctx, func() bool {
-			if len(p.sets) == 0 {
-				return false
-			}
-			set = p.sets[len(p.sets)-1]
-			return set != p.acknowledged
-		}); err != nil {
-			return err
-		}
-		known := p.begin(set)
-		switch err := s.api.call(s.ctx, http.MethodPut, "/v1/peers", set, nil); {
-		case err == nil:
-			p.accept(set)
-			retry = backoff{}
-		case hasStatus(err, http.StatusBadRequest, http.StatusConflict, http.StatusRequestEntityTooLarge,
-			http.StatusUnsupportedMediaType):
-			s.log.Error("failed to update peers: invalid peer set", "error", err)
-			p.reject(set, known, fmt.Errorf("invalid peers: %w", err))
-		case s.ctx.Err() == nil:
-			s.log.warn("failed to update peers; retrying", "error", err)
-			retry.wait(s.ctx)
-		}
-	}
+	c.membership.pending = nil
 }

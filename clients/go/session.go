@@ -2,167 +2,291 @@ package sidecar
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"io"
-	"net/http"
 	"sync"
 	"sync/atomic"
 	"time"
 )
 
 const (
-	messagesPath = "/v1/messages"
-	// The maximum time for which the process may be suspended without ending the session. After a longer suspension,
-	// proposals waiting in the socket buffers are too stale to deliver.
-	maxSuspension = 4 * time.Second
-	clockInterval = 250 * time.Millisecond
+	pingInterval = time.Second
+
+	// A session ends when the sidecar is silent, or this process is suspended, for this long.
+	silenceTimeout = 4 * time.Second
+
+	// The queue limits. The urgent queue holds about 50,000 heartbeats.
+	urgentBytes     = 8 << 20
+	bulkBytes       = 32 << 20
+	queueFullDetail = "the queue to the sidecar is full (32 MiB for entries, 8 MiB for other messages)"
 )
 
-var errSuspended = fmt.Errorf("the process was suspended for %v or more", maxSuspension)
+var errSuspended = errors.New("this process was suspended for more than " + silenceTimeout.String())
 
-// A session is a set of streaming requests to the sidecar: events, incoming messages, incoming snapshots and outgoing
-// messages. When any of them terminates, the others are canceled and all queued messages are discarded.
-type session[M any] struct {
-	*Client[M]
-	ctx   context.Context
-	end   context.CancelCauseFunc
-	tasks sync.WaitGroup
+// A session is one connection that carries messages. One goroutine reads it, one writes it, and one keeps time.
+//
+// It is also the context of the handler's calls, canceled with the reason for which the session ended.
+type session struct {
+	context.Context
+	end context.CancelCauseFunc
 
-	startTime time.Time
-	// The time of the last clock tick, relative to startTime.
-	lastTick atomic.Int64
+	client   *Client
+	conn     *conn
+	id       uint64
+	wake     chan struct{} // wakes the writer
+	closing  atomic.Bool   // set by Client.Close
+	lastTick atomic.Pointer[time.Time]
+	reading  sync.WaitGroup
 
-	queue          *sendQueue
-	largeSnapshots chan largeSnapshot
-	// A semaphore per member that limits concurrent snapshot uploads.
-	uploadSlots sync.Map
-	receiver
+	// Guarded by client.mu.
+	urgent, bulk queue
+	recipients   map[uint64]bool
 }
 
-// runSession runs one session and returns the error that terminated it. It invokes the callback once all requests are
-// open.
-func (c *Client[M]) runSession(connected func()) error {
-	s := &session[M]{Client: c, startTime: time.Now(), queue: newSendQueue(),
-		largeSnapshots: make(chan largeSnapshot, maxLargeSnapshots)}
-	s.snapshotSlots = make(chan struct{}, maxReceivedSnapshots)
-	s.ctx, s.end = context.WithCancelCause(c.closed)
-	s.spawn(s.watchClock)
-	if err := s.open(); err != nil {
-		s.end(err)
-	} else {
-		connected()
-	}
-	<-s.ctx.Done()
+// connect opens a session and waits for the Welcome.
+func (c *Client) connect() (*session, error) {
+	s := &session{client: c, wake: make(chan struct{}, 1), recipients: map[uint64]bool{}}
+	s.urgent.limit, s.bulk.limit = urgentBytes, bulkBytes
+	s.Context, s.end = context.WithCancelCause(c.ctx)
+	welcome, err := s.handshake()
 
-	c.session.Store(nil)
-	s.queue.close()
-	dropped, recipients := s.queue.discard()
-	c.dropped.Add(uint64(dropped))
-	for _, member := range recipients {
-		c.reports.unreachable(member)
-	}
-	c.reports.failAllSnapshots()
-	s.tasks.Wait()
-	c.peers.detach()
-	c.dispatcher.clear()
-	c.api.close()
-	return context.Cause(s.ctx)
-}
-
-// spawn runs a task in a new goroutine and terminates the session when the task returns.
-func (s *session[M]) spawn(task func() error) {
-	s.tasks.Add(1)
-	go func() {
-		defer s.tasks.Done()
-		s.end(task())
-	}()
-}
-
-func (s *session[M]) open() error {
-	known, err := s.checkIdentity()
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	if err != nil {
-		return err
+		s.end(err)
+		c.session = nil
+		return nil, err
 	}
-	// Subscribe to events before sending any message, so that no drop or snapshot result is missed.
-	subscribed := make(chan struct{})
-	s.spawn(func() error { return s.readEvents(sync.OnceFunc(func() { close(subscribed) })) })
-	select {
-	case <-subscribed:
-	case <-s.ctx.Done():
-		return s.ctx.Err()
+	s.id, c.maxMessage = welcome[1].uint, int(welcome[2].uint)
+	close(c.connected)
+	return s, nil
+}
+
+func (s *session) handshake() (welcome fields, err error) {
+	c := s.client
+	if s.conn, err = c.dialer.dial(s.Context, socketBufferBytes); err != nil {
+		return welcome, err
 	}
-	query := "?snapshot-data=inline"
-	if s.config.SeparateSnapshotData {
-		query = ""
+	c.mu.Lock()
+	c.session = s // Later membership changes are queued behind the Hello.
+	hello := encodeHello(c.config.Member, c.config.Cluster, c.membership.restart())
+	c.mu.Unlock()
+	if err := s.conn.send(hello); err != nil {
+		return welcome, err
 	}
-	var bodies []io.ReadCloser
-	for _, path := range []string{messagesPath, messagesPath + "/snapshots"} {
-		response, err := s.api.do(s.ctx, http.MethodGet, path+query, nil)
-		if len(bodies) > 0 && hasStatus(err, http.StatusNotFound) {
-			break // Older sidecars have no separate snapshot stream.
+	return s.conn.await(toNodeWelcome)
+}
+
+// run serves the session and returns the reason for which it ended. The reader may still be in a call of Receive.
+func (s *session) run() error {
+	c := s.client
+	c.log.Info("connected to the sidecar")
+	s.tick()
+	s.conn.SetDeadline(time.Time{})
+	s.conn.readTimeout = silenceTimeout
+	s.reading.Add(1)
+	go func() {
+		defer s.reading.Done()
+		s.fail(s.read())
+	}()
+	go func() {
+		if err := s.write(); err != nil {
+			s.fail(err)
+		}
+	}()
+
+	ticker := time.NewTicker(pingInterval)
+	defer ticker.Stop()
+	for s.Err() == nil {
+		select {
+		case <-ticker.C:
+			s.tick()
+		case <-s.Done():
+		}
+	}
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.session, c.connected = nil, make(chan struct{})
+	s.urgent, s.bulk = queue{}, queue{}
+	for member := range s.recipients {
+		c.losses.add(Loss{Member: member, AllGroups: true, Reason: "no_session"})
+	}
+	return context.Cause(s.Context)
+}
+
+// fail ends the session after an I/O error, which is expected once Close has shut down the output.
+func (s *session) fail(err error) {
+	if s.closing.Load() {
+		err = ErrClosed
+	}
+	s.end(err)
+}
+
+// tick records that this process is running, and queues a ping.
+func (s *session) tick() {
+	if now := time.Now(); s.Err() == nil {
+		s.lastTick.Store(&now)
+	}
+	s.client.mu.Lock()
+	defer s.client.mu.Unlock()
+	s.enqueueControl(pingFrame)
+}
+
+// Err implements [context.Context]. It first ends the session if the process was suspended: the goroutines then resume
+// in any order, and old messages look fresh to those that run before the timer.
+func (s *session) Err() error {
+	if last := s.lastTick.Load(); last != nil {
+		// The monotonic clock stops while the whole machine sleeps, so consult the wall clock too.
+		if now := time.Now(); max(now.Sub(*last), now.Round(0).Sub(*last)) > silenceTimeout {
+			s.end(errSuspended)
+		}
+	}
+	return s.Context.Err()
+}
+
+func (s *session) read() error {
+	if onConnect := s.client.config.OnConnect; onConnect != nil {
+		onConnect(s)
+	}
+	for {
+		kind, body, err := s.conn.readFrame()
+		if s.Err() != nil {
+			return s.Err()
 		}
 		if err != nil {
-			return fmt.Errorf("GET %s failed: %w", path, err) // Canceling the context closes any open response.
+			return err
 		}
-		bodies = append(bodies, response.Body)
+		if err := s.handle(kind, body); err != nil {
+			return fmt.Errorf("invalid frame %d from the sidecar: %w", kind, err)
+		}
 	}
-	s.peers.attach(s.queue, known)
-	// Publish the session before delivering any message. Otherwise, Send would drop Raft's responses to those messages.
-	s.session.Store(s)
-	for _, body := range bodies {
-		s.spawn(func() error { return s.read(body) })
+}
+
+func (s *session) handle(kind int, body []byte) error {
+	c := s.client
+	switch kind {
+	case toNodeMessage:
+		m, err := decodeMessage(body)
+		if err != nil || s.closing.Load() {
+			return err
+		}
+		if err := c.handler.Receive(s, m); err != nil && s.Err() == nil {
+			c.log.Limited("dropped a received message", "member", hex(m.Member), "group", m.Group, "error", err)
+		}
+	case toNodeLoss:
+		return decodeLoss(body, c.losses.add)
+	case toNodeSnapshotOffer:
+		id, snapshot, err := decodeOffer(body)
+		if err != nil {
+			return err
+		}
+		go s.receiveSnapshot(id, snapshot)
+	case toNodeMembershipResult:
+		result, err := decode(body)
+		if err != nil {
+			return err
+		}
+		c.completeMembershipChange(result.asResult())
+	case toNodeDraining:
+		draining, err := decode(body)
+		if err != nil {
+			return err
+		}
+		grace := time.Duration(draining[1].uint) * time.Millisecond
+		c.log.Info("the sidecar is shutting down", "grace", grace)
+		if c.config.OnDrain != nil {
+			go c.config.OnDrain(grace)
+		}
 	}
-	s.spawn(s.write)
-	s.spawn(s.writeLargeSnapshots)
-	s.spawn(s.updatePeers)
 	return nil
 }
 
-// checkIdentity verifies that the sidecar belongs to this member, and returns its peers.
-func (s *session[M]) checkIdentity() (members, error) {
-	var status struct {
-		Member, Cluster hexID
-		Peers           []struct{ ID hexID }
-	}
-	if err := s.api.call(s.ctx, http.MethodGet, "/v1/status", nil, &status); err != nil {
-		return nil, err
-	}
-	if uint64(status.Member) != s.config.Member || uint64(status.Cluster) != s.config.Cluster {
-		err := &WrongSidecarError{URL: s.config.URL, Member: uint64(status.Member), Cluster: uint64(status.Cluster),
-			ExpectedMember: s.config.Member, ExpectedCluster: s.config.Cluster}
-		s.stop(err)
-		return nil, err
-	}
-	known := members{}
-	for _, peer := range status.Peers {
-		known[uint64(peer.ID)] = struct{}{}
-	}
-	return known, nil
-}
-
-// watchClock updates lastTick periodically. After a suspension it leaves lastTick unchanged, so isLive keeps returning
-// false.
-func (s *session[M]) watchClock() error {
-	ticker := time.NewTicker(clockInterval)
-	defer ticker.Stop()
-	for {
-		now := time.Since(s.startTime)
-		if !s.isLive() {
-			return s.ctx.Err()
+// write returns nil when the session has ended, or when it is closing and everything is written.
+func (s *session) write() error {
+	var batch []frame
+	for s.Err() == nil {
+		closing := s.closing.Load()
+		// Dequeue only a buffer's worth of bulk messages, so that the next urgent ones can overtake the rest.
+		s.client.mu.Lock()
+		batch = s.bulk.pop(s.urgent.pop(batch[:0], s.urgent.bytes), bufferBytes)
+		s.client.mu.Unlock()
+		for _, f := range batch {
+			if err := s.conn.writeFrame(f); err != nil {
+				return err
+			}
 		}
-		s.lastTick.Store(int64(now))
+		if len(batch) > 0 {
+			clear(batch)
+			continue
+		}
+		if err := s.conn.w.Flush(); err != nil {
+			return err
+		}
+		if closing {
+			// Let the sidecar close first. Closing a socket with unread input would discard its unsent output.
+			return s.conn.closeWrite()
+		}
 		select {
-		case <-ticker.C:
-		case <-s.ctx.Done():
+		case <-s.wake:
+		case <-s.Done():
 		}
 	}
+	return nil
 }
 
-// isLive reports whether received messages may be delivered. It terminates the session if the process was suspended,
-// because a stale proposal in a socket buffer could overwrite newer writes.
-func (s *session[M]) isLive() bool {
-	if time.Since(s.startTime)-time.Duration(s.lastTick.Load()) >= maxSuspension {
-		s.end(errSuspended)
+// enqueue queues a message if it fits. client.mu must be held.
+func (s *session) enqueue(m Message) bool {
+	q, f := &s.urgent, frame{message: m}
+	if m.Bulk {
+		q = &s.bulk
 	}
-	return s.ctx.Err() == nil
+	if len(q.frames) > 0 && q.bytes+f.size() > q.limit {
+		return false
+	}
+	q.push(f)
+	s.recipients[m.Member] = true
+	notify(s.wake)
+	return true
+}
+
+// enqueueControl queues an encoded frame regardless of the limit. client.mu must be held.
+func (s *session) enqueueControl(encoded []byte) {
+	s.urgent.push(frame{encoded: encoded})
+	notify(s.wake)
+}
+
+// A frame waits to be written. It is either already encoded, or a message.
+type frame struct {
+	encoded []byte
+	message Message
+}
+
+// size estimates the memory that a queued frame occupies.
+func (f frame) size() int { return 128 + len(f.encoded) + len(f.message.Raftpb) }
+
+type queue struct {
+	frames       []frame
+	bytes, limit int
+}
+
+func (q *queue) push(f frame) {
+	q.frames = append(q.frames, f)
+	q.bytes += f.size()
+}
+
+// pop moves frames to batch until the queue is empty, or at least the given number of bytes has been moved.
+func (q *queue) pop(batch []frame, bytes int) []frame {
+	n := 0
+	for rest := q.bytes - bytes; n < len(q.frames) && q.bytes > rest; n++ {
+		q.bytes -= q.frames[n].size()
+	}
+	batch = append(batch, q.frames[:n]...)
+	clear(q.frames[:n])
+	if n == len(q.frames) {
+		q.frames = q.frames[:0]
+	} else {
+		q.frames = q.frames[n:]
+	}
+	return batch
 }

@@ -1,58 +1,42 @@
 // Package etcdraft connects a go.etcd.io/raft 3.7 node to its peers through a rafthttp sidecar. For raft 3.6, use
-// etcdraft36.
-//
-//	client, err := etcdraft.Start(sidecar.Config{URL: "http://127.0.0.1:2381", Member: id, Cluster: cluster}, node)
-//
-// Then pass the Messages of each Ready to client.Send.
+// [rafthttp.dev/sidecar/etcdraft36].
 package etcdraft
 
 import (
-	"context"
-
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 	"rafthttp.dev/sidecar"
+	"rafthttp.dev/sidecar/adapter"
 )
 
-// Node is the subset of raft.Node that the client calls.
-type Node interface {
-	Step(context.Context, *raftpb.Message) error
-	ReportUnreachable(id uint64)
-	ReportSnapshot(id uint64, status raft.SnapshotStatus)
-}
+// Node is the part of [raft.Node] that the client calls.
+type Node = adapter.Node[*raftpb.Message, raft.SnapshotStatus]
 
-// Client is a sidecar client for raftpb messages.
-type Client = sidecar.Client[*raftpb.Message]
+// Groups is a node with many groups, which usually has a [raft.RawNode] for each.
+type Groups = adapter.Groups[*raftpb.Message]
 
-// Start returns a client for node that connects as soon as the sidecar is available.
+// An Envelope is a message with its group and remote member.
+type Envelope = adapter.Envelope[*raftpb.Message]
+
+// A Client sends a node's messages, and delivers received messages and reports to it. It embeds [sidecar.Client].
+type Client = adapter.Client[*raftpb.Message]
+
+// Start returns a client that connects in the background. It fails only if the configuration is invalid. To stream
+// snapshot data, node implements [adapter.SnapshotStepper].
 func Start(config sidecar.Config, node Node) (*Client, error) {
-	return sidecar.Start(config, codec{}, adapter{node})
+	return adapter.Start(config, codec{}, node, raft.SnapshotFinish, raft.SnapshotFailure)
 }
 
-// Envelope is a Raft message together with its group and remote member.
-type Envelope = sidecar.Envelope[*raftpb.Message]
-
-// Groups is a multi-group node, which usually runs one raft.RawNode per group.
-type Groups = sidecar.Groups[*raftpb.Message]
-
-// StartGroups is like Start but for a multi-group node. Send its messages with Client.SendGroups.
-func StartGroups(config sidecar.Config, groups Groups) (*Client, error) {
-	return sidecar.StartGroups(config, codec{}, groups)
-}
-
-type adapter struct{ Node }
-
-func (a adapter) ReportSnapshot(peer uint64, received bool) {
-	status := raft.SnapshotFailure
-	if received {
-		status = raft.SnapshotFinish
-	}
-	a.Node.ReportSnapshot(peer, status)
+// StartGroups is like [Start] for a node with many groups.
+func StartGroups(config sidecar.Config, node Groups) (*Client, error) {
+	return adapter.StartGroups(config, codec{}, node)
 }
 
 type codec struct{}
 
+func (codec) To(m *raftpb.Message) uint64               { return m.GetTo() }
+func (codec) Type(m *raftpb.Message) int32              { return int32(m.GetType()) }
 func (codec) Marshal(m *raftpb.Message) ([]byte, error) { return proto.Marshal(m) }
 
 func (codec) Unmarshal(data []byte) (*raftpb.Message, error) {
@@ -60,19 +44,12 @@ func (codec) Unmarshal(data []byte) (*raftpb.Message, error) {
 	return m, proto.Unmarshal(data, m)
 }
 
-func (codec) Describe(m *raftpb.Message) sidecar.Description {
-	return sidecar.Description{To: m.GetTo()}
-}
-
-var _ sidecar.SnapshotCodec[*raftpb.Message] = codec{}
-
-func (codec) SnapshotData(m *raftpb.Message) []byte { return m.GetSnapshot().GetData() }
-
-func (codec) WithSnapshotData(m *raftpb.Message, data []byte) *raftpb.Message {
+func (codec) SwapSnapshotData(m *raftpb.Message, data []byte) (*raftpb.Message, []byte) {
+	old := m.GetSnapshot().GetData()
 	m = shallowCopy(m)
 	m.Snapshot = shallowCopy(m.Snapshot)
 	m.Snapshot.Data = data
-	return m
+	return m, old
 }
 
 func shallowCopy[M proto.Message](m M) M {

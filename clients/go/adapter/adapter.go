@@ -1,0 +1,221 @@
+// Package adapter connects a Raft library that has etcd's messages to a [sidecar.Client]. It is generic in the message
+// type M. Applications use it through [rafthttp.dev/sidecar/etcdraft] or [rafthttp.dev/sidecar/etcdraft36]; a fork of
+// go.etcd.io/raft needs only its own [Codec].
+package adapter
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"log/slog"
+	"strconv"
+
+	"rafthttp.dev/sidecar"
+	"rafthttp.dev/sidecar/internal/ratelog"
+)
+
+// The values of raftpb.MessageType that need special handling.
+const (
+	msgProp = 2
+	msgApp  = 3
+	msgSnap = 7
+)
+
+// A Codec accesses a library's raftpb.Message.
+type Codec[M any] interface {
+	To(M) uint64
+	Type(M) int32
+	Marshal(M) ([]byte, error)
+	// Unmarshal must not retain its argument.
+	Unmarshal([]byte) (M, error)
+	// SwapSnapshotData returns a shallow copy of a MsgSnap with new snapshot.data, and the old data.
+	SwapSnapshotData(m M, data []byte) (M, []byte)
+}
+
+// An Envelope is a message of a Raft group. Within a group, From and To are replica IDs, which may differ from member IDs.
+type Envelope[M any] struct {
+	// Member is the recipient of a sent message, or the authenticated sender of a received one.
+	Member  uint64
+	Group   uint64
+	Message M
+}
+
+// Groups is a node with many Raft groups. Its methods may be called concurrently.
+type Groups[M any] interface {
+	// Step accepts a message for any group. Messages other than MsgSnap arrive one at a time, in order.
+	//
+	// Step must not block, because that would delay every group. It should put the message into a bounded queue for its
+	// group, and drop it if that queue is full. A queued message must be discarded once ctx.Err is not nil. An error
+	// is logged, and fails the transfer of a MsgSnap.
+	Step(ctx context.Context, e Envelope[M]) error
+
+	// ReportLoss calls ReportUnreachable in the affected groups.
+	ReportLoss(sidecar.Loss)
+
+	// ReportSnapshot is called once for each sent MsgSnap. err is nil if the recipient accepted it.
+	ReportSnapshot(e Envelope[M], err error)
+}
+
+// A SnapshotStepper is a node that streams the data sent with [Client.SendSnapshot]. T is M for a [Node], and
+// Envelope[M] for [Groups]. Any other node gets such data in the message's snapshot.data, which must be empty.
+type SnapshotStepper[T any] interface {
+	// StepSnapshot stores size bytes of data and then passes the MsgSnap to Raft. It runs on its own goroutine.
+	StepSnapshot(ctx context.Context, m T, data io.Reader, size int64) error
+}
+
+// A Client sends a node's messages, and delivers received messages and reports to it.
+type Client[M any] struct {
+	*sidecar.Client
+	h *handler[M]
+}
+
+// A handler is the [sidecar.Handler] of a node.
+type handler[M any] struct {
+	codec        Codec[M]
+	node         Groups[M]
+	stepSnapshot func(context.Context, Envelope[M], io.Reader, int64) error // nil if the node does not stream
+	proposals    *proposals[M]                                              // nil if Step does not block
+	log          *ratelog.Logger
+}
+
+// StartGroups starts a client for a node with many groups, which may implement [SnapshotStepper].
+func StartGroups[M any](config sidecar.Config, codec Codec[M], node Groups[M]) (*Client[M], error) {
+	h := &handler[M]{codec: codec, node: node, log: newLogger(config)}
+	if stepper, ok := node.(SnapshotStepper[Envelope[M]]); ok {
+		h.stepSnapshot = stepper.StepSnapshot
+	}
+	return start(config, h)
+}
+
+func start[M any](config sidecar.Config, h *handler[M]) (*Client[M], error) {
+	onLoss := config.OnLoss
+	config.OnLoss = func(loss sidecar.Loss) {
+		if loss.Member != 0 {
+			h.node.ReportLoss(loss)
+		}
+		if onLoss != nil {
+			onLoss(loss)
+		}
+	}
+	client, err := sidecar.Start(config, h)
+	if err != nil {
+		return nil, err
+	}
+	return &Client[M]{client, h}, nil
+}
+
+func newLogger(config sidecar.Config) *ratelog.Logger {
+	return ratelog.New(cmp.Or(config.Logger, slog.Default()).With("sidecar", config.URL))
+}
+
+// Send sends the messages of a Ready, including snapshots of any size, and never blocks. Losses and the result of each
+// snapshot are reported to the node. The data of a snapshot must not be modified before that.
+func (c *Client[M]) Send(messages []M) {
+	batch := make([]sidecar.Message, 0, len(messages))
+	for _, m := range messages {
+		batch = c.add(batch, Envelope[M]{Member: c.h.codec.To(m), Message: m})
+	}
+	c.Client.Send(batch...)
+}
+
+// SendGroups is like [Client.Send] for a node with many groups.
+func (c *Client[M]) SendGroups(envelopes []Envelope[M]) {
+	batch := make([]sidecar.Message, 0, len(envelopes))
+	for _, e := range envelopes {
+		batch = c.add(batch, e)
+	}
+	c.Client.Send(batch...)
+}
+
+// add appends a message to the batch, or starts its transfer if it is a snapshot.
+func (c *Client[M]) add(batch []sidecar.Message, e Envelope[M]) []sidecar.Message {
+	if e.Member == 0 {
+		return batch // etcd discards a message by clearing its recipient.
+	}
+	kind := c.h.codec.Type(e.Message)
+	if kind == msgSnap {
+		var data []byte
+		e.Message, data = c.h.codec.SwapSnapshotData(e.Message, nil)
+		snapshot := sidecar.Snapshot{Inline: true, Data: bytes.NewReader(data), Size: int64(len(data))}
+		go c.sendSnapshot(context.Background(), e, snapshot)
+		return batch
+	}
+	m, err := c.h.encode(e)
+	if err != nil {
+		c.h.log.Limited("cannot encode a message", "member", strconv.FormatUint(e.Member, 16), "error", err)
+		go c.h.node.ReportLoss(sidecar.Loss{Member: e.Member, Group: e.Group, Reason: "invalid", Detail: err.Error()})
+		return batch
+	}
+	m.Bulk = kind == msgApp || kind == msgProp
+	return append(batch, m)
+}
+
+// SendSnapshot sends a MsgSnap with separate data, which need not fit in memory. size is 0 if it is unknown. It blocks
+// like [sidecar.Client.SendSnapshot], reports the result to the node, and also returns it.
+func (c *Client[M]) SendSnapshot(ctx context.Context, m M, data io.Reader, size int64) error {
+	return c.SendGroupSnapshot(ctx, Envelope[M]{Member: c.h.codec.To(m), Message: m}, data, size)
+}
+
+// SendGroupSnapshot is like [Client.SendSnapshot] for a node with many groups.
+func (c *Client[M]) SendGroupSnapshot(ctx context.Context, e Envelope[M], data io.Reader, size int64) error {
+	return c.sendSnapshot(ctx, e, sidecar.Snapshot{Data: data, Size: size})
+}
+
+func (c *Client[M]) sendSnapshot(ctx context.Context, e Envelope[M], s sidecar.Snapshot) (err error) {
+	if s.Message, err = c.h.encode(e); err == nil {
+		err = c.Client.SendSnapshot(ctx, s)
+	}
+	if err != nil {
+		c.h.log.Limited("failed to send a snapshot", "member", strconv.FormatUint(e.Member, 16), "group", e.Group, "error", err)
+	}
+	c.h.node.ReportSnapshot(e, err)
+	return err
+}
+
+func (h *handler[M]) encode(e Envelope[M]) (sidecar.Message, error) {
+	raftpb, err := h.codec.Marshal(e.Message)
+	return sidecar.Message{Member: e.Member, Group: e.Group, Raftpb: raftpb}, err
+}
+
+func (h *handler[M]) decode(m sidecar.Message) (Envelope[M], error) {
+	message, err := h.codec.Unmarshal(m.Raftpb)
+	return Envelope[M]{Member: m.Member, Group: m.Group, Message: message}, err
+}
+
+func (h *handler[M]) Receive(ctx context.Context, m sidecar.Message) error {
+	e, err := h.decode(m)
+	if err != nil {
+		return err
+	}
+	if h.proposals != nil && h.codec.Type(e.Message) == msgProp {
+		return h.proposals.add(ctx, e, len(m.Raftpb))
+	}
+	return h.node.Step(ctx, e)
+}
+
+func (h *handler[M]) ReceiveSnapshot(ctx context.Context, s sidecar.Snapshot) error {
+	e, err := h.decode(s.Message)
+	if err != nil {
+		return err
+	}
+	if !s.Inline && h.stepSnapshot != nil {
+		return h.stepSnapshot(ctx, e, s.Data, s.Size)
+	}
+	if s.Size > 0 {
+		if _, old := h.codec.SwapSnapshotData(e.Message, nil); len(old) > 0 {
+			return fmt.Errorf("the MsgSnap has both snapshot.data and %d bytes of separate data; implement StepSnapshot", s.Size)
+		}
+		data := make([]byte, s.Size)
+		if _, err := io.ReadFull(s.Data, data); err != nil {
+			return err
+		}
+		e.Message, _ = h.codec.SwapSnapshotData(e.Message, data)
+	}
+	// Read the end of the data too. It confirms that the offer was still valid, even if the data is empty.
+	if _, err := io.Copy(io.Discard, s.Data); err != nil || ctx.Err() != nil {
+		return cmp.Or(err, ctx.Err())
+	}
+	return h.node.Step(ctx, e)
+}
