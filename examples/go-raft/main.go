@@ -6,16 +6,22 @@ import (
 	"context"
 	"flag"
 	"log"
+	"time"
 
 	"rafthttp-example/go-raft/internal/server"
+	"rafthttp.dev/sidecar/etcdraft"
 )
 
 func main() {
 	join := flag.Bool("join", false, "start with an empty log and join an existing cluster")
 	options := must(server.ParseOptions())
 	s := open(options.Sidecar.Member, options.Members, options.Data, *join)
-	options.Sidecar.Draining = func() { go s.handOver() }
-	go s.run(options.Sidecar)
+	config := options.Sidecar
+	config.Peers, config.Removed = server.Peers(s.state.URLs), s.state.Removed
+	config.OnDrain = func(time.Duration) { s.handOver() }
+	client := must(etcdraft.Start(config, s.node))
+	defer client.Close()
+	go s.run(client)
 	must(0, server.Serve(options.Listen, map[string]server.Handler{
 		"PUT /kv/{name}": func(ctx context.Context, key, value string) (string, error) {
 			return s.propose(ctx, command{Key: key, Value: value, IsWrite: true})

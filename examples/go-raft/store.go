@@ -16,7 +16,6 @@ import (
 	"google.golang.org/protobuf/proto"
 	"rafthttp-example/go-raft/internal/server"
 	"rafthttp-example/go-raft/internal/wal"
-	"rafthttp.dev/sidecar"
 	"rafthttp.dev/sidecar/etcdraft"
 )
 
@@ -54,7 +53,7 @@ type store struct {
 	members *raftpb.ConfState
 	waiting sync.Map // Maps proposal IDs to result channels (chan string).
 
-	// Serializes leadership transfers. SIGTERM and the draining event may arrive together, and a second transfer would
+	// Serializes leadership transfers. SIGTERM and the sidecar's shutdown may arrive together, and a second transfer would
 	// make two members campaign.
 	handingOver sync.Mutex
 
@@ -87,11 +86,12 @@ func open(id uint64, urls map[uint64][]string, dir string, join bool) *store {
 }
 
 // run is the Raft loop. Only this goroutine writes to disk and modifies the state.
-func (s *store) run(config sidecar.Config) {
-	client := must(etcdraft.Start(config, s.node))
-	s.setPeers(client)
+func (s *store) run(client *etcdraft.Client) {
 	for ticks := time.Tick(tick); ; {
 		select {
+		case <-client.Done():
+			server.ExitIfRejected(client.Err())
+			return
 		case <-ticks:
 			s.node.Tick()
 		case ready := <-s.node.Ready():
@@ -174,7 +174,7 @@ func (s *store) setLeader(lead uint64) {
 
 // setPeers sends the current membership to the sidecar.
 func (s *store) setPeers(client *etcdraft.Client) {
-	client.SetPeers(sidecar.Peers{URLs: s.state.URLs, Removed: s.state.Removed})
+	client.SetPeers(server.Peers(s.state.URLs), s.state.Removed)
 }
 
 func (s *store) makeSnapshot() {

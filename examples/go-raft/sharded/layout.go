@@ -60,6 +60,13 @@ func (l layout) groupOf(key string) uint64 {
 	return uint64(crc32.ChecksumIEEE([]byte(key)))%l.groups + 1
 }
 
+func (l layout) checkGroup(group uint64) error {
+	if group < 1 || group > l.groups {
+		return fmt.Errorf("unknown group %d (valid groups are 1 to %d)", group, l.groups)
+	}
+	return nil
+}
+
 // replicaOn returns the member's replica ID in the group, or 0 if the member is unknown.
 func (l layout) replicaOn(member, group uint64) uint64 {
 	position, isMember := slices.BinarySearch(l.members, member)

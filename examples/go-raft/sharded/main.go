@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"rafthttp-example/go-raft/internal/server"
-	"rafthttp.dev/sidecar"
 	"rafthttp.dev/sidecar/etcdraft"
 )
 
@@ -23,9 +22,11 @@ func main() {
 	layout := must(newLayout(*groups, options.Sidecar.Member, options.Members))
 	must(0, layout.pin(options.Data))
 	s := open(layout, options.Data, int(*electionTimeout/tick))
-	options.Sidecar.Draining = func() { go s.handOver() }
-	client := must(etcdraft.StartGroups(options.Sidecar, s))
-	client.SetPeers(sidecar.Peers{URLs: options.Members})
+	config := options.Sidecar
+	config.Peers = server.Peers(options.Members)
+	config.OnDrain = func(time.Duration) { s.handOver() }
+	client := must(etcdraft.StartGroups(config, s))
+	defer client.Close()
 	go s.run(client)
 	must(0, server.Serve(options.Listen, map[string]server.Handler{
 		"PUT /kv/{name}": s.put,

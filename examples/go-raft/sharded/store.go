@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"log"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 	"rafthttp-example/go-raft/internal/server"
 	"rafthttp-example/go-raft/internal/wal"
+	"rafthttp.dev/sidecar"
 	"rafthttp.dev/sidecar/etcdraft"
 )
 
@@ -46,13 +48,14 @@ type replica struct {
 // A store drives all replicas on a member. It uses RawNode because raft.Node needs a goroutine per group.
 type store struct {
 	layout
-	wal  *wal.Log // Accessed only by run.
-	wake chan struct{}
+	wal       *wal.Log // Accessed only by run.
+	wake      chan struct{}
+	mailboxes mailboxes
 	// Only one in every heartbeatDivisor heartbeats is sent to an unresponsive replica. This amounts to about five
 	// heartbeats per election timeout.
 	heartbeatDivisor int
 
-	// Serializes leadership transfers. SIGTERM and the draining event may arrive together, and a second transfer would
+	// Serializes leadership transfers. SIGTERM and the sidecar's shutdown may arrive together, and a second transfer would
 	// make two members campaign.
 	handingOver sync.Mutex
 
@@ -107,8 +110,8 @@ func (s *store) newStorage(group uint64) *raft.MemoryStorage {
 
 // with runs a function on a group's Raft node under the lock and schedules the replica for the next round.
 func (s *store) with(group uint64, call func(*raft.RawNode) error) error {
-	if group < 1 || group > s.groups {
-		return fmt.Errorf("unknown group %d (valid groups are 1 to %d)", group, s.groups)
+	if err := s.checkGroup(group); err != nil {
+		return err
 	}
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
@@ -122,23 +125,40 @@ func (s *store) markDue(r *replica) {
 		return
 	}
 	r.isDue, s.due = true, append(s.due, r)
+	s.wakeUp()
+}
+
+// wakeUp makes run start another round.
+func (s *store) wakeUp() {
 	select {
 	case s.wake <- struct{}{}:
 	default:
 	}
 }
 
-// Step delivers a message to its group. A store that moves replicas between members would also create a replica here
-// when the group is unknown.
-func (s *store) Step(_ context.Context, envelope etcdraft.Envelope) error {
+// Step queues a message for its group. It never waits for Raft or the disk, because all groups share the session. A
+// store that moves replicas between members would also create a replica here when the group is unknown.
+func (s *store) Step(session context.Context, envelope etcdraft.Envelope) error {
+	m, group := envelope.Message, envelope.Group
+	if err := s.checkGroup(group); err != nil {
+		return err
+	}
 	// The sidecar authenticates only the sending member, so check that the sending replica belongs to that member.
 	// Proposals are exempt because a forwarded proposal keeps the ID of its original sender.
-	m, group := envelope.Message, envelope.Group
 	isFromMember := m.GetFrom() == s.replicaOn(envelope.Member, group) || m.GetType() == raftpb.MsgProp
 	if !isFromMember || m.GetTo() != s.replicaOn(s.local, group) {
 		return fmt.Errorf("misaddressed message from member %x (sender replica %x, recipient replica %x, group %d)", envelope.Member, m.GetFrom(), m.GetTo(), group)
 	}
-	return s.with(group, func(node *raft.RawNode) error {
+	if err := s.mailboxes.put(session, group, m); err != nil {
+		return err
+	}
+	s.wakeUp()
+	return nil
+}
+
+// stepQueued passes the queued messages to their groups. The caller holds the lock.
+func (s *store) stepQueued() {
+	for group, m := range s.mailboxes.drain() {
 		switch m.GetType() {
 		case raftpb.MsgHeartbeat:
 			s.heartbeats++
@@ -146,27 +166,35 @@ func (s *store) Step(_ context.Context, envelope etcdraft.Envelope) error {
 			s.heartbeats++
 			delete(s.outstanding, m.GetFrom())
 		}
-		return node.Step(m)
-	})
-}
-
-// ReportUnreachable reports the member as unreachable to every group.
-func (s *store) ReportUnreachable(member uint64) {
-	for group := uint64(1); group <= s.groups; group++ {
-		s.ReportDropped(member, group)
+		r := s.replicas[group-1]
+		s.markDue(r)
+		// Raft routinely drops forwarded proposals while it has no leader. The proposer then times out.
+		if err := r.node.Step(m); err != nil && !errors.Is(err, raft.ErrProposalDropped) {
+			log.Printf("group %d rejected a %v: %v", group, m.GetType(), err)
+		}
 	}
 }
 
-func (s *store) ReportDropped(member, group uint64) {
-	s.report(group, func(node *raft.RawNode) { node.ReportUnreachable(s.replicaOn(member, group)) })
+// ReportLoss reports the member as unreachable to the affected groups.
+func (s *store) ReportLoss(loss sidecar.Loss) {
+	report := func(group uint64) {
+		s.report(group, func(node *raft.RawNode) { node.ReportUnreachable(s.replicaOn(loss.Member, group)) })
+	}
+	if !loss.AllGroups {
+		report(loss.Group)
+		return
+	}
+	for _, r := range s.replicas {
+		report(r.group)
+	}
 }
 
-func (s *store) ReportSnapshot(_, group, replica uint64, received bool) {
-	status := raft.SnapshotFailure
-	if received {
-		status = raft.SnapshotFinish
+func (s *store) ReportSnapshot(envelope etcdraft.Envelope, err error) {
+	status := raft.SnapshotFinish
+	if err != nil {
+		status = raft.SnapshotFailure
 	}
-	s.report(group, func(node *raft.RawNode) { node.ReportSnapshot(replica, status) })
+	s.report(envelope.Group, func(node *raft.RawNode) { node.ReportSnapshot(envelope.Message.GetTo(), status) })
 }
 
 func (s *store) report(group uint64, call func(*raft.RawNode)) {
@@ -211,6 +239,9 @@ func (s *store) run(client *etcdraft.Client) {
 	compacted, ticked := 0, 0
 	for ticks := time.Tick(tick); ; {
 		select {
+		case <-client.Done():
+			server.ExitIfRejected(client.Err())
+			return
 		case <-ticks:
 			ticked++
 			s.tick(ticked%campaignTicks == 0)
@@ -239,6 +270,7 @@ func (s *store) run(client *etcdraft.Client) {
 func (s *store) tick(mayCampaign bool) {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
+	s.stepQueued() // A heartbeat that has arrived must prevent an election.
 	for _, r := range s.replicas {
 		r.node.Tick()
 		// Campaign early so that a new group need not wait for an election timeout. With PreVote, these campaigns do
@@ -253,6 +285,7 @@ func (s *store) tick(mayCampaign bool) {
 func (s *store) begin() round {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
+	s.stepQueued()
 	next, count := make(round, len(s.due)), 0
 	for _, r := range s.due {
 		r.isDue = false

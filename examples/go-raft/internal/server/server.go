@@ -3,6 +3,7 @@ package server
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"io"
@@ -26,10 +27,7 @@ type Options struct {
 
 // ParseOptions parses the command line, including any flags defined by the caller.
 func ParseOptions() (Options, error) {
-	o := Options{Members: map[uint64][]string{}, Sidecar: sidecar.Config{Stop: func(err error) {
-		log.Print(err)
-		os.Exit(3) // Exit code 3 indicates that restarting the process will not help.
-	}}}
+	o := Options{Members: map[uint64][]string{}}
 	id := flag.String("id", "1", "member ID in hexadecimal; must match the sidecar's member ID")
 	cluster := flag.String("cluster", "1", "cluster ID in hexadecimal")
 	members := flag.String("members", "", "peer URLs of all members (ID=URL,...)")
@@ -53,6 +51,24 @@ func ParseOptions() (Options, error) {
 		o.Members[member] = []string{url}
 	}
 	return o, nil
+}
+
+// Peers converts the members' URLs for the sidecar client.
+func Peers(urls map[uint64][]string) []sidecar.Peer {
+	var peers []sidecar.Peer
+	for id, each := range urls {
+		peers = append(peers, sidecar.Peer{ID: id, URLs: each})
+	}
+	return peers
+}
+
+// ExitIfRejected takes the error of a stopped sidecar client. If the member was removed or the sidecar belongs to another
+// member, it exits with status 3, which indicates that a restart will not help.
+func ExitIfRejected(err error) {
+	if !errors.Is(err, sidecar.ErrClosed) {
+		log.Print(err)
+		os.Exit(3)
+	}
 }
 
 // ParseID parses a hexadecimal member or cluster ID.

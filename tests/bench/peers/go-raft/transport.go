@@ -40,13 +40,22 @@ func Start(config sidecar.Config, node raft.Node) (*Client, error) {
 	default:
 		return nil, fmt.Errorf("unknown transport %q: must be etcd or post", config.URL)
 	}
+	client.SetPeers(config.Peers, config.Removed)
 	return client, nil
 }
 
+// Done returns a channel that is never closed, because these transports run until the process exits.
+func (*Client) Done() <-chan struct{} { return nil }
+
+func (*Client) Err() error { return nil }
+
+func (*Client) Close() error { return nil }
+
 // SetPeers adds any peers that are not yet known. The first call that includes the local member also starts listening
 // on that member's URL.
-func (c *Client) SetPeers(peers sidecar.Peers) {
-	for id, urls := range peers.URLs {
+func (c *Client) SetPeers(peers []sidecar.Peer, _ []uint64) {
+	for _, peer := range peers {
+		id, urls := peer.ID, peer.URLs
 		if c.known[id] {
 			continue
 		}
