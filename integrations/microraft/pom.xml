@@ -24,6 +24,10 @@
       <artifactId>rafthttp-server</artifactId>
     </dependency>
     <dependency>
+      <groupId>dev.rafthttp</groupId>
+      <artifactId>rafthttp-sidecar-client</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.microraft</groupId>
       <artifactId>microraft</artifactId>
       <exclusions>

@@ -6,9 +6,8 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.junit.RaftRelay;
 import dev.rafthttp.kvstore.kv.KvNode;
-import dev.rafthttp.kvstore.kv.PeerLink;
 import dev.rafthttp.kvstore.kv.RaftGroup;
-import dev.rafthttp.kvstore.kv.TransportLink;
+import dev.rafthttp.microraft.PeerLink;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -27,8 +26,11 @@ class MicroRaftTest {
     static void startMembers() {
         RaftGroup group = RaftGroup.of(RELAY.cluster(), RELAY.ids());
         for (String name : RELAY.members()) {
-            PeerLink.Factory links = node -> new TransportLink(RELAY.transport(name, node));
-            MEMBERS.put(name, KvNode.inMemory(group, RELAY.id(name), links));
+            KvNode node = KvNode.inMemory(
+                    group,
+                    RELAY.id(name),
+                    member -> member.link(callback -> PeerLink.of(RELAY.transport(name, callback))));
+            MEMBERS.put(name, node);
         }
         MEMBERS.values().forEach(KvNode::start);
     }

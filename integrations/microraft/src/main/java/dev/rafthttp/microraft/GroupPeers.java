@@ -1,23 +1,29 @@
 package dev.rafthttp.microraft;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.RaftTransport;
+import dev.rafthttp.sidecarclient.Peer;
 import io.microraft.RaftEndpoint;
 import io.microraft.report.RaftNodeReport;
+import java.net.URI;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a transport's peers in sync with a group's members. Peers are added as soon as the membership change is
+ * Keeps a link's peers in sync with a group's members. Peers are added as soon as the membership change is
  * appended, but removed only after it is committed. Only MicroRaft's thread modifies the state; transport threads only
  * read it.
  */
 final class GroupPeers {
     private final MemberEndpoint local;
-    private final Set<MemberId> added = new HashSet<>();
+    private final Map<MemberId, Peer> added = new HashMap<>();
+    private final Set<MemberId> notified = new HashSet<>();
     private final Set<MemberId> removed = ConcurrentHashMap.newKeySet();
     private Set<RaftEndpoint> members = Set.of();
     private Set<RaftEndpoint> committed = Set.of();
@@ -28,24 +34,31 @@ final class GroupPeers {
     }
 
     /** Adds the initial members. Must be called before the node starts. */
-    void begin(Collection<RaftEndpoint> initial, RaftTransport transport) {
+    void begin(Collection<RaftEndpoint> initial, ManagedLink link) {
         members = Set.copyOf(initial);
         committed = members;
-        initial.forEach(member -> add(member, transport));
+        initial.forEach(member -> add(member, link));
     }
 
     /** Adds an endpoint as a peer if it has URLs and is not a peer yet. */
-    void add(RaftEndpoint endpoint, RaftTransport transport) {
-        if (endpoint instanceof MemberEndpoint member
-                && !member.urls().isEmpty()
-                && !member.equals(local)
-                && !removed.contains(member.id())
-                && added.add(member.id())) {
-            transport.addPeer(member.id(), member.urls());
+    void add(RaftEndpoint endpoint, ManagedLink link) {
+        if (endpoint instanceof MemberEndpoint member && !added.containsKey(member.id())) {
+            put(member, false, link);
         }
     }
 
-    void follow(RaftNodeReport report, RaftTransport transport) {
+    private void put(MemberEndpoint member, boolean isLearner, ManagedLink link) {
+        Peer known = added.get(member.id());
+        List<URI> urls = known == null ? member.urls() : known.urls();
+        if (!urls.isEmpty() && !removed.contains(member.id())) {
+            Peer peer = new Peer(member.id(), urls, isLearner, Optional.empty());
+            if (!peer.equals(added.put(member.id(), peer))) {
+                link.addPeer(peer);
+            }
+        }
+    }
+
+    void follow(RaftNodeReport report, ManagedLink link) {
         RaftEndpoint newLeader = report.getTerm().getLeaderEndpoint();
         Set<RaftEndpoint> nowCommitted =
                 new HashSet<>(report.getCommittedMembers().getMembers());
@@ -57,23 +70,36 @@ final class GroupPeers {
                 .filter(member -> !now.contains(member))
                 .map(GroupPeers::id)
                 .forEach(removed::add);
-        for (RaftEndpoint member : now) {
-            removed.remove(id(member));
-            add(member, transport);
+        now.forEach(member -> removed.remove(id(member)));
+        leader = newLeader;
+        for (MemberId id : List.copyOf(notified)) {
+            if (!isRemoved(id)) {
+                notified.remove(id);
+                link.forgetPeer(id);
+            }
         }
+        Collection<RaftEndpoint> voters = report.getEffectiveMembers().getVotingMembers();
+        now.forEach(member -> put((MemberEndpoint) member, !voters.contains(member), link));
         // A leader that has removed itself remains a peer until it steps down.
         if (newLeader != null && members.contains(newLeader)) {
             now.add(newLeader);
         }
         for (RaftEndpoint member : members) {
-            if (!now.contains(member)) {
-                added.remove(id(member));
-                transport.removePeer(id(member));
+            // A member without URLs is configured elsewhere, and remains a peer unless it has been removed.
+            if (!now.contains(member)
+                    && !member.equals(local)
+                    && (added.remove(id(member)) != null || removed.contains(id(member)))) {
+                notified.remove(id(member));
+                link.forgetPeer(id(member));
+            }
+        }
+        for (MemberId id : removed) {
+            if (isRemoved(id) && !id.equals(local.id()) && notified.add(id)) {
+                link.notifyRemoved(id);
             }
         }
         members = now;
         committed = nowCommitted;
-        leader = newLeader;
     }
 
     /**

@@ -2,16 +2,14 @@ package dev.rafthttp.microraft;
 
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.RaftTransport;
-import dev.rafthttp.raftpb.Message;
 import io.microraft.RaftNode;
 import io.microraft.RaftNode.RaftNodeBuilder;
 import io.microraft.model.RaftModelFactory;
 import io.microraft.model.impl.DefaultRaftModelFactory;
 import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.LongFunction;
 
 /** One group's Raft node within {@link MicroRaftGroups}. Wraps the node's messages in envelopes. Thread-safe. */
@@ -20,9 +18,10 @@ final class GroupReplica {
 
     private final RaftNode node;
     private final MicroRaftCallback callback;
+    private final LeadershipTransfer transfer;
 
     /** State shared by all replicas on a member. */
-    record Host(MemberId id, RaftTransport transport, OperationCodec operations, LongFunction<MemberId> memberOf) {}
+    record Host(MemberId id, ManagedLink link, OperationCodec operations, LongFunction<MemberId> memberOf) {}
 
     /** @param terminated called on {@code thread} when the node terminates for any reason */
     GroupReplica(
@@ -33,9 +32,10 @@ final class GroupReplica {
             Consumer<GroupReplica> terminated) {
 
         RaftpbMapping mapping = new RaftpbMapping(group, MODELS, host.operations);
+        MicroRaftTransport transport = MicroRaftTransport.of(mapping, host.link, group, host.memberOf);
         node = options.setGroupId(group)
                 .setModelFactory(MODELS)
-                .setTransport(sender(host, group, mapping))
+                .setTransport(transport)
                 .setExecutor(new NodeExecutor(thread, () -> terminated.accept(this)))
                 .build();
         MemberId member = host.memberOf.apply(id());
@@ -46,20 +46,11 @@ final class GroupReplica {
         }
         callback = new MicroRaftCallback(host.id, mapping, removed -> {});
         callback.attach(node);
+        transfer = new LeadershipTransfer(node, transport);
     }
 
-    private static MicroRaftTransport sender(Host host, long group, RaftpbMapping mapping) {
-        RaftTransport transport = host.transport;
-        Function<Message, Envelope> wrap =
-                message -> new Envelope(host.memberOf.apply(message.getTo()), group, message);
-        Consumer<Message> send = message -> transport.send(wrap.apply(message));
-        return new MicroRaftTransport(
-                mapping,
-                send,
-                replica -> transport
-                        .activeSince(host.memberOf.apply(replica.value()))
-                        .isPresent(),
-                new ChunkUploads(mapping, send, (message, data) -> transport.sendSnapshot(wrap.apply(message), data)));
+    CompletableFuture<Void> transferLeadership() {
+        return transfer.start();
     }
 
     RaftNode node() {

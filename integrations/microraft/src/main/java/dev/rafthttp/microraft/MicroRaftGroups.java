@@ -4,11 +4,16 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.sidecarclient.Peer;
+import dev.rafthttp.sidecarclient.SidecarClient;
 import dev.rafthttp.transport.JettyRaftTransport;
 import io.microraft.RaftNode;
 import io.microraft.RaftNode.RaftNodeBuilder;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
@@ -26,7 +31,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member that hosts replicas of many MicroRaft groups on one transport and a few shared threads. Thread-safe.
+ * A member that hosts replicas of many MicroRaft groups on one transport or {@linkplain Builder#sidecar(URI) sidecar}
+ * and a few shared threads. Thread-safe.
  *
  * <pre>{@code
  * MicroRaftGroups groups = MicroRaftGroups.builder(cluster, local, members).build(operations);
@@ -35,14 +41,14 @@ import org.jspecify.annotations.Nullable;
  *         .setLocalEndpoint(local).setInitialGroupMembers(replicas).setStateMachine(stateMachine)).join();
  * }</pre>
  *
- * <p>Members outlive groups, so peers are independent of group membership; manage them through the {@link #transport}.
- * The endpoints within a group are {@link MemberEndpoint}s with replica IDs, and need no URLs.
+ * <p>Members outlive groups, so peers are independent of group membership; see {@link #addPeer}. The
+ * endpoints within a group are {@link MemberEndpoint}s with replica IDs, and need no URLs.
  */
 public final class MicroRaftGroups implements AutoCloseable {
     private final Map<Long, GroupReplica> replicas = new ConcurrentHashMap<>();
     private final UnknownGroupHandler unknownGroups;
-    private final ChunkReceiver uploads;
-    private final JettyRaftTransport transport;
+    private final Consumer<RaftTransportException> onFailure;
+    private final ManagedLink link;
     private final GroupReplica.Host host;
     private final List<ScheduledExecutorService> threads;
 
@@ -65,18 +71,13 @@ public final class MicroRaftGroups implements AutoCloseable {
         void handle(MicroRaftGroups groups, Envelope envelope);
     }
 
-    private MicroRaftGroups(Builder builder, OperationCodec operations, ChunkReceiver uploads) {
-        this.uploads = uploads;
+    private MicroRaftGroups(Builder builder, OperationCodec operations) {
         unknownGroups = builder.unknownGroups;
+        onFailure = builder.onFailure;
         MemberId id = builder.local.id();
-        Receiver receiver = new Receiver();
-        JettyRaftTransport.Builder options = JettyRaftTransport.builder(id, builder.cluster)
-                .advertisedUrls(builder.local.urls())
-                .groups(true)
-                .snapshotReceiver(uploads);
-        builder.listen.andThen(builder.transportOptions).accept(options);
-        transport = options.build(receiver);
-        host = new GroupReplica.Host(id, transport, operations, builder.memberOf);
+        link = builder.links.build(new LinkOptions.Owner(
+                new Receiver(), options -> options.groups(true), this::onDraining, onFailure::accept));
+        host = new GroupReplica.Host(id, link, operations, builder.memberOf);
         threads = IntStream.range(0, builder.threads)
                 .mapToObj(i -> Executors.newSingleThreadScheduledExecutor(
                         task -> new Thread(task, "microraft-" + id + "-" + i)))
@@ -87,18 +88,49 @@ public final class MicroRaftGroups implements AutoCloseable {
      * Returns a builder for a member.
      *
      * @param local the local member
-     * @param members the initial peers, which may include the local member
-     * @throws IllegalArgumentException if an endpoint has no URL
+     * @param members the initial peers, which may include the local member. Only with a sidecar may they lack URLs
      */
     public static Builder builder(ClusterId cluster, MemberEndpoint local, Collection<MemberEndpoint> members) {
-        members.forEach(MicroRaftMember::requireUrl);
-        MicroRaftMember.requireUrl(local);
         return new Builder(cluster, local, List.copyOf(members));
     }
 
-    /** Returns the transport, for managing peers and reading its status. */
+    /**
+     * Returns the in-process transport, for reading its status.
+     *
+     * @throws IllegalStateException if the member uses a sidecar
+     */
     public JettyRaftTransport transport() {
-        return transport;
+        return TransportLink.transportOf(link);
+    }
+
+    /** Returns false while the member has no session with its sidecar. Always true without a sidecar. */
+    public boolean isConnected() {
+        return link.isConnected();
+    }
+
+    /**
+     * Adds a member as a peer, without blocking. Call it before adding one of that member's replicas to a group.
+     *
+     * @throws IllegalArgumentException if the endpoint has no URL
+     */
+    public void addPeer(MemberEndpoint member) {
+        LinkOptions.requireUrl(member);
+        link.addPeer(Peer.voter(member.id(), member.urls()));
+    }
+
+    /** Disconnects from a member that no longer hosts replicas of the local groups, without blocking. */
+    public void forgetPeer(MemberId id) {
+        link.forgetPeer(id);
+    }
+
+    /** Transfers the leadership of every group that this member leads, like {@link MicroRaftMember#transferLeadership}. */
+    public CompletableFuture<Void> transferLeadership() {
+        return CompletableFuture.allOf(
+                replicas.values().stream().map(GroupReplica::transferLeadership).toArray(CompletableFuture<?>[]::new));
+    }
+
+    private void onDraining() {
+        var unused = transferLeadership();
     }
 
     /**
@@ -109,7 +141,7 @@ public final class MicroRaftGroups implements AutoCloseable {
      * @throws IllegalStateException if the member was already started or closed
      */
     public void start() {
-        transport.start();
+        link.start();
     }
 
     /**
@@ -180,8 +212,7 @@ public final class MicroRaftGroups implements AutoCloseable {
             }
             isClosed = true;
         }
-        transport.close();
-        uploads.close();
+        link.close();
         try {
             CompletableFuture.allOf(groups().stream().map(this::remove).toArray(CompletableFuture<?>[]::new))
                     .join();
@@ -223,6 +254,11 @@ public final class MicroRaftGroups implements AutoCloseable {
             return ACCEPTED;
         }
 
+        @Override
+        public void reportRemoved(RemovedMemberException cause) {
+            onFailure.accept(cause);
+        }
+
         /**
          * Verifies that the sending replica belongs to the sending member. The transport only authenticates members.
          */
@@ -247,32 +283,58 @@ public final class MicroRaftGroups implements AutoCloseable {
 
     /** A builder for {@link MicroRaftGroups}. Not thread-safe. */
     public static final class Builder {
-        private final ClusterId cluster;
         private final MemberEndpoint local;
         private final List<MemberEndpoint> members;
-        private Consumer<JettyRaftTransport.Builder> listen;
-        private Consumer<JettyRaftTransport.Builder> transportOptions = options -> {};
+        private final LinkOptions links;
+        private Consumer<RaftTransportException> onFailure = failure -> {};
         private LongFunction<MemberId> memberOf = MemberId::new;
         private UnknownGroupHandler unknownGroups = (groups, envelope) -> {};
         private int threads = Runtime.getRuntime().availableProcessors();
-        private @Nullable Path uploadDirectory;
 
         private Builder(ClusterId cluster, MemberEndpoint local, List<MemberEndpoint> members) {
-            this.cluster = cluster;
             this.local = local;
             this.members = members;
-            listen = options -> MicroRaftMember.listenAtUrls(local, options);
+            links = new LinkOptions(cluster, local, members);
+        }
+
+        /**
+         * Connects to the peers through a sidecar instead of an in-process transport. The sidecar needs
+         * {@code --groups}. When it begins to shut down, the member transfers the leadership of its groups.
+         *
+         * @param address the sidecar's {@code --listen-node} address: {@code http(s)://HOST:PORT} or {@code unix:/PATH}
+         */
+        public Builder sidecar(URI address) {
+            return sidecar(address, options -> {});
+        }
+
+        /**
+         * Like {@link #sidecar(URI)}, but customizes the client, for example with a token. Its listener and snapshot
+         * handler are set automatically by this builder.
+         */
+        public Builder sidecar(URI address, Consumer<SidecarClient.Builder> options) {
+            links.sidecar(address, options);
+            return this;
+        }
+
+        /**
+         * Sets the listener for the failures after which the member must be closed: {@link
+         * dev.rafthttp.RemovedMemberException} and {@link dev.rafthttp.sidecarclient.WrongSidecarException}. It is
+         * called on a transport thread, and must not block.
+         */
+        public Builder onFailure(Consumer<RaftTransportException> failures) {
+            onFailure = failures;
+            return this;
         }
 
         /** Sets the listen address, such as {@code 0.0.0.0}. Defaults to the host and port of each local URL. */
         public Builder listen(String host, int port) {
-            listen = options -> options.listen(host, port);
+            links.listen(host, port);
             return this;
         }
 
         /** Customizes the transport, for example to enable TLS. */
         public Builder transport(Consumer<JettyRaftTransport.Builder> options) {
-            transportOptions = transportOptions.andThen(options);
+            links.transport(options);
             return this;
         }
 
@@ -310,7 +372,7 @@ public final class MicroRaftGroups implements AutoCloseable {
 
         /** Sets the directory for incoming snapshot chunks. See {@link MicroRaftMember.Builder#uploadDirectory}. */
         public Builder uploadDirectory(Path directory) {
-            uploadDirectory = directory;
+            links.uploadDirectory(directory);
             return this;
         }
 
@@ -318,25 +380,16 @@ public final class MicroRaftGroups implements AutoCloseable {
          * Builds a member with no groups.
          *
          * @param operations the codec for the operations and snapshot chunks of all groups
-         * @throws IllegalArgumentException if an option is invalid
+         * @throws IllegalArgumentException if an option is invalid, or an endpoint has no URL and there is no sidecar
          * @throws java.io.UncheckedIOException if the upload directory cannot be created
          */
         public MicroRaftGroups build(OperationCodec operations) {
-            ChunkReceiver uploads = new ChunkReceiver(uploadDirectory);
-            MicroRaftGroups groups = null;
+            MicroRaftGroups groups = new MicroRaftGroups(this, operations);
             try {
-                groups = new MicroRaftGroups(this, operations, uploads);
-                for (MemberEndpoint member : members) {
-                    if (!member.equals(local)) {
-                        groups.transport.addPeer(member.id(), member.urls());
-                    }
-                }
+                members.stream().filter(member -> !member.urls().isEmpty()).forEach(groups::addPeer);
                 return groups;
             } catch (RuntimeException e) {
-                if (groups != null) {
-                    groups.close();
-                }
-                uploads.close();
+                groups.close();
                 throw e;
             }
         }

@@ -1,7 +1,11 @@
 package dev.rafthttp.microraft;
 
 import dev.rafthttp.ClusterId;
-import dev.rafthttp.internal.net.UrlHost;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.sidecarclient.SidecarClient;
 import dev.rafthttp.transport.JettyRaftTransport;
 import io.microraft.RaftEndpoint;
 import io.microraft.RaftNode;
@@ -15,15 +19,19 @@ import io.microraft.report.RaftNodeReportListener;
 import io.microraft.statemachine.StateMachine;
 import io.microraft.transport.Transport;
 import java.io.UncheckedIOException;
+import java.net.URI;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member of a MicroRaft group, consisting of a Raft node and its transport. Thread-safe, but must not be called on
+ * A member of a MicroRaft group, consisting of a Raft node and either an in-process transport or a connection to a
+ * {@linkplain Builder#sidecar(URI) sidecar}. Thread-safe, but {@link #start} and {@link #close} must not be called on
  * MicroRaft or transport threads.
  *
  * <pre>{@code
@@ -37,14 +45,52 @@ import org.jspecify.annotations.Nullable;
  * ID must not be reused.
  */
 public final class MicroRaftMember implements AutoCloseable {
-    private final JettyRaftTransport transport;
+    private final PeerLink link;
+    private final NodeExecutor executor;
     private final RaftNode node;
-    private final ChunkReceiver uploads;
+    private final LeadershipTransfer transfer;
+    private final Consumer<RaftTransportException> onFailure;
 
-    private MicroRaftMember(JettyRaftTransport transport, RaftNode node, ChunkReceiver uploads) {
-        this.uploads = uploads;
-        this.transport = transport;
-        this.node = node;
+    private MicroRaftMember(Builder builder, StateMachine stateMachine, OperationCodec operations) {
+        MemberId id = builder.local.id();
+        RaftModelFactory models = new DefaultRaftModelFactory();
+        RaftpbMapping mapping = new RaftpbMapping(builder.cluster, models, operations);
+        GroupPeers peers = new GroupPeers(builder.local);
+        onFailure = builder.onFailure;
+        MicroRaftCallback callback = new MicroRaftCallback(id, mapping, onFailure::accept, peers::isRemoved);
+        link = builder.newLink(new LinkOptions.Owner(
+                callback,
+                options -> options.remotePolicy((remote, urls) -> peers.admits(remote)),
+                this::onDraining,
+                this::onWrongSidecar));
+        executor = NodeExecutor.withOwnThread("microraft-" + id);
+        try {
+            RaftNodeReportListener reports = builder.listener;
+            RaftNodeBuilder options = builder.newNode(executor).setRaftNodeReportListener(reports);
+            Transport transport;
+            if (link instanceof ManagedLink managed) {
+                peers.begin(builder.initialMembers, managed);
+                transport = new Sender(
+                        MicroRaftTransport.of(mapping, managed, Envelope.NO_GROUP, MemberId::new),
+                        to -> peers.add(to, managed));
+                options.setRaftNodeReportListener(report -> {
+                    peers.follow(report, managed);
+                    reports.accept(report);
+                });
+            } else {
+                transport = new MicroRaftTransport(mapping, link::send, link::isReachable);
+            }
+            node = options.setGroupId(builder.cluster)
+                    .setModelFactory(models)
+                    .setStateMachine(stateMachine)
+                    .setTransport(transport)
+                    .build();
+            transfer = new LeadershipTransfer(node, transport);
+            callback.attach(node);
+        } catch (RuntimeException e) {
+            link.close();
+            throw e;
+        }
     }
 
     /**
@@ -53,23 +99,10 @@ public final class MicroRaftMember implements AutoCloseable {
      * @param cluster the cluster ID, also used as MicroRaft's group ID
      * @param local the local member
      * @param initialMembers the founding voters of the group; must be the same on every member, including those that
-     *     join later
-     * @throws IllegalArgumentException if an endpoint has no URL
+     *     join later. They need URLs, unless the sidecar's options or a custom link provide them
      */
     public static Builder builder(ClusterId cluster, MemberEndpoint local, Collection<MemberEndpoint> initialMembers) {
-        initialMembers.forEach(MicroRaftMember::requireUrl);
-        requireUrl(local);
         return new Builder(cluster, local, List.copyOf(initialMembers));
-    }
-
-    static void requireUrl(MemberEndpoint member) {
-        if (member.urls().isEmpty()) {
-            throw new IllegalArgumentException("missing endpoint URL for member " + member);
-        }
-    }
-
-    static void listenAtUrls(MemberEndpoint local, JettyRaftTransport.Builder options) {
-        local.urls().stream().map(UrlHost::of).forEach(url -> options.listen(url.name(), url.port()));
     }
 
     /** Returns the Raft node, for replication, queries and membership changes. */
@@ -77,34 +110,69 @@ public final class MicroRaftMember implements AutoCloseable {
         return node;
     }
 
-    /** Returns the transport, for reading its status. */
+    /**
+     * Returns the in-process transport, for reading its status.
+     *
+     * @throws IllegalStateException if the member uses a sidecar or a custom link
+     */
     public JettyRaftTransport transport() {
-        return transport;
+        return TransportLink.transportOf(link);
+    }
+
+    /** Returns false while the member has no session with its sidecar. Always true for an in-process transport. */
+    public boolean isConnected() {
+        return link.isConnected();
     }
 
     /**
-     * Starts the transport and the node. Blocks until both have started, but does not wait for a leader.
+     * Transfers the leadership to the most up-to-date reachable voter, without blocking. Call it before {@link #close},
+     * so that the group need not wait for an election timeout. Does nothing on a follower.
+     *
+     * @return a future that completes within MicroRaft's leader heartbeat timeout. A failure is only logged
+     */
+    public CompletableFuture<Void> transferLeadership() {
+        return transfer.start();
+    }
+
+    private void onDraining() {
+        var unused = transferLeadership();
+    }
+
+    private void onWrongSidecar(RaftTransportException cause) {
+        var unused = node.terminate();
+        onFailure.accept(cause);
+    }
+
+    /**
+     * Starts the transport and the node. Blocks until both have started, but does not wait for a leader or a
+     * sidecar.
      *
      * @throws java.io.UncheckedIOException if the address cannot be bound
      * @throws java.util.concurrent.CompletionException if the node fails to start, in which case the member is closed
      * @throws IllegalStateException if the member was already started or closed
      */
     public void start() {
-        transport.start();
+        // A transport binds first, so that a second instance of the member fails before its node writes to the store. A
+        // session starts last, so that it opens with the restored membership.
+        boolean hasSidecar = link instanceof SidecarLink;
+        if (!hasSidecar) {
+            link.start();
+        }
         try {
             node.start().join();
         } catch (RuntimeException e) {
-            transport.close();
-            uploads.close();
+            link.close();
             throw e;
+        }
+        if (hasSidecar) {
+            link.start();
         }
     }
 
     /** Closes the transport and waits for the node to terminate. The group membership is unchanged. */
     @Override
     public void close() {
-        transport.close();
-        uploads.close();
+        link.close();
         // Terminating a node that was never started would leak a MicroRaft thread.
         if (node.getStatus() != RaftNodeStatus.INITIAL) {
             try {
@@ -116,6 +184,7 @@ public final class MicroRaftMember implements AutoCloseable {
                 }
             }
         }
+        executor.awaitExit();
     }
 
     @Override
@@ -128,23 +197,63 @@ public final class MicroRaftMember implements AutoCloseable {
         private final ClusterId cluster;
         private final MemberEndpoint local;
         private final List<RaftEndpoint> initialMembers;
-        private Consumer<JettyRaftTransport.Builder> listen;
-        private Consumer<JettyRaftTransport.Builder> transportOptions = options -> {};
+        private final LinkOptions links;
+        private @Nullable Function<RaftCallback, PeerLink> customLink;
+        private Consumer<RaftTransportException> onFailure = failure -> {};
         private Consumer<RaftNodeBuilder> raftOptions = options -> {};
         private RaftNodeReportListener listener = report -> {};
         private @Nullable RestoredRaftState restored;
-        private @Nullable Path uploadDirectory;
 
-        private Builder(ClusterId cluster, MemberEndpoint local, List<RaftEndpoint> initialMembers) {
+        private Builder(ClusterId cluster, MemberEndpoint local, List<MemberEndpoint> initialMembers) {
             this.cluster = cluster;
             this.local = local;
-            this.initialMembers = initialMembers;
-            listen = options -> listenAtUrls(local, options);
+            this.initialMembers = List.copyOf(initialMembers);
+            links = new LinkOptions(cluster, local, initialMembers);
+        }
+
+        /**
+         * Connects to the peers through a sidecar instead of an in-process transport. The sidecar's peers
+         * track the group membership, and the member transfers its leadership when the sidecar begins to shut down.
+         *
+         * @param address the sidecar's {@code --listen-node} address: {@code http(s)://HOST:PORT} or {@code unix:/PATH}
+         */
+        public Builder sidecar(URI address) {
+            return sidecar(address, options -> {});
+        }
+
+        /**
+         * Like {@link #sidecar(URI)}, but customizes the client, for example with a token. Its listener and snapshot
+         * handler are set automatically by this builder.
+         */
+        public Builder sidecar(URI address, Consumer<SidecarClient.Builder> options) {
+            links.sidecar(address, options);
+            return this;
+        }
+
+        /**
+         * Sets the listener for the failures after which the member must be closed: {@link
+         * dev.rafthttp.RemovedMemberException} and {@link dev.rafthttp.sidecarclient.WrongSidecarException}. It is
+         * called on a transport thread, and must not block. The node has then begun to terminate.
+         */
+        public Builder onFailure(Consumer<RaftTransportException> failures) {
+            onFailure = failures;
+            return this;
+        }
+
+        /**
+         * Connects to the peers through a custom link, such as a test's. The member does not manage its peers, and sends
+         * each snapshot chunk as one message.
+         *
+         * @param factory creates an unstarted link that delivers to the given callback. The member starts and closes it
+         */
+        public Builder link(Function<RaftCallback, PeerLink> factory) {
+            customLink = factory;
+            return this;
         }
 
         /** Sets the listen address, such as {@code 0.0.0.0}. Defaults to the host and port of each local URL. */
         public Builder listen(String host, int port) {
-            listen = options -> options.listen(host, port);
+            links.listen(host, port);
             return this;
         }
 
@@ -154,7 +263,7 @@ public final class MicroRaftMember implements AutoCloseable {
          * offline.
          */
         public Builder transport(Consumer<JettyRaftTransport.Builder> options) {
-            transportOptions = transportOptions.andThen(options);
+            links.transport(options);
             return this;
         }
 
@@ -172,7 +281,7 @@ public final class MicroRaftMember implements AutoCloseable {
          * Defaults to a temporary directory that {@link MicroRaftMember#close} deletes.
          */
         public Builder uploadDirectory(Path directory) {
-            uploadDirectory = directory;
+            links.uploadDirectory(directory);
             return this;
         }
 
@@ -194,55 +303,23 @@ public final class MicroRaftMember implements AutoCloseable {
         /**
          * Builds the member without starting it.
          *
-         * @throws IllegalArgumentException if an option is invalid
+         * @throws IllegalArgumentException if an option is invalid, or an in-process transport lacks an endpoint's URL
          * @throws UncheckedIOException if the upload directory cannot be created
          */
         public MicroRaftMember build(StateMachine stateMachine, OperationCodec operations) {
-            ChunkReceiver uploads = new ChunkReceiver(uploadDirectory);
-            try {
-                return build(stateMachine, operations, uploads);
-            } catch (RuntimeException e) {
-                uploads.close();
-                throw e;
-            }
+            return new MicroRaftMember(this, stateMachine, operations);
         }
 
-        private MicroRaftMember build(StateMachine stateMachine, OperationCodec operations, ChunkReceiver uploads) {
-            RaftModelFactory models = new DefaultRaftModelFactory();
-            RaftpbMapping mapping = new RaftpbMapping(cluster, models, operations);
-            GroupPeers peers = new GroupPeers(local);
-            MicroRaftCallback callback = new MicroRaftCallback(local.id(), mapping, removed -> {}, peers::isRemoved);
-            JettyRaftTransport.Builder options = JettyRaftTransport.builder(local.id(), cluster)
-                    .advertisedUrls(local.urls())
-                    .snapshotReceiver(uploads)
-                    .remotePolicy((id, urls) -> peers.admits(id));
-            listen.andThen(transportOptions).accept(options);
-            JettyRaftTransport transport = options.build(callback);
-            try {
-                peers.begin(initialMembers, transport);
-                RaftNodeReportListener reports = listener;
-                RaftNode node = newNode()
-                        .setGroupId(cluster)
-                        .setModelFactory(models)
-                        .setStateMachine(stateMachine)
-                        .setTransport(
-                                new Sender(new MicroRaftTransport(mapping, transport), to -> peers.add(to, transport)))
-                        .setRaftNodeReportListener(report -> {
-                            peers.follow(report, transport);
-                            reports.accept(report);
-                        })
-                        .build();
-                callback.attach(node);
-                return new MicroRaftMember(transport, node, uploads);
-            } catch (RuntimeException e) {
-                transport.close();
-                throw e;
+        private PeerLink newLink(LinkOptions.Owner owner) {
+            if (customLink == null) {
+                return links.build(owner);
             }
+            links.requireUnused();
+            return customLink.apply(owner.callback());
         }
 
-        private RaftNodeBuilder newNode() {
-            RaftNodeBuilder node =
-                    RaftNode.newBuilder().setExecutor(NodeExecutor.withOwnThread("microraft-" + local.id()));
+        private RaftNodeBuilder newNode(NodeExecutor executor) {
+            RaftNodeBuilder node = RaftNode.newBuilder().setExecutor(executor);
             raftOptions.accept(node);
             return restored == null
                     ? node.setLocalEndpoint(local).setInitialGroupMembers(initialMembers)

@@ -13,6 +13,8 @@ import io.microraft.model.message.RaftMessage;
 import io.microraft.transport.Transport;
 import java.io.IOException;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -53,7 +55,7 @@ public final class MicroRaftTransport implements Transport {
     }
 
     /**
-     * Creates an adapter for a custom sender, such as a sidecar client. Each snapshot chunk is sent as one message.
+     * Creates an adapter for a custom sender. Each snapshot chunk is sent as one message.
      *
      * @param send sends a message; called on MicroRaft's thread and must not block
      * @param isReachable returns whether a member is believed to be reachable; must not block
@@ -62,7 +64,22 @@ public final class MicroRaftTransport implements Transport {
         this(mapping, send, isReachable, null);
     }
 
-    MicroRaftTransport(
+    /**
+     * Returns an adapter for the library or a sidecar.
+     *
+     * @param memberOf maps a replica ID to the member that hosts the replica
+     */
+    static MicroRaftTransport of(RaftpbMapping mapping, ManagedLink link, long group, LongFunction<MemberId> memberOf) {
+        Function<Message, Envelope> wrap = message -> new Envelope(memberOf.apply(message.getTo()), group, message);
+        Consumer<Message> send = message -> link.send(wrap.apply(message));
+        return new MicroRaftTransport(
+                mapping,
+                send,
+                replica -> link.isReachable(memberOf.apply(replica.value())),
+                new ChunkUploads(mapping, send, (message, data) -> link.sendSnapshot(wrap.apply(message), data)));
+    }
+
+    private MicroRaftTransport(
             RaftpbMapping mapping,
             Consumer<Message> send,
             Predicate<MemberId> isReachable,

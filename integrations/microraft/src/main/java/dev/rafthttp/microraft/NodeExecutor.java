@@ -23,6 +23,16 @@ record NodeExecutor(ScheduledExecutorService thread, Runnable terminated)
         return new NodeExecutor(thread, thread::shutdown);
     }
 
+    /** Stops a thread of its own after the tasks that are due, so that the caller can close the node's store. */
+    void awaitExit() {
+        thread.shutdown();
+        try {
+            thread.awaitTermination(Long.MAX_VALUE, TimeUnit.NANOSECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
     @Override
     public void execute(Runnable task) {
         thread.execute(task);

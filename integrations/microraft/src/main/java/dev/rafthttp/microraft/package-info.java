@@ -2,9 +2,10 @@
  * Runs MicroRaft on this transport by mapping its messages to raftpb.
  *
  * <p>{@link dev.rafthttp.microraft.MicroRaftMember} combines a Raft node with a transport whose peers track the group
- * membership. {@link dev.rafthttp.microraft.MicroRaftGroups} hosts many groups on one transport.
+ * membership. {@link dev.rafthttp.microraft.MicroRaftGroups} hosts many groups on one transport. Both run on the
+ * library or behind a sidecar.
  *
- * <p>To use another sender, such as a sidecar, manage the peers yourself and combine a {@link
+ * <p>To build the Raft node yourself, manage the peers and combine a {@link
  * dev.rafthttp.microraft.RaftpbMapping}, a {@link dev.rafthttp.microraft.MicroRaftCallback} for receiving, and a {@link
  * dev.rafthttp.microraft.MicroRaftTransport} for sending.
  */

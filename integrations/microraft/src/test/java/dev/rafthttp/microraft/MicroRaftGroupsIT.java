@@ -152,8 +152,8 @@ class MicroRaftGroupsIT {
         MemberEndpoint fourth = MemberEndpoint.of(4, FreeUrls.next().toString());
         members.add(build(fourth));
         member(4).start();
-        member(1).transport().addPeer(fourth.id(), fourth.urls());
-        member(2).transport().addPeer(fourth.id(), fourth.urls());
+        member(1).addPeer(fourth);
+        member(2).addPeer(fourth);
         RaftNode added = member(4).add(1, node(1, 0x14, 0x11, 0x12, 0x13)).join();
         write(1, "before");
         change(1, 0x14, ADD_LEARNER);

@@ -159,9 +159,20 @@ class MicroRaftMemberIT {
 
     @Test
     void shouldRejectEndpointWithMissingOrInvalidUrl() {
-        assertThatThrownBy(() -> MicroRaftMember.builder(CLUSTER, endpoint(1), List.of(MemberEndpoint.of(2))))
+        assertThatThrownBy(() -> MicroRaftMember.builder(CLUSTER, endpoint(1), List.of(MemberEndpoint.of(2)))
+                        .build(new Stateless(), OperationCodec.strings()))
                 .hasMessage("missing endpoint URL for member 2");
         assertThatThrownBy(() -> MemberEndpoint.of(4, "http://host")).hasMessageContaining("missing port");
+    }
+
+    @Test
+    void shouldRejectTransportOptionsWhenMemberUsesSidecar() {
+        MicroRaftMember.Builder builder = MicroRaftMember.builder(CLUSTER, endpoint(1), endpoints)
+                .transport(transport -> transport.maxMessageBytes(512 << 10))
+                .sidecar(FreeUrls.next());
+
+        assertThatThrownBy(() -> builder.build(new Stateless(), OperationCodec.strings()))
+                .hasMessageContaining("cannot be combined with a sidecar");
     }
 
     private MemberEndpoint endpoint(int id) {

@@ -18,16 +18,16 @@ enum ShippedModule {
     SERVER("rafthttp-server", CLIENT),
     METRICS("integrations/metrics", CORE),
     ZSTD("integrations/zstd", CORE),
-    MICRORAFT("integrations/microraft", SERVER),
     SAFETY("integrations/safety", CORE),
     SESSION_PROTOCOL("clients/protocol"),
     SIDECAR_CLIENT("clients/java", CORE, SESSION_PROTOCOL),
+    MICRORAFT("integrations/microraft", SERVER, SIDECAR_CLIENT),
     ADMIN("apps/admin", SERVER, METRICS, ZSTD, SAFETY),
     SIDECAR("apps/sidecar", ADMIN, SESSION_PROTOCOL),
     RELAY("apps/relay", ADMIN),
     JUNIT("apps/junit", RELAY),
     CLI("apps/cli", SIDECAR, RELAY),
-    KVSTORE("examples/kvstore", MICRORAFT, SIDECAR_CLIENT);
+    KVSTORE("examples/kvstore", MICRORAFT);
 
     /** The main classes of all modules. */
     static final JavaClasses CLASSES = new ClassFileImporter()

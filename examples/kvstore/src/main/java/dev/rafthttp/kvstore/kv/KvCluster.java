@@ -2,10 +2,9 @@ package dev.rafthttp.kvstore.kv;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.RaftCallback;
 import dev.rafthttp.kvstore.store.MemberDisk;
 import dev.rafthttp.kvstore.store.MemoryDisk;
-import dev.rafthttp.transport.JettyRaftTransport;
+import dev.rafthttp.microraft.MemberEndpoint;
 import io.microraft.model.impl.DefaultRaftModelFactory;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -58,8 +57,12 @@ public final class KvCluster implements AutoCloseable {
         List<MemberId> members =
                 LongStream.rangeClosed(1, size).mapToObj(MemberId::new).toList();
         List<URI> free = freeUrls(2 * size);
-        this.group = RaftGroup.of(CLUSTER, members);
         this.peerUrls = urls(members, free.subList(0, size));
+        this.group = new RaftGroup(
+                CLUSTER,
+                peerUrls.entrySet().stream()
+                        .map(member -> new MemberEndpoint(member.getKey(), List.of(member.getValue())))
+                        .toList());
         this.kvUrls = serving ? urls(members, free.subList(size, 2 * size)) : Collections.emptySortedMap();
         this.random = new Random(seed);
         members.forEach(id -> disks.put(id, new MemoryDisk(new DefaultRaftModelFactory())));
@@ -104,7 +107,7 @@ public final class KvCluster implements AutoCloseable {
 
     /** Starts every member. */
     public void start() {
-        group.members().forEach(this::startMember);
+        peerUrls.keySet().forEach(this::startMember);
     }
 
     /** Returns the running members, ordered by ID. */
@@ -151,14 +154,7 @@ public final class KvCluster implements AutoCloseable {
     }
 
     private KvNode startMember(MemberId id) {
-        KvNode node = new KvNode(
-                group,
-                id,
-                disk(id),
-                callback -> link(id, callback),
-                // This cluster never removes members.
-                removed -> {},
-                new Random(random.nextLong()));
+        KvNode node = new KvNode(group, id, disk(id), embedded -> {}, new Random(random.nextLong()));
         node.start();
         running.put(id, node);
         URI kvUrl = kvUrls.get(id);
@@ -168,18 +164,6 @@ public final class KvCluster implements AutoCloseable {
             server.start();
         }
         return node;
-    }
-
-    private PeerLink link(MemberId id, RaftCallback callback) {
-        JettyRaftTransport.Builder transport = JettyRaftTransport.builder(id, CLUSTER);
-        peerUrls.forEach((member, url) -> {
-            if (member.equals(id)) {
-                transport.listen(url.getHost(), url.getPort());
-            } else {
-                transport.peer(member, url.toString());
-            }
-        });
-        return new TransportLink(transport.build(callback));
     }
 
     private void stopServing(MemberId id) {

@@ -2,40 +2,33 @@ package dev.rafthttp.kvstore.kv;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.kvstore.kv.proto.Command;
 import dev.rafthttp.kvstore.kv.proto.Put;
 import dev.rafthttp.kvstore.store.MemberDisk;
 import dev.rafthttp.kvstore.store.MemoryDisk;
 import dev.rafthttp.microraft.MemberEndpoint;
-import dev.rafthttp.microraft.MicroRaftCallback;
-import dev.rafthttp.microraft.MicroRaftTransport;
-import dev.rafthttp.microraft.RaftpbMapping;
+import dev.rafthttp.microraft.MicroRaftMember;
 import io.microraft.Ordered;
 import io.microraft.RaftConfig;
 import io.microraft.RaftNode;
-import io.microraft.RaftNode.RaftNodeBuilder;
-import io.microraft.model.RaftModelFactory;
 import io.microraft.model.impl.DefaultRaftModelFactory;
 import io.microraft.persistence.RestoredRaftState;
 import io.microraft.report.RaftLogStats;
 import io.microraft.report.RaftNodeReport;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A member of the store: a Raft node with its storage, state machine and peer link. Thread-safe.
+ * A member of the store: a Raft node with its storage and state machine. Thread-safe.
  *
  * <p>Returned futures complete on the member's Raft thread, at the latest when the member is closed. They may fail with
  * MicroRaft's exceptions.
@@ -62,66 +55,37 @@ public final class KvNode implements KvStore, AutoCloseable {
             .setCommitCountToTakeSnapshot(SNAPSHOT_EVERY)
             .build();
 
-    private static final long START_TIMEOUT_SECONDS = 10;
-    private static final long TERMINATE_TIMEOUT_SECONDS = 5;
-
     private final MemberEndpoint endpoint;
-    private final PeerLink link;
-    private final RaftLoop loop;
+    private final MicroRaftMember member;
     private final RaftNode raft;
     private final KvStateMachine map = new KvStateMachine();
     private volatile int snapshotInstalls;
     private volatile long snapshotIndex;
-
-    /** The most recent leadership transfer. Guarded by {@code this}. */
-    private CompletableFuture<Void> transfer = CompletableFuture.completedFuture(null);
 
     /**
      * Creates an unstarted member, restoring any persisted state.
      *
      * @param group the initial members; ignored if the storage already contains a group
      * @param disk the persistent storage, which is not closed with the member
-     * @param links creates the peer link, which is closed with the member
-     * @param removed called on a link thread if the member is removed from the cluster. Raft then stops automatically
+     * @param network selects how the member reaches its peers. If it changes nothing, the member embeds the transport
      * @param random the source of election timeout jitter
      * @throws UncheckedIOException if the storage cannot be read
      */
     public KvNode(
-            RaftGroup group,
-            MemberId id,
-            MemberDisk disk,
-            PeerLink.Factory links,
-            Consumer<RemovedMemberException> removed,
-            Random random) {
-        RaftModelFactory models = new DefaultRaftModelFactory();
-        Object groupId = group.id();
-        RaftpbMapping mapping = new RaftpbMapping(groupId, models, new KvOperations());
-        MicroRaftCallback callback = new MicroRaftCallback(id, mapping, removed);
-        endpoint = new MemberEndpoint(id);
-        link = links.create(callback);
-        loop = new RaftLoop(id);
-        RaftNodeBuilder builder = RaftNode.newBuilder()
-                .setGroupId(groupId)
-                .setConfig(RAFT_CONFIG)
-                .setExecutor(loop)
-                .setTransport(new MicroRaftTransport(mapping, link::send, link::isReachable))
-                .setStateMachine(map)
-                .setStore(disk)
-                .setModelFactory(models)
-                .setRandom(random)
-                .setRaftNodeReportListener(this::onReport);
-        restored(disk)
-                .ifPresentOrElse(
-                        builder::setRestoredState,
-                        () -> builder.setLocalEndpoint(endpoint).setInitialGroupMembers(group.endpoints()));
-        raft = builder.build();
-        callback.attach(raft);
+            RaftGroup group, MemberId id, MemberDisk disk, Consumer<MicroRaftMember.Builder> network, Random random) {
+        endpoint = group.endpoint(id);
+        MicroRaftMember.Builder builder = MicroRaftMember.builder(group.id(), endpoint, group.members())
+                .raft(options -> options.setConfig(RAFT_CONFIG).setStore(disk).setRandom(random))
+                .reportListener(this::onReport);
+        restored(disk).ifPresent(builder::restoredState);
+        network.accept(builder);
+        member = builder.build(map, new KvOperations());
+        raft = member.node();
     }
 
-    /** Creates a member with in-memory storage and no removal handler. */
-    public static KvNode inMemory(RaftGroup group, MemberId id, PeerLink.Factory links) {
-        MemoryDisk disk = new MemoryDisk(new DefaultRaftModelFactory());
-        return new KvNode(group, id, disk, links, removed -> {}, new Random());
+    /** Creates a member with in-memory storage. */
+    public static KvNode inMemory(RaftGroup group, MemberId id, Consumer<MicroRaftMember.Builder> network) {
+        return new KvNode(group, id, new MemoryDisk(new DefaultRaftModelFactory()), network, new Random());
     }
 
     private static Optional<RestoredRaftState> restored(MemberDisk disk) {
@@ -139,8 +103,7 @@ public final class KvNode implements KvStore, AutoCloseable {
      */
     public void start() {
         try {
-            link.start();
-            raft.start().orTimeout(START_TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
+            member.start();
         } catch (RuntimeException failure) {
             close();
             throw new IllegalStateException("failed to start member " + id(), failure);
@@ -169,30 +132,13 @@ public final class KvNode implements KvStore, AutoCloseable {
      *
      * @return a future that completes within {@value #LEADER_TIMEOUT_SECONDS} seconds, even if the transfer fails
      */
-    public synchronized CompletableFuture<Void> transferLeadership() {
-        if (transfer.isDone() && isLeader()) {
-            transfer = beginTransfer();
-        }
-        return transfer;
+    public CompletableFuture<Void> transferLeadership() {
+        return member.transferLeadership();
     }
 
-    private CompletableFuture<Void> beginTransfer() {
-        return result(raft::getReport)
-                .thenCompose(report -> report.getLog().getFollowerMatchIndices().entrySet().stream()
-                        .filter(follower -> link.isReachable(((MemberEndpoint) follower.getKey()).id()))
-                        .max(Map.Entry.comparingByValue())
-                        .map(best -> raft.transferLeadership(best.getKey()).thenRun(() -> {}))
-                        .orElseGet(() -> CompletableFuture.completedFuture(null)))
-                .orTimeout(LEADER_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                .exceptionally(failure -> {
-                    LOG.warn("member {} failed to transfer leadership: {}", id(), failure.toString());
-                    return null;
-                });
-    }
-
-    /** Returns whether the peer link is connected. */
+    /** Returns false while the member has no session with its sidecar. */
     boolean isConnected() {
-        return link.isConnected();
+        return member.isConnected();
     }
 
     /** Returns the current term. */
@@ -234,18 +180,13 @@ public final class KvNode implements KvStore, AutoCloseable {
         return new Replica(id(), contents.appliedIndex(), contents.entries());
     }
 
-    /** Stops the member abruptly, as in a crash: messaging stops immediately and unflushed writes are lost. */
+    /** Stops the member abruptly, as in a crash: leadership is not transferred and unflushed writes are lost. */
     @Override
     public void close() {
-        link.close();
         try {
-            raft.terminate()
-                    .orTimeout(TERMINATE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                    .join();
-        } catch (RejectedExecutionException | CompletionException failure) {
+            member.close();
+        } catch (CompletionException failure) {
             LOG.warn("member {}: Raft did not stop cleanly", id(), failure);
-        } finally {
-            loop.close();
         }
     }
 

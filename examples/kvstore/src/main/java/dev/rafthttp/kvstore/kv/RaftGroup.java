@@ -3,11 +3,8 @@ package dev.rafthttp.kvstore.kv;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.microraft.MemberEndpoint;
-import io.microraft.RaftEndpoint;
 import java.util.Collection;
 import java.util.List;
-import java.util.SortedSet;
-import java.util.TreeSet;
 
 /**
  * The members that replicate the store.
@@ -15,14 +12,19 @@ import java.util.TreeSet;
  * @param id the cluster ID, also used as MicroRaft's group ID
  * @param members the initial members
  */
-public record RaftGroup(ClusterId id, SortedSet<MemberId> members) {
+public record RaftGroup(ClusterId id, List<MemberEndpoint> members) {
 
+    /** Returns a group whose peer URLs are configured elsewhere, such as in the sidecars. */
     public static RaftGroup of(ClusterId id, Collection<MemberId> members) {
-        return new RaftGroup(id, new TreeSet<>(members));
+        return new RaftGroup(
+                id, members.stream().sorted().map(MemberEndpoint::new).toList());
     }
 
-    /** Returns the members as MicroRaft endpoints. */
-    List<RaftEndpoint> endpoints() {
-        return members.stream().<RaftEndpoint>map(MemberEndpoint::new).toList();
+    MemberEndpoint endpoint(MemberId member) {
+        return members.stream()
+                .filter(endpoint -> endpoint.id().equals(member))
+                .findAny()
+                .orElseThrow(
+                        () -> new IllegalArgumentException("unknown member " + member + "; members are " + members));
     }
 }

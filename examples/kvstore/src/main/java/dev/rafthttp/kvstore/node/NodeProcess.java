@@ -1,16 +1,14 @@
 package dev.rafthttp.kvstore.node;
 
-import dev.rafthttp.RaftCallback;
+import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.kvstore.command.FatalException;
 import dev.rafthttp.kvstore.command.StopSignal;
 import dev.rafthttp.kvstore.kv.KvNode;
 import dev.rafthttp.kvstore.kv.KvOperations;
 import dev.rafthttp.kvstore.kv.KvServer;
-import dev.rafthttp.kvstore.kv.PeerLink;
 import dev.rafthttp.kvstore.store.SqliteDisk;
-import dev.rafthttp.sidecarclient.SidecarClient;
-import dev.rafthttp.sidecarclient.WrongSidecarException;
+import dev.rafthttp.microraft.MicroRaftMember;
 import io.microraft.model.impl.DefaultRaftModelFactory;
 import java.io.UncheckedIOException;
 import java.security.SecureRandom;
@@ -54,7 +52,7 @@ final class NodeProcess implements AutoCloseable {
                 new KvOperations(),
                 this::fail);
         try {
-            node = new KvNode(options.group(), options.member(), disk, this::link, this::onRemoved, new SecureRandom());
+            node = new KvNode(options.group(), options.member(), disk, this::useSidecar, new SecureRandom());
         } catch (UncheckedIOException | IllegalArgumentException e) {
             disk.close();
             throw new FatalException(String.valueOf(e.getMessage()), e);
@@ -94,32 +92,22 @@ final class NodeProcess implements AutoCloseable {
         return node;
     }
 
-    private PeerLink link(RaftCallback callback) {
-        SidecarClient.Builder client = SidecarClient.builder(
-                        options.sidecar(), options.member(), options.group().id(), callback)
-                .onWrongSidecar(this::onWrongSidecar)
-                .draining(this::sidecarDraining);
-        options.tokenFile().ifPresent(client::tokenFile);
-        options.trustedCaFile().ifPresent(client::trustedCaFile);
-        return new SidecarLink(client.build());
+    private void useSidecar(MicroRaftMember.Builder member) {
+        member.onFailure(this::onFailure).sidecar(options.sidecar(), client -> {
+            options.tokenFile().ifPresent(client::tokenFile);
+            options.trustedCaFile().ifPresent(client::trustedCaFile);
+        });
     }
 
-    private void sidecarDraining() {
-        var unused = node.transferLeadership();
-    }
-
-    private void onWrongSidecar(WrongSidecarException cause) {
-        fail(new FatalException(
-                cause.getMessage() + "; --name, --initial-cluster and --initial-cluster-token must match the"
-                        + " sidecar's configuration",
-                cause));
-    }
-
-    private void onRemoved(RemovedMemberException cause) {
-        fail(new FatalException(
-                "member " + options.member() + " was removed from its cluster: " + cause.getMessage(),
-                cause,
-                EXIT_REMOVED));
+    private void onFailure(RaftTransportException cause) {
+        if (cause instanceof RemovedMemberException) {
+            fail(new FatalException(cause.getMessage(), cause, EXIT_REMOVED));
+        } else {
+            fail(new FatalException(
+                    cause.getMessage() + "; --name, --initial-cluster and --initial-cluster-token must match the"
+                            + " sidecar's configuration",
+                    cause));
+        }
     }
 
     private void fail(FatalException cause) {

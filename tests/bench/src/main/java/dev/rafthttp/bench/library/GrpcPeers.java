@@ -3,7 +3,7 @@ package dev.rafthttp.bench.library;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.kvstore.kv.PeerLink;
+import dev.rafthttp.microraft.PeerLink;
 import dev.rafthttp.raftpb.Message;
 import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
@@ -89,11 +89,6 @@ final class GrpcPeers implements PeerLink {
             throw new IllegalArgumentException("unknown member " + message.getTo());
         }
         stream.onNext(message);
-    }
-
-    @Override
-    public boolean isConnected() {
-        return true;
     }
 
     @Override

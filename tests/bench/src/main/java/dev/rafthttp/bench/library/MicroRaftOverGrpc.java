@@ -2,7 +2,7 @@ package dev.rafthttp.bench.library;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.kvstore.kv.PeerLink;
+import dev.rafthttp.microraft.PeerLink;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;

@@ -1,8 +1,7 @@
 package dev.rafthttp.bench.library;
 
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.kvstore.kv.PeerLink;
-import dev.rafthttp.kvstore.kv.TransportLink;
+import dev.rafthttp.microraft.PeerLink;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.IOException;
 import java.net.URI;
@@ -27,6 +26,6 @@ public final class MicroRaftOverRafthttp extends MicroRaftStore {
                 transport.addPeer(member(i), List.of(URI.create("http://" + LOOPBACK + ":" + ports.get(i))));
             }
         }
-        return new TransportLink(transport);
+        return PeerLink.of(transport);
     }
 }

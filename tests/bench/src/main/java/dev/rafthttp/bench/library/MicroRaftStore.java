@@ -5,8 +5,8 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.kvstore.kv.KvNode;
-import dev.rafthttp.kvstore.kv.PeerLink;
 import dev.rafthttp.kvstore.kv.RaftGroup;
+import dev.rafthttp.microraft.PeerLink;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -38,8 +38,7 @@ abstract class MicroRaftStore implements BiConsumer<String, byte[]>, Closeable {
                     group,
                     members.get(i),
                     log,
-                    callback -> link(index, ports, callback),
-                    removed -> {},
+                    member -> member.link(callback -> link(index, ports, callback)),
                     // Use a different seed for each member, so that their election timeouts do not expire at the same
                     // time.
                     new Random(i));

@@ -1,0 +1,112 @@
+package dev.rafthttp.microraft;
+
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.internal.net.UrlHost;
+import dev.rafthttp.sidecarclient.SidecarClient;
+import dev.rafthttp.sidecarclient.WrongSidecarException;
+import dev.rafthttp.transport.JettyRaftTransport;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** The builder options that select and configure the library or a sidecar. Not thread-safe. */
+final class LinkOptions {
+    private final ClusterId cluster;
+    private final MemberEndpoint local;
+    private final List<MemberEndpoint> members;
+    private @Nullable Consumer<JettyRaftTransport.Builder> listen;
+    private @Nullable Consumer<JettyRaftTransport.Builder> transport;
+    private @Nullable Path uploadDirectory;
+    private @Nullable Function<RaftCallback, SidecarClient.Builder> sidecar;
+
+    /**
+     * The member's side of a link.
+     *
+     * @param transportDefaults applied before the user's transport options
+     */
+    record Owner(
+            RaftCallback callback,
+            Consumer<JettyRaftTransport.Builder> transportDefaults,
+            Runnable draining,
+            Consumer<WrongSidecarException> wrongSidecar) {}
+
+    LinkOptions(ClusterId cluster, MemberEndpoint local, List<MemberEndpoint> members) {
+        this.cluster = cluster;
+        this.local = local;
+        this.members = members;
+    }
+
+    void listen(String host, int port) {
+        listen = options -> options.listen(host, port);
+    }
+
+    void transport(Consumer<JettyRaftTransport.Builder> options) {
+        transport = transport == null ? options : transport.andThen(options);
+    }
+
+    void uploadDirectory(Path directory) {
+        uploadDirectory = directory;
+    }
+
+    void sidecar(URI address, Consumer<SidecarClient.Builder> options) {
+        sidecar = callback -> {
+            SidecarClient.Builder client = SidecarClient.builder(address, local.id(), cluster, callback);
+            options.accept(client);
+            return client;
+        };
+    }
+
+    /** Ignoring the library's options would be unsafe, because they may enable TLS. */
+    private void rejectTransportOptions(String alternative) {
+        if (listen != null || transport != null || uploadDirectory != null) {
+            throw new IllegalArgumentException("listen, transport and uploadDirectory configure the in-process"
+                    + " transport, and cannot be combined with " + alternative);
+        }
+    }
+
+    void requireUnused() {
+        rejectTransportOptions("a custom link");
+        if (sidecar != null) {
+            throw new IllegalArgumentException("a sidecar cannot be combined with a custom link");
+        }
+    }
+
+    /** Returns an unstarted link without peers. */
+    ManagedLink build(Owner owner) {
+        if (sidecar != null) {
+            rejectTransportOptions("a sidecar; use the sidecar's options instead");
+            return new SidecarLink(sidecar, owner);
+        }
+        members.forEach(LinkOptions::requireUrl);
+        requireUrl(local);
+        ChunkReceiver uploads = new ChunkReceiver(uploadDirectory);
+        try {
+            JettyRaftTransport.Builder options = JettyRaftTransport.builder(local.id(), cluster)
+                    .advertisedUrls(local.urls())
+                    .snapshotReceiver(uploads);
+            owner.transportDefaults.accept(options);
+            if (listen == null) {
+                local.urls().stream().map(UrlHost::of).forEach(url -> options.listen(url.name(), url.port()));
+            } else {
+                listen.accept(options);
+            }
+            if (transport != null) {
+                transport.accept(options);
+            }
+            return new TransportLink(local.id(), options.build(owner.callback), uploads);
+        } catch (RuntimeException e) {
+            uploads.close();
+            throw e;
+        }
+    }
+
+    static void requireUrl(MemberEndpoint member) {
+        if (member.urls().isEmpty()) {
+            throw new IllegalArgumentException("missing endpoint URL for member " + member);
+        }
+    }
+}
