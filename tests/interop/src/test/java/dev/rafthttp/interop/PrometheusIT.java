@@ -6,13 +6,16 @@ import static org.awaitility.Awaitility.await;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.sidecarclient.SidecarClient;
 import dev.rafthttp.testkit.Checkout;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.Jvm;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -42,7 +45,7 @@ class PrometheusIT {
     private final URI nodeA = FreeUrls.next();
     private final URI nodeB = FreeUrls.next();
 
-    private final List<InputStream> readers = new ArrayList<>();
+    private final List<SidecarClient> nodes = new ArrayList<>();
     private EtcdRelease release;
 
     @TempDir(factory = InMemoryTempDirFactory.class)
@@ -56,8 +59,8 @@ class PrometheusIT {
     }
 
     @AfterEach
-    void closeReaders() {
-        Closeables.closeAll(readers);
+    void closeNodes() {
+        Closeables.closeAll(nodes);
     }
 
     private ChildProcess sidecar(String id, URI node) {
@@ -68,15 +71,18 @@ class PrometheusIT {
                 "--peer=a=" + peerA,
                 "--peer=b=" + peerB,
                 "--listen-node=" + node,
-                "--state-dir=" + TestDirectories.create(directory.resolve("sidecar-" + id)));
+                "--snapshot-dir=" + TestDirectories.create(directory.resolve("sidecar-" + id)));
         return Jvm.rafthttp(options).start(directory.resolve("sidecar-" + id + ".log"));
     }
 
-    private void attachNode(ChildProcess sidecar, URI api) throws IOException, InterruptedException {
+    private void attachNode(ChildProcess sidecar, String id, URI api) throws InterruptedException {
         sidecar.awaitHealthy(api);
-        readers.add(HttpClient.newHttpClient()
-                .send(HttpRequest.newBuilder(api.resolve("/v1/messages")).build(), BodyHandlers.ofInputStream())
-                .body());
+        SidecarClient node = SidecarClient.builder(
+                        api, MemberId.parse(id), new ClusterId(1), envelope -> RaftCallback.ACCEPTED)
+                .build();
+        nodes.add(node);
+        node.start();
+        assertThat(node.awaitConnected(TIMEOUT)).isTrue();
     }
 
     /** Returns whether the inactive-peer alert is firing for the given instance and peer. */
@@ -127,8 +133,8 @@ class PrometheusIT {
         try (EtcdCluster cluster = EtcdCluster.start(release, Topology.Form.ONE_RELAY, directory.resolve("etcd"));
                 ChildProcess a = sidecar("a", nodeA);
                 ChildProcess b = sidecar("b", nodeB)) {
-            attachNode(a, nodeA);
-            attachNode(b, nodeB);
+            attachNode(a, "a", nodeA);
+            attachNode(b, "b", nodeB);
             URI relay = cluster.topology().relays().get(0).node();
             EtcdMember stopping = cluster.followers().get(0);
             String stoppingId = cluster.idOf(stopping);

@@ -59,7 +59,6 @@ class SidecarMemberIT extends JavaMemberInterop<SidecarFollower> {
                 "--peer-dialect=etcd",
                 "--server-version=" + release.version(),
                 "--listen-node=" + node,
-                "--state-dir=" + directory.resolve("sidecar-state"),
                 "--snapshot-dir=" + directory.resolve("sidecar-snapshots")));
         options.addAll(founders.options());
         command = Jvm.rafthttp(options).words();

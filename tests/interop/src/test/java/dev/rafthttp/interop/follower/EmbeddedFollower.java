@@ -97,7 +97,7 @@ public final class EmbeddedFollower extends FollowerMember {
     }
 
     @Override
-    void consumeSnapshotData(Message snapshot) {
+    void checkSnapshotData() {
         throw new IllegalStateException("unexpected snapshot: not supported by the embedded follower");
     }
 

@@ -36,8 +36,8 @@ public abstract class FollowerMember implements RaftCallback, AutoCloseable {
     /** Sends a message to the member identified by the message's {@code to} field. The message may be dropped. */
     abstract void send(Message message);
 
-    /** Consumes a snapshot's data. Called before the follower processes the snapshot message. */
-    abstract void consumeSnapshotData(Message snapshot);
+    /** Throws unless a snapshot's data has been stored. Called before the follower processes the snapshot message. */
+    abstract void checkSnapshotData();
 
     public MemberId id() {
         return id;
@@ -98,7 +98,7 @@ public abstract class FollowerMember implements RaftCallback, AutoCloseable {
         Message message = envelope.message();
         try {
             if (message.getType() == MessageType.MsgSnap) {
-                consumeSnapshotData(message);
+                checkSnapshotData();
                 store.clear();
             }
             receivedTypes.add(message.getType());

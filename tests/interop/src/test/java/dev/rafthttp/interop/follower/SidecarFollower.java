@@ -2,12 +2,11 @@ package dev.rafthttp.interop.follower;
 
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.sidecarclient.SidecarClient;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,7 +30,7 @@ public final class SidecarFollower extends FollowerMember {
         super(founders.id(name));
         this.snapshotData = snapshotData;
         client = SidecarClient.builder(sidecar, id(), founders.cluster(), this)
-                .separateSnapshots((snapshot, bytes) -> process(snapshot))
+                .snapshotHandler(this::save)
                 .build();
     }
 
@@ -46,20 +45,18 @@ public final class SidecarFollower extends FollowerMember {
         client.send(message);
     }
 
+    private Envelope save(Envelope snapshot, InputStream data, long size) throws IOException {
+        // Replace the file atomically, because etcd may resend the snapshot while a test reads the first copy.
+        Path partial = Files.createTempFile(snapshotData.getParent(), "snapshot", ".tmp");
+        Files.copy(data, partial, StandardCopyOption.REPLACE_EXISTING);
+        Files.move(partial, snapshotData, StandardCopyOption.ATOMIC_MOVE);
+        return snapshot;
+    }
+
     @Override
-    void consumeSnapshotData(Message snapshot) {
-        SnapshotMetadata metadata = snapshot.getSnapshot().getMetadata();
-        try (InputStream data = client.readSnapshot(0, metadata.getTerm(), metadata.getIndex())) {
-            // Replace the file atomically, because etcd may resend the snapshot while a test reads the first copy.
-            Path partial = snapshotData.resolveSibling(snapshotData.getFileName() + ".tmp");
-            Files.copy(data, partial, StandardCopyOption.REPLACE_EXISTING);
-            Files.move(partial, snapshotData, StandardCopyOption.ATOMIC_MOVE);
-            client.deleteSnapshot(0, metadata.getTerm(), metadata.getIndex());
-        } catch (IOException e) {
-            throw new UncheckedIOException("cannot save snapshot data to " + snapshotData, e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted while reading a snapshot", e);
+    void checkSnapshotData() {
+        if (!Files.exists(snapshotData)) {
+            throw new IllegalStateException("received a MsgSnap without its data");
         }
     }
 
