@@ -35,7 +35,7 @@ class SuspendedSidecarIT extends SidecarFixture {
                         "--peer=b=" + peerB,
                         "--listen-node=" + nodeA,
                         "--snapshot-dir=" + directory.resolve("snapshots"),
-                        // The peer must keep the streams open, or the proposals would have no way to travel.
+                        // Keep the streams open, so that only the end of the session can discard the proposals.
                         "--peer-unreachable-timeout=60s"))
                 .start(directory.resolve("a.log"));
         running.add(sidecar);

@@ -30,12 +30,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 /** Follows "Enable TLS in a running cluster" in docs/guides/tls.md with three sidecars. */
+@Tag("network")
 class EnableTlsIT extends SidecarFixture {
     /** The options before the procedure and after each of its steps. */
     private enum Step {

@@ -1,0 +1,121 @@
+package dev.rafthttp.system.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.SnapshotSource;
+import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.fixture.RecordingCallback.SnapshotReport;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.sidecar.fixture.NodeSocket;
+import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import dev.rafthttp.sidecar.fixture.Sidecars;
+import dev.rafthttp.sidecar.fixture.TestNode;
+import dev.rafthttp.sidecarclient.SidecarClient;
+import dev.rafthttp.testkit.ChildProcess;
+import dev.rafthttp.testkit.GeneratedData;
+import dev.rafthttp.testkit.Jvm;
+import dev.rafthttp.testkit.SocketServer;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.Socket;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** Silences the link between node a and its sidecar without closing it, as a failed cable or firewall does. */
+class SilentNodeLinkIT extends SidecarFixture {
+    private final SocketServer link = SocketServer.bind(0);
+    private volatile CompletableFuture<Void> repaired = CompletableFuture.completedFuture(null);
+
+    @Test
+    void shouldReportMemberUnreachableAndCompletePendingCallsWhenLinkGoesSilent() throws Exception {
+        ChildProcess sidecar = startSidecarBehindLink();
+        TestNode b = startWithNode(optionsOfB());
+        RecordingCallback raft = new RecordingCallback();
+        SidecarClient a = SidecarClient.builder(link.url(), Sidecars.A, Sidecars.CLUSTER, raft)
+                .build();
+        running.add(0, a);
+        a.start();
+        assertThat(a.awaitConnected(AWAIT_TIMEOUT)).isTrue();
+        awaitStreams(nodeA);
+        awaitStreams(nodeB);
+        // Node b does not fetch this snapshot, so the transfer is pending when the link fails.
+        CompletableFuture<Void> outgoing = a.sendSnapshot(
+                Envelope.of(Sidecars.snapshot(0)), SnapshotSource.of(new GeneratedData(1, 1 << 20), 1 << 20));
+        b.nextOffer();
+
+        repaired = new CompletableFuture<>();
+        a.send(Sidecars.message(1));
+        CompletableFuture<Void> change = a.removePeer(MemberId.parse("c"));
+        NodeSocket incoming = b.sendSnapshot(Envelope.of(toA(Sidecars.snapshot(100))));
+
+        await().atMost(AWAIT_TIMEOUT).until(outgoing::isCompletedExceptionally);
+        await().atMost(AWAIT_TIMEOUT).untilAsserted(() -> {
+            assertThat(raft.snapshots()).containsExactly(new SnapshotReport(Sidecars.B, SnapshotStatus.FAILURE));
+            assertThat(raft.unreachable()).contains(Sidecars.B);
+        });
+        assertThat(a.isConnected()).isFalse();
+        assertThat(TestNode.result(incoming)).isNotEmpty();
+        await().atMost(AWAIT_TIMEOUT)
+                .until(() -> sidecar.output().contains("node detached: nothing was read from the node"));
+        b.send(toA(Sidecars.message(2)));
+        assertThat(b.nextLoss(DropReason.UNREACHABLE).getMember()).isEqualTo(Sidecars.A.value());
+
+        repaired.complete(null);
+
+        assertThat(change).as("repeated in the next session").succeedsWithin(AWAIT_TIMEOUT);
+        Message later = toA(Sidecars.message(3));
+        await().atMost(AWAIT_TIMEOUT).until(() -> {
+            b.send(later);
+            return raft.processed().contains(later);
+        });
+    }
+
+    private static Message toA(Message message) {
+        return message.toBuilder()
+                .setFrom(Sidecars.B.value())
+                .setTo(Sidecars.A.value())
+                .build();
+    }
+
+    private ChildProcess startSidecarBehindLink() {
+        running.add(() -> repaired.complete(null));
+        running.add(link);
+        link.start(node -> {
+            Socket sidecar = new Socket(nodeA.getHost(), nodeA.getPort());
+            link.fork(sidecar, from -> copy(from, node));
+            copy(node, sidecar);
+        });
+        ChildProcess sidecar = Jvm.rafthttp(List.of(
+                        "sidecar",
+                        "--member-id=a",
+                        "--cluster-id=cafe",
+                        "--peer=a=" + peerA,
+                        "--peer=b=" + peerB,
+                        "--listen-node=" + nodeA,
+                        "--snapshot-dir=" + directory.resolve("snapshots")))
+                .start(directory.resolve("a.log"));
+        running.add(sidecar);
+        return sidecar.awaitHealthy(nodeA);
+    }
+
+    /** Forwards neither data nor the end of the connection while the link is silent. */
+    private void copy(Socket from, Socket to) throws IOException {
+        byte[] buffer = new byte[16 << 10];
+        try {
+            InputStream in = from.getInputStream();
+            for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
+                repaired.join();
+                to.getOutputStream().write(buffer, 0, read);
+            }
+        } finally {
+            repaired.join();
+            to.close();
+        }
+    }
+}
