@@ -10,9 +10,7 @@ import (
 	"fmt"
 	"io"
 	"log"
-	"log/slog"
 	"os"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -44,7 +42,7 @@ func newReplica(t *testing.T, member uint64) *replica {
 		check(t, r.storage.ApplySnapshot(raftpb.Snapshot{Metadata: metadata}))
 		check(t, r.storage.SetHardState(raftpb.HardState{Term: 1, Commit: 1}))
 	}
-	// Send one entry per message, with an in-flight window larger than the client's per-group backlog.
+	// Send one entry per message, with an in-flight window larger than a group's mailbox.
 	r.Node = raft.RestartNode(&raft.Config{ID: member, ElectionTick: 1 << 20, HeartbeatTick: 1, Storage: r.storage,
 		MaxSizePerMsg: 1, MaxCommittedSizePerReady: 1 << 20, MaxInflightMsgs: 1 << 20,
 		Logger: &raft.DefaultLogger{Logger: log.New(io.Discard, "", 0)}})
@@ -95,9 +93,10 @@ func (r *replica) elect(t *testing.T) {
 
 // groups is a test node that hosts replicas of several groups.
 type groups struct {
-	replicas map[uint64]*replica
+	replicas  map[uint64]*replica
+	mailboxes map[uint64]chan raftpb.Message
 	// Holding this lock blocks delivery to group 1.
-	stall sync.RWMutex
+	stall sync.Mutex
 	// If set, Raft is not notified of lost messages.
 	ignoresReports atomic.Bool
 	hasDropped     atomic.Bool
@@ -105,14 +104,16 @@ type groups struct {
 
 func startGroups(t *testing.T, member uint64) *groups {
 	g := &groups{replicas: map[uint64]*replica{1: newReplica(t, member), 2: newReplica(t, member)}}
-	config := configOf(member)
-	config.Log = slog.New(slog.NewTextHandler(g, nil))
-	client, err := StartGroups(config, g)
+	g.mailboxes = map[uint64]chan raftpb.Message{1: make(chan raftpb.Message, 256), 2: make(chan raftpb.Message, 256)}
+	ctx, cancel := context.WithCancel(context.Background())
+	t.Cleanup(cancel)
+	client, err := StartGroups(configOf(member), g)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(client.Close)
+	t.Cleanup(func() { client.Close() })
 	for group, r := range g.replicas {
+		go g.stepQueued(ctx, group)
 		r.start(t, func(messages []raftpb.Message) {
 			var envelopes []Envelope
 			for _, m := range messages {
@@ -124,36 +125,45 @@ func startGroups(t *testing.T, member uint64) *groups {
 	return g
 }
 
-// Write scans the client's log output for dropped incoming messages, which the client does not expose in any other way.
-func (g *groups) Write(line []byte) (int, error) {
-	if strings.Contains(string(line), "backlog is full") {
+func (g *groups) Step(_ context.Context, e Envelope) error {
+	select {
+	case g.mailboxes[e.Group] <- e.Message:
+	default:
 		g.hasDropped.Store(true)
 	}
-	return os.Stderr.Write(line)
+	return nil
 }
 
-func (g *groups) Step(ctx context.Context, e Envelope) error {
-	if e.Group == 1 {
-		g.stall.RLock()
-		defer g.stall.RUnlock()
-	}
-	return g.replicas[e.Group].Step(ctx, e.Message)
-}
-
-func (g *groups) ReportUnreachable(member uint64) {
-	for group := range g.replicas {
-		g.ReportDropped(member, group)
-	}
-}
-
-func (g *groups) ReportDropped(member, group uint64) {
-	if !g.ignoresReports.Load() {
-		g.replicas[group].ReportUnreachable(member)
+// stepQueued passes a group's messages to its replica until ctx is done.
+func (g *groups) stepQueued(ctx context.Context, group uint64) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case m := <-g.mailboxes[group]:
+			if group == 1 {
+				g.stall.Lock()
+				g.stall.Unlock()
+			}
+			g.replicas[group].Step(ctx, m)
+		}
 	}
 }
 
-func (g *groups) ReportSnapshot(_, group, replica uint64, received bool) {
-	adapter{g.replicas[group]}.ReportSnapshot(replica, received)
+func (g *groups) ReportLoss(loss sidecar.Loss) {
+	for group, r := range g.replicas {
+		if (loss.AllGroups || loss.Group == group) && !g.ignoresReports.Load() {
+			r.ReportUnreachable(loss.Member)
+		}
+	}
+}
+
+func (g *groups) ReportSnapshot(e Envelope, err error) {
+	status := raft.SnapshotFinish
+	if err != nil {
+		status = raft.SnapshotFailure
+	}
+	g.replicas[e.Group].ReportSnapshot(e.Message.To, status)
 }
 
 func TestRaftReplicatesWithoutGroups(t *testing.T) {
@@ -163,7 +173,7 @@ func TestRaftReplicatesWithoutGroups(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		t.Cleanup(client.Close)
+		t.Cleanup(func() { client.Close() })
 		r.start(t, client.Send)
 	}
 	leader.elect(t)

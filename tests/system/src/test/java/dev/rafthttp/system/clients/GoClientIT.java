@@ -1,6 +1,12 @@
 package dev.rafthttp.system.clients;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.testkit.Jvm;
 import dev.rafthttp.testkit.Toolchains;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -9,7 +15,18 @@ class GoClientIT {
     @ParameterizedTest
     @ValueSource(strings = {"clients/go", "clients/go/etcdraft", "clients/go/etcdraft36", "examples/go-raft"})
     void shouldPassGoTests(String module) throws Exception {
-
         Toolchains.go(module, "test", "-vet=all", "-count=1", "./...").check();
+    }
+
+    @Test
+    @Tag("nodes")
+    void shouldPassGoTestsWithRealSidecars() {
+        List<String> rafthttp = Jvm.rafthttp(List.of("-Xmx128m"), List.of()).words();
+
+        String output = Toolchains.go("clients/go/etcdraft", "test", "-tags=sidecars", "-count=1", "-v")
+                .env("RAFTHTTP", String.join("\n", rafthttp))
+                .check();
+
+        assertThat(output).contains("--- PASS: TestWithSidecars ");
     }
 }
