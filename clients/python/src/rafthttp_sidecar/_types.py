@@ -1,0 +1,96 @@
+import abc
+import enum
+from collections.abc import AsyncIterator
+from dataclasses import dataclass
+
+
+class SidecarError(Exception):
+    """An operation failed: the sidecar rejected it, the session ended, or the client has stopped."""
+
+
+class WrongMemberError(SidecarError):
+    """The sidecar belongs to another member or cluster. The node must stop."""
+
+
+class RemovedError(SidecarError):
+    """The member was removed from the cluster. The node must stop, and its ID must not be reused."""
+
+
+class Dialect(enum.Enum):
+    """The protocol that a peer speaks."""
+
+    DEFAULT = enum.auto()  # The sidecar's --peer-dialect.
+    PUSH = enum.auto()  # A sidecar, a relay's uplink or the library.
+    ETCD = enum.auto()
+
+
+@dataclass(frozen=True)
+class Peer:
+    id: int
+    urls: list[str]  # http(s)://HOST:PORT, tried in order.
+    learner: bool = False
+    dialect: Dialect = Dialect.DEFAULT
+
+
+@dataclass(frozen=True)
+class Message:
+    member: int  # The recipient, or the authenticated sender.
+    raftpb: bytes  # An encoded raftpb.Message.
+    group: int = 0
+
+
+@dataclass(frozen=True)
+class Loss:
+    """Messages to a member were dropped or may not have arrived."""
+
+    member: int
+    groups: tuple[int, ...]  # Empty means all groups.
+    reason: str  # One of the sidecar's drop reasons, or the client's "queue_full" or "disconnected".
+    detail: str = ""
+
+
+@dataclass(frozen=True)
+class Snapshot:
+    """A received snapshot. Reading its data raises SidecarError if the transfer fails."""
+
+    message: Message  # The MsgSnap.
+    inline: bool  # Whether the data must be put back into the message's snapshot.data.
+    size: int  # In bytes.
+    chunks: AsyncIterator[bytes]
+
+    async def read(self) -> bytearray:
+        """Reads the remaining chunks into memory."""
+        data = bytearray()
+        async for chunk in self.chunks:
+            data += chunk
+        return data
+
+
+class Handler(abc.ABC):
+    """The node's side of a `Client`. An exception stops the client, unless `on_snapshot` raises it."""
+
+    @abc.abstractmethod
+    async def on_message(self, message: Message) -> None:
+        """Passes a message to Raft. Canceled if the session ends.
+
+        The client reads nothing until this returns, which applies backpressure. So do not wait here for a leader, a
+        membership change or a snapshot.
+        """
+
+    @abc.abstractmethod
+    async def on_snapshot(self, snapshot: Snapshot) -> None:
+        """Reads a snapshot and passes it to Raft, or raises to reject it. Runs in a task that ends with the session."""
+
+    @abc.abstractmethod
+    def on_loss(self, loss: Loss) -> None:
+        """Reports the member to Raft as unreachable. Also called from within `Client.send`, which then raises any
+        exception itself."""
+
+    def on_connect(self) -> None:
+        """Called when a session has started."""
+
+    def on_disconnect(self) -> None:
+        """Called when a session has ended. Discard received messages that Raft has not accepted yet."""
+
+    def on_draining(self, grace_seconds: float) -> None:
+        """Called when the sidecar starts to shut down. A leader should transfer its leadership."""

@@ -1,0 +1,104 @@
+"""Real sidecars and a recording node for the tests."""
+
+import asyncio
+import hashlib
+import json
+import os
+import socket
+import subprocess
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+from rafthttp_sidecar import Client, Handler, Loss, Message, Snapshot
+
+# The command that runs rafthttp, as a JSON array.
+RAFTHTTP = json.loads(os.environ.get("RAFTHTTP_COMMAND", "null")) or [Path(__file__).parents[3] / "bin/rafthttp"]
+CLUSTER = 1
+TIMEOUT_SECONDS = 120
+APP, SNAP, HEARTBEAT = 3, 7, 8
+
+
+def raft_message(kind: int, sender: int, to: int, term: int = 1, padding: int = 0) -> Message:
+    """Encodes a raftpb.Message. The padding is in its context field."""
+    raftpb = bytes([0x08, kind, 0x10, to, 0x18, sender, 0x20]) + varint(term)
+    if kind == SNAP:
+        raftpb += bytes([0x4A, 6, 0x12, 4, 0x10, 9, 0x18, 1])  # snapshot {metadata {index: 9, term: 1}}
+    if padding:
+        raftpb += b"\x62" + varint(padding) + bytes(padding)
+    return Message(to, raftpb)
+
+
+def varint(value: int) -> bytes:
+    return bytes([value]) if value < 0x80 else bytes([value & 0x7F | 0x80]) + varint(value >> 7)
+
+
+def free_port() -> int:
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        return int(server.getsockname()[1])
+
+
+async def until(condition: Callable[[], object], step: Callable[[], object] = lambda: None) -> None:
+    async with asyncio.timeout(TIMEOUT_SECONDS):
+        while not condition():
+            step()
+            await asyncio.sleep(0.05)
+
+
+class Sidecar:
+    """A sidecar process whose options name no other member."""
+
+    def __init__(self, directory: Path, member: int, url: str, *options: str) -> None:
+        self.member, self.url, self.peer_url = member, url, f"http://127.0.0.1:{free_port()}"
+        self._command = [*RAFTHTTP, "sidecar", f"--member-id={member:x}", f"--cluster-id={CLUSTER:x}",
+                         f"--peer={member:x}={self.peer_url}", f"--listen-node={url}",
+                         f"--snapshot-dir={directory}/snapshots-{member}", *options]
+        self.start()
+
+    def start(self) -> None:
+        self.process = subprocess.Popen(self._command, env={**os.environ, "JAVA_OPTS": "-Xmx128m"})
+
+    def kill(self) -> None:
+        self.process.kill()
+        self.process.wait()
+
+
+class Node(Handler):
+    """Records what its client delivers."""
+
+    def __init__(self, url: str, member: int, **options: Any) -> None:
+        self.messages: list[Message] = []
+        self.losses: list[Loss] = []
+        self.snapshots: list[tuple[Message, bool, bytes]] = []  # With the SHA-256 of the data.
+        self.events: list[str] = []
+        self.rejection: Exception | None = None
+        self.accepting = asyncio.Event()
+        self.accepting.set()
+        self.client = Client(url, member, CLUSTER, self, **options)
+        self.running = asyncio.create_task(self.client.run())
+
+    async def on_message(self, message: Message) -> None:
+        self.messages.append(message)
+        await self.accepting.wait()
+
+    async def on_snapshot(self, snapshot: Snapshot) -> None:
+        self.events.append("snapshot")
+        await self.accepting.wait()
+        if self.rejection:
+            raise self.rejection
+        self.snapshots.append((snapshot.message, snapshot.inline, hashlib.sha256(await snapshot.read()).digest()))
+
+    def on_loss(self, loss: Loss) -> None:
+        self.losses.append(loss)
+
+    def on_connect(self) -> None:
+        self.events.append("connect")
+
+    def on_disconnect(self) -> None:
+        self.events.append("disconnect")
+
+    def on_draining(self, grace_seconds: float) -> None:
+        self.events.append("draining")
+
+    def lost(self, reason: str) -> list[Loss]:
+        return [loss for loss in self.losses if loss.reason == reason]

@@ -1,0 +1,126 @@
+"""Tests the rules that need a scripted sidecar."""
+
+import asyncio
+import tempfile
+import time
+import unittest
+from unittest import mock
+
+from rafthttp_sidecar import Client, Loss, Message, Peer, _client
+from rafthttp_sidecar import session_pb2 as pb
+from sidecars import Node, until, varint
+
+
+def delimited(frame: pb.ToNode) -> bytes:
+    return varint(frame.ByteSize()) + frame.SerializeToString()
+
+
+def message(raftpb: bytes) -> bytes:
+    return delimited(pb.ToNode(message=pb.RaftMessage(member=2, raftpb=raftpb)))
+
+
+class SessionTest(unittest.IsolatedAsyncioTestCase):
+    async def asyncSetUp(self) -> None:
+        asyncio.get_running_loop().set_debug(False)
+        self.enterContext(mock.patch.multiple(_client, PING_SECONDS=0.1, SILENCE_SECONDS=3600))
+        path = self.enterContext(tempfile.TemporaryDirectory()) + "/socket"
+        self.connections = asyncio.Queue[tuple[asyncio.StreamReader, asyncio.StreamWriter]]()
+        server = await asyncio.start_unix_server(lambda *streams: self.connections.put_nowait(streams), path)
+        self.addCleanup(server.close)
+        self.node = Node(f"unix:{path}", 1)
+        self.client = self.node.client
+        self.addCleanup(self.node.running.cancel)
+        await self.accept()
+        self.writer.write(delimited(pb.ToNode(welcome=pb.Welcome(session=1))))
+        await self.client.wait_connected()
+
+    async def accept(self) -> pb.FromNode:
+        self.reader, self.writer = await self.connections.get()
+        self.addCleanup(self.writer.transport.abort)
+        await self.reader.readuntil(b"\r\n\r\n")
+        self.writer.write(b"HTTP/1.1 101 Switching Protocols\r\n\r\n")
+        return await self.read()
+
+    async def read(self) -> pb.FromNode:
+        prefix = await self.reader.readexactly(1)
+        while prefix[-1] & 0x80:
+            prefix += await self.reader.readexactly(1)
+        size = sum((byte & 0x7F) << 7 * i for i, byte in enumerate(prefix))
+        return pb.FromNode.FromString(await self.reader.readexactly(size))
+
+    async def test_should_write_urgent_message_first_when_bulk_queue_is_full(self) -> None:
+        for _ in range(32):
+            self.client.send(Message(2, bytes(1 << 20), group=5), bulk=True)
+        self.client.send(Message(2, b"heartbeat"))
+
+        self.assertEqual([(loss.groups, loss.reason) for loss in self.node.losses], [((5,), "queue_full")])
+        while (frame := await self.read()).HasField("ping"):
+            pass
+        self.assertEqual(frame.message.raftpb, b"heartbeat")
+
+    async def test_should_ping_when_delivery_is_blocked(self) -> None:
+        self.node.accepting.clear()
+        self.writer.write(message(b"first") + message(b"second"))
+        await until(lambda: self.node.messages)
+
+        for _ in range(3):
+            self.assertTrue((await self.read()).HasField("ping"))
+        self.assertEqual(self.node.messages, [Message(2, b"first")])
+
+    async def test_should_discard_buffered_messages_after_suspension(self) -> None:
+        self.node.accepting.clear()
+        self.writer.write(message(b"first") + message(b"stale"))
+        await until(lambda: self.node.messages)
+
+        with mock.patch.object(_client, "SILENCE_SECONDS", 0.4):
+            self.node.accepting.set()
+            time.sleep(0.4)
+            await until(lambda: "disconnect" in self.node.events)
+
+        self.assertEqual(self.node.messages, [Message(2, b"first")])
+
+    async def test_should_ignore_unknown_frames(self) -> None:
+        self.writer.write(b"\x03\xa2\x06\x00" + message(b"known"))
+
+        await until(lambda: self.node.messages)
+
+        self.assertEqual(self.node.events, ["connect"])
+
+    async def test_should_report_recipients_and_repeat_membership_when_session_ends(self) -> None:
+        self.client.send(Message(2, b"heartbeat"))
+        change = self.client.set_peers([Peer(2, ["http://peer:1"])], removed=[3])
+
+        self.writer.write(b"\x01\xff")
+        hello = (await self.accept()).hello
+
+        self.assertEqual(self.node.losses, [Loss(2, (), "disconnected")])
+        members = [pb.Member(id=2, urls=["http://peer:1"]), pb.Member(id=3, status="STATUS_REMOVED")]
+        self.assertEqual(hello.membership, pb.Membership(members=members, complete=True))
+        self.writer.write(delimited(pb.ToNode(welcome=pb.Welcome(session=2))))
+        self.writer.write(delimited(pb.ToNode(membership_result=pb.Result())))
+        await change
+
+    async def test_should_start_snapshot_after_result_of_membership(self) -> None:
+        self.client.add_peer(Peer(2, ["http://peer:1"]))
+        sending = asyncio.create_task(self.client.send_snapshot(Message(2, b"snapshot"), b"data", inline=True))
+        for _ in range(3):  # The membership and two pings.
+            await self.read()
+        self.assertTrue(self.connections.empty())
+
+        self.writer.write(delimited(pb.ToNode(membership_result=pb.Result())))
+
+        self.assertEqual((await self.accept()).send_snapshot.size, 4)
+        sending.cancel()
+        await self.reader.read()  # Canceling closes the connection.
+
+    async def test_should_stop_when_handler_fails(self) -> None:
+        with mock.patch.object(self.node, "on_message", side_effect=OSError("disk full")):
+            self.writer.write(message(b"append"))
+
+            with self.assertRaisesRegex(OSError, "disk full"):
+                await self.node.running
+
+    async def test_should_reject_invalid_url(self) -> None:
+        for url in "localhost:2381", "http://localhost", "unix:", "unix://relative/path":
+            with self.subTest(url), self.assertRaisesRegex(ValueError, "invalid sidecar URL"):
+                Client(url, 1, 1, self.node)
