@@ -5,6 +5,7 @@ import threading
 import time
 import urllib.parse
 import uuid
+from collections.abc import Callable
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 TIMEOUT_SECONDS = 5
@@ -35,7 +36,7 @@ def member_id(text: str) -> str:
 
 
 def _peer_url(text: str) -> str:
-    """Validates a peer URL, because one invalid URL would make the sidecar reject the whole peer set."""
+    """Validates a peer URL, because the sidecar would reject an invalid one only after it was committed."""
     url = urllib.parse.urlsplit(text)
     if url.scheme not in ("http", "https") or not url.hostname or not url.port or url.path:
         raise ValueError(f"invalid peer URL {text!r}: expected http://HOST:PORT")
@@ -73,7 +74,7 @@ class _Handler(BaseHTTPRequestHandler):
             self.close_connection = True  # The body may be unread.
             self._respond(400, f"{error}\n")
             return
-        self.server.inbox.put(request)
+        self.server.submit(request)
         self._respond(*request.response.get())
 
     do_GET = do_PUT = do_DELETE = _serve
@@ -93,9 +94,9 @@ class _Server(ThreadingHTTPServer):
     request_queue_size = 128
 
 
-def start(address: str, inbox: queue.SimpleQueue):
-    """Starts a background HTTP server that puts a Request into `inbox` for each client request."""
+def start(address: str, submit: Callable[[Request], object]):
+    """Starts a background HTTP server whose threads call `submit` for each client request."""
     host, _, port = address.rpartition(":")
     server = _Server((host, int(port)), _Handler)
-    server.inbox = inbox
+    server.submit = submit
     threading.Thread(target=server.serve_forever, daemon=True).start()

@@ -1,26 +1,26 @@
 #!/usr/bin/env python3
-"""A replicated key-value store behind a rafthttp sidecar, using only the Python 3.11 standard library.
+"""A replicated key-value store behind a rafthttp sidecar, using the client in clients/python.
 
-Start with this file: its loop connects Raft (raft.py, storage.py), the sidecar (sidecar.py) and the client API
-(api.py). See docs/guides/your-raft-library.md for how to run a cluster.
+Start with this file: it connects Raft (raft.py, storage.py), the sidecar and the store's HTTP API (api.py). See
+docs/guides/your-raft-library.md for how to run a cluster.
 """
 
 import argparse
-import itertools
+import asyncio
+import contextlib
 import json
 import logging
-import os
-import queue
 import signal
 import sys
-import threading
 import time
 from pathlib import Path
 
+import rafthttp_sidecar as sidecar
+
 import api
+import raftpb
 from raft import NONE, Raft
-from raftpb import Entry, Message, Snapshot
-from sidecar import Draining, Sidecar, SnapshotResult, Stop, Unreachable
+from raftpb import Entry, Snapshot
 from storage import Storage
 
 log = logging.getLogger("node")
@@ -34,14 +34,16 @@ HANDOVER_SECONDS = 2
 EXIT_STOPPED = 3
 
 
-class Node:
-    """A cluster member. Its state is confined to the `run` thread; other threads submit work through `inbox`."""
+class Node(sidecar.Handler):
+    """A cluster member. Its state is confined to the event loop."""
 
     def __init__(self, options):
-        self.inbox = queue.SimpleQueue()  # Client requests, or None as a wakeup from the sidecar client.
         self.storage = Storage(options.data)
         self.raft = Raft(options.id, self.storage)
-        self.sidecar = Sidecar(options.node, options.id, options.cluster, wake=lambda: self.inbox.put(None))
+        self.client = sidecar.Client(options.node, options.id, options.cluster, self)
+        self.changed = asyncio.Event()  # Set when Raft may have something to persist, send or apply.
+        self.tasks = asyncio.TaskGroup()
+        self.requests = []  # Client requests that have not been served yet.
         # The replicated state. Member IDs are hexadecimal strings because JSON keys must be strings.
         self.state = {"keys": {}, "members": options.members, "removed": []}
         self.waiting = {}  # Proposed client requests, by ID.
@@ -54,47 +56,74 @@ class Node:
         self.set_peers()
         self.apply_committed()
 
-    def run(self):
-        self.sidecar.start()
-        next_tick = time.monotonic()
-        while not self.can_exit():
-            for item in itertools.chain(self.next_batch(until=next_tick), self.sidecar.receive()):
-                self.handle(item)
-            if time.monotonic() >= next_tick:
-                next_tick = time.monotonic() + TICK_SECONDS
-                self.raft.tick()
-                self.expire_requests()
-            for message in self.raft.flush():  # One fsync for the whole batch.
-                self.sidecar.send(message)
-            self.apply_committed()
+    async def run(self):
+        async with self.tasks:
+            self.tasks.create_task(self.client.run())
+            next_tick = time.monotonic()
+            while not self.can_exit():
+                with contextlib.suppress(TimeoutError):
+                    async with asyncio.timeout(next_tick - time.monotonic()):
+                        await self.changed.wait()
+                self.changed.clear()
+                while self.requests:
+                    self.serve(self.requests.pop(0))
+                if time.monotonic() >= next_tick:
+                    next_tick = time.monotonic() + TICK_SECONDS
+                    self.raft.tick()
+                    self.expire_requests()
+                for message in self.raft.flush():  # One fsync for the whole batch.
+                    self.send(message)
+                self.apply_committed()
+            await self.client.close()
 
-    def next_batch(self, until):
+    # The sidecar
+
+    def send(self, message):
+        encoded = sidecar.Message(message.to, raftpb.encode(message))
+        if message.snapshot:
+            self.tasks.create_task(self.send_snapshot(encoded, message.snapshot.data))
+        else:
+            self.client.send(encoded, bulk=message.type in ("MsgApp", "MsgProp"))
+
+    async def send_snapshot(self, message, data):
         try:
-            first = self.inbox.get(timeout=max(0, until - time.monotonic()))
-        except queue.Empty:
-            return []
-        return [first, *(self.inbox.get() for _ in range(self.inbox.qsize()))]
+            await self.client.send_snapshot(message, data, inline=True)
+        except sidecar.SidecarError as error:
+            log.warning("failed to send a snapshot to %x: %s", message.member, error)
+            self.raft.report_snapshot(message.member, succeeded=False)
+        else:
+            self.raft.report_snapshot(message.member, succeeded=True)
 
-    def handle(self, item):
-        match item:
-            case Message():
-                self.raft.step(item)
-            case Unreachable(peer):
-                self.raft.report_unreachable(peer)
-            case SnapshotResult(peer, succeeded):
-                self.raft.report_snapshot(peer, succeeded)
-            case Draining():
-                self.raft.transfer_leadership()
-            case Stop(reason):
-                stop(reason)
-            case api.Request():
-                self.serve(item)
+    async def on_message(self, message):
+        try:
+            decoded = raftpb.decode(message.raftpb)
+        except ValueError as error:
+            log.warning("ignored a message from %x: %s", message.member, error)
+        else:
+            self.raft.step(decoded)
+            self.changed.set()
+
+    async def on_snapshot(self, snapshot):
+        message = raftpb.decode(snapshot.message.raftpb)
+        if snapshot.size:
+            if message.snapshot.data:
+                raise ValueError("the snapshot has both snapshot.data and separate data; this store uses only one")
+            message.snapshot.data = await snapshot.read()
+        self.raft.step(message)
+        self.changed.set()
+
+    def on_loss(self, loss):
+        self.raft.report_unreachable(loss.member)
+
+    def on_draining(self, grace_seconds):
+        self.raft.transfer_leadership()
+        self.changed.set()
 
     # Shutdown
 
-    def on_signal(self, *_):
-        """Only sets the exit deadline, because a signal handler can interrupt the loop at any point."""
+    def on_signal(self):
         self.exit_deadline = self.exit_deadline or time.monotonic() + HANDOVER_SECONDS
+        self.changed.set()
 
     def can_exit(self):
         """Returns whether the node may exit. A leader first transfers leadership to avoid an election timeout."""
@@ -104,6 +133,10 @@ class Node:
         return self.raft.leader not in (self.raft.id, NONE) or time.monotonic() >= self.exit_deadline
 
     # Clients
+
+    def submit(self, request):
+        self.requests.append(request)
+        self.changed.set()
 
     def serve(self, request):
         match request.command:
@@ -170,24 +203,13 @@ class Node:
 
     def members_changed(self):
         if f"{self.raft.id:x}" in self.state["removed"]:
-            stop("this member was removed")
+            raise sidecar.RemovedError("this member was removed")
         self.raft.set_voters({int(member, 16) for member in self.state["members"]})
         self.set_peers()
 
     def set_peers(self):
-        urls = {int(member, 16): url for member, url in self.state["members"].items()}
-        self.sidecar.set_peers(urls, [int(member, 16) for member in self.state["removed"]])
-
-
-def stop(reason):
-    log.error("stopping: %s", reason)
-    sys.exit(EXIT_STOPPED)
-
-
-def crash(failure):
-    """Exits on an uncaught exception in any thread, because the node would otherwise appear healthy but not work."""
-    log.critical("uncaught exception in a background thread", exc_info=failure.exc_value)
-    os._exit(1)
+        peers = [sidecar.Peer(int(member, 16), [url]) for member, url in self.state["members"].items()]
+        self.client.set_peers(peers, removed=[int(member, 16) for member in self.state["removed"]])
 
 
 def parse_options():
@@ -201,22 +223,30 @@ def parse_options():
     parser.add_argument("--id", type=hexadecimal, default=1, help="member ID in hexadecimal")
     parser.add_argument("--cluster", type=hexadecimal, default=1, help="cluster ID in hexadecimal")
     parser.add_argument("--members", type=members, required=True, help="peer URLs of all members (ID=URL,...)")
-    parser.add_argument("--node", default="http://127.0.0.1:2381", help="the sidecar's --listen-node URL (http only)")
+    parser.add_argument("--node", default="http://127.0.0.1:2381", help="the sidecar's --listen-node URL")
     parser.add_argument("--data", type=Path, default="data", help="data directory")
     parser.add_argument("--listen", default="127.0.0.1:8080", help="address to listen on for client requests")
     parser.add_argument("--join", action="store_true", help="start with an empty log and join an existing cluster")
     return parser.parse_args()
 
 
+async def serve(options):
+    node, loop = Node(options), asyncio.get_running_loop()
+    loop.add_signal_handler(signal.SIGTERM, node.on_signal)
+    loop.add_signal_handler(signal.SIGINT, node.on_signal)
+    api.start(options.listen, lambda request: loop.call_soon_threadsafe(node.submit, request))
+    await node.run()
+
+
 def main():
     logging.basicConfig(level=logging.INFO, format="%(asctime)s %(levelname)s %(name)s: %(message)s")
-    threading.excepthook = crash
-    options = parse_options()
-    node = Node(options)
-    signal.signal(signal.SIGTERM, node.on_signal)
-    signal.signal(signal.SIGINT, node.on_signal)
-    api.start(options.listen, node.inbox)
-    node.run()
+    status = 0
+    try:
+        asyncio.run(serve(parse_options()))
+    except* (sidecar.RemovedError, sidecar.WrongMemberError) as errors:
+        log.error("stopping: %s", errors.exceptions[0])
+        status = EXIT_STOPPED
+    sys.exit(status)
 
 
 if __name__ == "__main__":

@@ -17,7 +17,7 @@ class Snapshot:
 
     index: int = 0
     term: int = 0
-    data: bytes | memoryview = b""  # Received data is a view into the frame to avoid a large copy.
+    data: bytes | bytearray | memoryview = b""
 
 
 @dataclass
@@ -44,18 +44,15 @@ _NUMBERS = {2: "to", 3: "sender", 4: "term", 5: "log_term", 6: "index", 8: "comm
 _TYPE, _ENTRIES, _SNAPSHOT = 1, 7, 9
 
 
-def encode_frame(message: Message) -> list[bytes]:
-    """Returns the length-prefixed message as a list of parts, so that snapshot data is not copied."""
-    header = _field(_TYPE, _TYPE_NUMBERS[message.type])
-    header += b"".join(_field(number, getattr(message, name)) for number, name in _NUMBERS.items())
-    header += b"".join(_field(_ENTRIES, _field(1, _ENTRY_TYPES.index(e.type)) + _field(2, e.term) + _field(3, e.index)
-                            + _field(4, e.data)) for e in message.entries)
-    data = b""
+def encode(message: Message) -> bytes:
+    """Leaves out a snapshot's data, which the sidecar transfers in chunks."""
+    encoded = _field(_TYPE, _TYPE_NUMBERS[message.type])
+    encoded += b"".join(_field(number, getattr(message, name)) for number, name in _NUMBERS.items())
+    encoded += b"".join(_field(_ENTRIES, _field(1, _ENTRY_TYPES.index(e.type)) + _field(2, e.term) + _field(3, e.index)
+                             + _field(4, e.data)) for e in message.entries)
     if snapshot := message.snapshot:
-        data = snapshot.data
-        prefix = _field(2, _field(2, snapshot.index) + _field(3, snapshot.term)) + _bytes_header(1, len(data))
-        header += _bytes_header(_SNAPSHOT, len(prefix) + len(data)) + prefix
-    return [(len(header) + len(data)).to_bytes(8) + header, data]
+        encoded += _field(_SNAPSHOT, _field(2, _field(2, snapshot.index) + _field(3, snapshot.term)))
+    return encoded
 
 
 def decode(encoded: bytes) -> Message:
@@ -79,11 +76,7 @@ def decode(encoded: bytes) -> Message:
 def _field(number: int, value: int | bytes) -> bytes:
     if isinstance(value, int):
         return _varint(number << 3) + _varint(value)
-    return _bytes_header(number, len(value)) + value
-
-
-def _bytes_header(number: int, length: int) -> bytes:
-    return _varint(number << 3 | 2) + _varint(length)
+    return _varint(number << 3 | 2) + _varint(len(value)) + value
 
 
 def _varint(value: int) -> bytes:

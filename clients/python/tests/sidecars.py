@@ -13,7 +13,7 @@ from typing import Any
 from rafthttp_sidecar import Client, Handler, Loss, Message, Snapshot
 
 # The command that runs rafthttp, as a JSON array.
-RAFTHTTP = json.loads(os.environ.get("RAFTHTTP_COMMAND", "null")) or [Path(__file__).parents[3] / "bin/rafthttp"]
+RAFTHTTP = json.loads(os.environ.get("SIDECAR_LAUNCHER", "null")) or [Path(__file__).parents[3] / "bin/rafthttp"]
 CLUSTER = 1
 TIMEOUT_SECONDS = 120
 APP, SNAP, HEARTBEAT = 3, 7, 8

@@ -91,10 +91,10 @@ class _Session:
 
     async def ping(self) -> NoReturn:
         while True:
-            await asyncio.sleep(PING_SECONDS)
             self.check_suspension()
             self.last_ping = time.monotonic()
             self.enqueue(self.urgent, encode(pb.FromNode(ping=pb.Ping())))
+            await asyncio.sleep(PING_SECONDS)
 
     def check_suspension(self) -> None:
         if (seconds := time.monotonic() - self.last_ping) >= SILENCE_SECONDS:
@@ -290,8 +290,7 @@ class Client:
                 welcome = (await connection.expect("welcome")).welcome
         except TimeoutError:
             raise SidecarError(f"no welcome within {CONNECT_SECONDS} s") from None
-        session.id, session.last_ping = welcome.session, time.monotonic()
-        self._max_message_bytes = welcome.max_message_bytes
+        session.id, self._max_message_bytes = welcome.session, welcome.max_message_bytes
         log.info("connected to the sidecar at %s", self._url)
         self._log_limits.pop("session", None)  # Always log why a session ended.
         self._connected.set()
