@@ -34,9 +34,9 @@ class DocumentedCommandsIT {
     private static final String[] PAGE_PREFIXES = System.getProperty("page", "").split(",", -1);
 
     private static final Path CHECKOUT = Checkout.root();
-    /** The checkout directories that documented commands refer to. */
+    /** The checkout directories and files that documented commands refer to. */
     private static final List<String> SOURCES =
-            List.of("clients", "examples", "rafthttp-core/src/main/proto", "rafthttp-core/src/test/resources/golden");
+            List.of("clients", "examples", "docs/reference/session.md", "rafthttp-core/src/main/proto", "rafthttp-core/src/test/resources/golden");
     /**
      * The JVM options for documented commands. They enable only the C1 compiler, so that short-lived JVMs start faster.
      */
