@@ -4,6 +4,9 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.sidecar.fixture.TestNode;
 import dev.rafthttp.system.Loopback;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Command;
@@ -120,6 +123,15 @@ final class RaftMember implements AutoCloseable {
         return arguments;
     }
 
+    /** Opens a session in place of the node, retrying until the sidecar has started. */
+    TestNode attach() {
+        return await("a session (logs in " + directory + ")")
+                .atMost(TIMEOUT)
+                .pollDelay(Duration.ZERO)
+                .ignoreExceptionsInstanceOf(IOException.class)
+                .until(() -> TestNode.attach(sidecarUrl, MemberId.parse(id), new ClusterId(1)), Objects::nonNull);
+    }
+
     /** Returns a curl command that calls the sidecar API over its Unix socket. */
     Command curl(String path, String... options) {
         List<String> command = new ArrayList<>(
@@ -154,6 +166,11 @@ final class RaftMember implements AutoCloseable {
     String awaitVerification() throws IOException, InterruptedException {
         Objects.requireNonNull(sidecar).awaitExit(TIMEOUT.multipliedBy(2));
         return sidecar.output();
+    }
+
+    /** Sends SIGTERM to the sidecar, and returns its exit status. */
+    int terminateSidecar() {
+        return Objects.requireNonNull(sidecar).terminate();
     }
 
     void killSidecar() {

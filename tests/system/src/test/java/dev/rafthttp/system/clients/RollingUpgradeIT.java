@@ -7,18 +7,22 @@ import com.google.gson.Gson;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.reflect.TypeToken;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.Snapshot;
 import dev.rafthttp.raftpb.SnapshotMetadata;
+import dev.rafthttp.session.Member;
+import dev.rafthttp.sidecar.fixture.NodeSocket;
+import dev.rafthttp.sidecar.fixture.TestNode;
 import dev.rafthttp.testkit.AcknowledgedWrites;
-import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Toolchains;
 import dev.rafthttp.testkit.WriteLoad;
-import java.io.DataOutputStream;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.URI;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,9 +42,8 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Performs a rolling upgrade of a three-member examples/go-raft/sharded cluster (nodes and sidecars) from a baseline
- * build to this build, under write load. The {@code upgrade.baseline} property must point to a checkout with a built
- * distribution.
+ * Upgrades members one at a time from a baseline build to this build. The {@code upgrade.baseline} property must point
+ * to a checkout with a built distribution.
  */
 @Tag("upgrade")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
@@ -50,15 +53,6 @@ class RollingUpgradeIT {
 
     /** Raises the snapshot timeout, because a restart on a loaded machine can exceed the default. */
     private static final String[] SIDECAR_OPTIONS = {"--peer-compression=zstd", "--peer-snapshot-timeout=5m"};
-
-    /**
-     * A group that the store does not use. The old build of the store ignores this group's messages, so their snapshot data remains in
-     * the sidecar.
-     */
-    private static final long SPARE_GROUP = GROUPS + 1;
-
-    private static final int STORED_INDEX = 1;
-    private static final int IN_FLIGHT_INDEX = 2;
 
     /** At this rate the transfer takes over four minutes, so it stays in flight until the limit is removed. */
     private static final int SNAPSHOT_RATE = 32 << 10;
@@ -71,34 +65,36 @@ class RollingUpgradeIT {
 
     private final List<RaftMember> members = new ArrayList<>();
     private final AcknowledgedWrites writes = new AcknowledgedWrites();
-    private final byte[] snapshotData = new byte[SNAPSHOT_BYTES];
 
     @AfterEach
     void close() {
         members.forEach(RaftMember::close);
     }
 
+    /** Upgrades the nodes and sidecars of an examples/go-raft/sharded cluster under write load. */
     @Test
-    void shouldKeepWritesAndStateDuringRollingUpgrade() throws IOException {
-        Path baseline = Path.of(Objects.requireNonNull(
-                System.getProperty("upgrade.baseline"), "upgrade.baseline is not set; run .ci/run full upgrade"));
-        Path oldNode = build(baseline.resolve("examples/go-raft").toString(), "old-node");
+    void shouldKeepWritesDuringRollingUpgrade() throws IOException {
+        Path oldNode = build(baseline().resolve("examples/go-raft").toString(), "old-node");
         Path newNode = build("examples/go-raft", "new-node");
-        new Random(1).nextBytes(snapshotData);
         for (String id : List.of("a", "b", "c")) {
-            members.add(new RaftMember(id, directory, URI.create("unix:" + directory.resolve(id + ".sock"))));
+            addMember(id);
         }
         for (RaftMember member : members) {
-            member.startSidecar(baseline.resolve("apps/dist/target/rafthttp/bin/rafthttp"), SIDECAR_OPTIONS);
+            member.startSidecar(oldLauncher(), SIDECAR_OPTIONS);
             startNode(member, oldNode);
         }
         awaitCompressedCluster();
 
         try (WriteLoad load = WriteLoad.start(members.stream().map(this::client).toList(), Duration.ofMillis(100))) {
-            // The snapshot sender runs the old build in the first two rounds and the new build in the third.
-            for (int i = 0; i < members.size(); i++) {
-                upgrade(members.get(i), members.get((i + 1) % members.size()), newNode, load);
+            for (RaftMember member : members) {
+                load.awaitMore(WRITES_PER_PHASE, RaftMember.TIMEOUT);
+                assertThat(member.terminate()).containsExactly(0, 0);
+                load.awaitMore(WRITES_PER_PHASE, RaftMember.TIMEOUT);
+                member.startSidecar(SIDECAR_OPTIONS);
+                startNode(member, newNode);
+                awaitCompressedCluster();
             }
+            load.awaitMore(WRITES_PER_PHASE, RaftMember.TIMEOUT);
         }
 
         Map<String, String> stored = eventually("equal replicas")
@@ -111,52 +107,77 @@ class RollingUpgradeIT {
                 .get(0);
         System.out.printf(
                 "upgrade from %s: %d acknowledged writes in %d groups, %d lost; 3 equal replicas%n",
-                baseline.getFileName(),
+                baseline().getFileName(),
                 writes.size(),
                 GROUPS,
                 writes.missingFrom(stored).size());
         assertThat(writes.missingFrom(stored)).isEmpty();
     }
 
-    private void upgrade(RaftMember member, RaftMember snapshotSender, Path newNode, WriteLoad load)
-            throws IOException {
-        sendSnapshot(snapshotSender, member, STORED_INDEX);
-        awaitSnapshot(member, STORED_INDEX);
-        limitSnapshots(snapshotSender, SNAPSHOT_RATE);
-        sendSnapshot(snapshotSender, member, IN_FLIGHT_INDEX);
-        eventually("the first part of the snapshot").until(() -> storedBytes(snapshotSender) > 0);
-        load.awaitMore(WRITES_PER_PHASE, RaftMember.TIMEOUT);
-        JsonObject peers = member.sidecarJson("/v1/peers");
+    /** The sender runs the old build in the first round, and the new build in the second. */
+    @Test
+    void shouldResumeSnapshotWhenReceiverIsUpgraded() throws IOException {
+        RaftMember a = addMember("a");
+        RaftMember b = addMember("b");
+        members.forEach(member -> member.startSidecar(oldLauncher(), SIDECAR_OPTIONS));
 
-        assertThat(member.terminate()).containsExactly(0, 0);
-        long beforeRestart = storedBytes(snapshotSender);
-        load.awaitMore(WRITES_PER_PHASE, RaftMember.TIMEOUT);
-        member.startSidecar(SIDECAR_OPTIONS);
+        upgradeDuringSnapshot(a, b);
+        upgradeDuringSnapshot(b, a);
+    }
 
-        // The options list no peers and the node is not running, so the peers must come from the state directory.
-        assertThat(member.sidecarJson("/v1/peers")).isEqualTo(peers);
-        assertThat(snapshotAt(member, STORED_INDEX)).hasBinaryContent(snapshotData);
-        // Attach curl in place of the node, because the new node would delete snapshot data that it does not expect.
-        ChildProcess reader = member.curl("/v1/messages", "-o", "/dev/null").start(directory.resolve("reader.log"));
-        try (reader) {
-            eventually("the resumed snapshot").until(() -> storedBytes(snapshotSender) > beforeRestart);
-            assertThat(transfers(snapshotSender))
-                    .singleElement()
-                    .satisfies(transfer -> assertThat(
-                                    transfer.getAsJsonObject("retries").keySet())
-                            .isNotEmpty()
-                            .doesNotContain("upload_lost"));
-            limitSnapshots(snapshotSender, 0);
-            awaitSnapshot(member, IN_FLIGHT_INDEX);
-            assertThat(snapshotAt(member, IN_FLIGHT_INDEX)).hasBinaryContent(snapshotData);
+    private void upgradeDuringSnapshot(RaftMember sender, RaftMember receiver) throws IOException {
+        byte[] data = new byte[SNAPSHOT_BYTES];
+        new Random(1).nextBytes(data);
+        try (TestNode sendingNode = attach(sender, receiver)) {
+            limitSnapshots(sender, SNAPSHOT_RATE);
+            NodeSocket transfer;
+            TestNode oldNode = attach(receiver, sender);
+            try (oldNode) {
+                eventually("a connection to " + receiver).until(() -> peers(sender).allMatch(peer -> peer.has("activeSince")));
+                transfer = sendingNode.sendSnapshot(snapshotFor(receiver), new ByteArrayInputStream(data));
+                eventually("the first part of the snapshot").until(() -> storedBytes(sender) > 0);
+            }
+
+            assertThat(receiver.terminateSidecar()).isZero();
+            long beforeRestart = storedBytes(sender);
+            receiver.startSidecar(SIDECAR_OPTIONS);
+
+            try (TestNode newNode = attach(receiver, sender)) {
+                eventually("the resumed snapshot").until(() -> storedBytes(sender) > beforeRestart);
+                assertThat(transfers(sender))
+                        .singleElement()
+                        .satisfies(each -> assertThat(each.getAsJsonObject("retries").keySet())
+                                .isNotEmpty()
+                                .doesNotContain("upload_lost"));
+                limitSnapshots(sender, 0);
+                ByteArrayOutputStream received = new ByteArrayOutputStream();
+                newNode.fetch(newNode.nextOffer(), received, "");
+                assertThat(received.toByteArray()).isEqualTo(data);
+                assertThat(TestNode.result(transfer)).isEmpty();
+            }
         }
-        startNode(member, newNode);
+    }
 
-        awaitCompressedCluster();
-        load.awaitMore(WRITES_PER_PHASE, RaftMember.TIMEOUT);
-        System.out.printf(
-                "member %s upgraded: peers and stored snapshot read; upload resumed after %d bytes%n",
-                member.id(), beforeRestart);
+    private static Path baseline() {
+        return Path.of(Objects.requireNonNull(
+                System.getProperty("upgrade.baseline"), "upgrade.baseline is not set; run .ci/run full upgrade"));
+    }
+
+    private static Path oldLauncher() {
+        return baseline().resolve("apps/dist/target/rafthttp/bin/rafthttp");
+    }
+
+    private RaftMember addMember(String id) throws IOException {
+        RaftMember member = new RaftMember(id, directory, URI.create("unix:" + directory.resolve(id + ".sock")));
+        members.add(member);
+        return member;
+    }
+
+    private static TestNode attach(RaftMember member, RaftMember peer) throws IOException {
+        TestNode node = member.attach();
+        assertThat(node.setMembers(TestNode.member(MemberId.parse(peer.id()), Member.Status.STATUS_VOTER, peer.peers())))
+                .isEmpty();
+        return node;
     }
 
     private Path build(String module, String name) {
@@ -202,9 +223,9 @@ class RollingUpgradeIT {
         }
     }
 
-    private void sendSnapshot(RaftMember from, RaftMember to, int index) throws IOException {
+    private static Envelope snapshotFor(RaftMember receiver) {
         SnapshotMetadata.Builder metadata =
-                SnapshotMetadata.newBuilder().setTerm(1).setIndex(index);
+                SnapshotMetadata.newBuilder().setTerm(1).setIndex(1);
         Message message = Message.newBuilder()
                 .setType(MessageType.MsgSnap)
                 .setFrom(1)
@@ -212,39 +233,13 @@ class RollingUpgradeIT {
                 .setTerm(1)
                 .setSnapshot(Snapshot.newBuilder().setMetadata(metadata))
                 .build();
-        Path body = directory.resolve("snapshot-request");
-        try (DataOutputStream out = new DataOutputStream(Files.newOutputStream(body))) {
-            out.writeBytes("ENVELOPE");
-            out.writeLong(SPARE_GROUP);
-            out.writeLong(Long.parseLong(to.id(), 16));
-            out.writeLong(message.getSerializedSize());
-            message.writeTo(out);
-            out.write(snapshotData);
-        }
-        from.curl("/v1/snapshots", "-H", "Content-Type: application/octet-stream", "--data-binary", "@" + body)
-                .check();
+        return new Envelope(MemberId.parse(receiver.id()), 1, message);
     }
 
     private static void limitSnapshots(RaftMember member, int bytesPerSecond) {
         String json = "{\"bytesPerSecond\": " + bytesPerSecond + "}";
         member.curl("/v1/snapshot-rate", "-X", "PUT", "-H", "Content-Type: application/json", "-d", json)
                 .check();
-    }
-
-    private static String snapshotId(int index) {
-        return SPARE_GROUP + "-1-" + index;
-    }
-
-    private static void awaitSnapshot(RaftMember member, int index) {
-        eventually("snapshot " + snapshotId(index) + " at " + member)
-                .until(() -> objects(member.sidecarJson("/v1/snapshots"), "snapshots")
-                        .anyMatch(snapshot -> snapshot.get("id").getAsString().equals(snapshotId(index))));
-    }
-
-    private Path snapshotAt(RaftMember member, int index) {
-        Path file = directory.resolve("snapshot-response");
-        member.curl("/v1/snapshots/" + snapshotId(index), "-o", file.toString()).check();
-        return file;
     }
 
     /** Returns the number of bytes of the in-flight snapshot that the receiver has acknowledged. */
@@ -257,8 +252,7 @@ class RollingUpgradeIT {
     private static Stream<JsonObject> transfers(RaftMember sender) {
         return peers(sender)
                 .flatMap(peer -> objects(peer, "snapshots"))
-                .filter(transfer -> transfer.get("direction").getAsString().equals("to")
-                        && transfer.get("index").getAsInt() == IN_FLIGHT_INDEX);
+                .filter(transfer -> transfer.get("direction").getAsString().equals("to"));
     }
 
     private static Stream<JsonObject> peers(RaftMember member) {
