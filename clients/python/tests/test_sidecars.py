@@ -8,7 +8,6 @@ import ssl
 import subprocess
 import sys
 import tempfile
-import time
 import unittest
 from collections.abc import AsyncIterator
 from pathlib import Path
@@ -33,7 +32,8 @@ class SidecarsTest(unittest.IsolatedAsyncioTestCase):
                        "-addext subjectAltName=IP:127.0.0.1".split(), cwd=directory, check=True, capture_output=True)
         cls.sidecar_a = Sidecar(directory, A, f"unix:{directory}/a.sock")
         cls.addClassCleanup(cls.sidecar_a.kill)
-        cls.sidecar_b = Sidecar(directory, B, f"https://127.0.0.1:{free_port()}", f"--node-token-file={directory}/token",
+        cls.sidecar_b = Sidecar(directory, B, f"https://127.0.0.1:{free_port()}",
+                                f"--node-token-file={directory}/token",
                                 f"--node-cert-file={directory}/cert.pem", f"--node-key-file={directory}/key.pem")
         cls.addClassCleanup(cls.sidecar_b.kill)
 
@@ -100,7 +100,8 @@ class SidecarsTest(unittest.IsolatedAsyncioTestCase):
         receiving = asyncio.create_task(self.b.client.send_snapshot(raft_message(SNAP, B, A), b"data", inline=True))
         await until(lambda: "snapshot" in self.a.events)
         started = asyncio.Event()
-        sending = asyncio.create_task(self.a.client.send_snapshot(raft_message(SNAP, A, B), stalled(started), inline=True))
+        data = stalled(started)
+        sending = asyncio.create_task(self.a.client.send_snapshot(raft_message(SNAP, A, B), data, inline=True))
         await started.wait()
 
         self.sidecar_a.process.send_signal(signal.SIGSTOP)
@@ -129,16 +130,13 @@ class SidecarsTest(unittest.IsolatedAsyncioTestCase):
                 self.assertEqual(forked.result(), b"forked\n")
             finally:
                 parent.kill()
-            killed = time.monotonic()
             self.b.losses.clear()
             snapshot = asyncio.create_task(self.b.client.send_snapshot(raft_message(SNAP, B, A), b"data", inline=True))
 
             await until(lambda: self.b.lost("unreachable"), lambda: self.b.client.send(heartbeat))
 
-            print(f"unreachable report {time.monotonic() - killed:.1f} s after the kill", file=sys.stderr)
             with self.assertRaises(SidecarError):
                 await asyncio.wait_for(snapshot, TIMEOUT_SECONDS)
-            print(f"snapshot failed {time.monotonic() - killed:.1f} s after the kill", file=sys.stderr)
 
     async def test_should_report_limit_and_keep_session_when_message_is_too_large(self) -> None:
         limit = self.a.client.max_message_bytes

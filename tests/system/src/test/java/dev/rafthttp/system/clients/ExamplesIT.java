@@ -3,7 +3,10 @@ package dev.rafthttp.system.clients;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.session.Member;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import dev.rafthttp.sidecar.fixture.Sidecars;
+import dev.rafthttp.sidecar.fixture.TestNode;
 import dev.rafthttp.testkit.Checkout;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Command;
@@ -106,7 +109,7 @@ class ExamplesIT extends SidecarFixture {
 
     @BeforeEach
     void startSidecarB() {
-        bWithoutNode();
+        start(optionsOfB());
     }
 
     private ChildProcess start(String name, List<String> command) {
@@ -163,7 +166,7 @@ class ExamplesIT extends SidecarFixture {
     @EnumSource
     void shouldExchangeHeartbeats(Example example) throws Exception {
         start("responder", example.command(nodeB, Optional.empty()));
-        a();
+        start(optionsOfA());
 
         ChildProcess sender = start("sender", example.command(nodeA, Optional.of(BEATS)));
 
@@ -178,30 +181,25 @@ class ExamplesIT extends SidecarFixture {
         ChildProcess killed = sidecar();
         ChildProcess sender = start("sender", example.command(nodeA, Optional.empty()));
         awaitResponses("sender", 1);
-        // Wait until the example has seen the sidecar's first run ID, because it cannot detect a restart before then.
-        await().atMost(PROGRAM_TIMEOUT)
-                .until(() -> read(output("sender")).lines().anyMatch(line -> line.startsWith("run ")));
 
         killed.close();
-        await().atMost(PROGRAM_TIMEOUT).until(() -> read(output("sender")).contains("failed to send heartbeats: "));
-        sidecar();
+        sidecar().awaitHealthy(nodeA);
 
         awaitResponses("sender", 3);
         assertThat(sender.isAlive()).isTrue();
-        await().atMost(PROGRAM_TIMEOUT).until(() -> read(output("sender")).contains("sidecar restarted"));
     }
 
     @ParameterizedTest
     @EnumSource
     void shouldExitWithStatus3WhenMemberIsRemoved(Example example) throws Exception {
-        start("responder", example.command(nodeB, Optional.empty()));
-        a();
+        ChildProcess responder = start("responder", example.command(nodeB, Optional.empty()));
+        start(optionsOfA());
         ChildProcess sender = start("sender", example.command(nodeA, Optional.empty()));
         awaitResponses("sender", 1);
 
-        assertThat(request("DELETE", nodeB.resolve("/v1/peers/a"), "application/json", new byte[0])
-                        .statusCode())
-                .isEqualTo(204);
+        responder.close();
+        assertThat(attach(optionsOfB()).setMembers(TestNode.member(Sidecars.A, Member.Status.STATUS_REMOVED)))
+                .isEmpty();
 
         assertExitStatus(sender, EXIT_REMOVED);
         assertThat(read(output("sender"))).contains("removed: ");

@@ -33,7 +33,8 @@ class PythonClientIT {
     @Test
     void shouldPassItsTests() {
         // Without the C2 compiler's intrinsics, sending the large snapshot over TLS takes minutes.
-        List<String> rafthttp = Jvm.rafthttp(List.of("-Xmx128m", "-XX:TieredStopAtLevel=4"), List.of()).words();
+        List<String> rafthttp = Jvm.rafthttp(List.of("-Xmx128m", "-XX:TieredStopAtLevel=4"), List.of())
+                .words();
 
         Command.Result result = environment
                 .python("-m", "unittest", "discover", "--verbose", "--start-directory", CLIENT.resolve("tests"))

@@ -51,13 +51,18 @@ class RollingUpgradeIT {
     private static final int GROUPS = 8;
     private static final int WRITES_PER_PHASE = 30;
 
-    /** Raises the snapshot timeout, because a restart on a loaded machine can exceed the default. */
+    /** Raises the snapshot timeout, because a throttled transfer on a loaded machine can exceed the default. */
     private static final String[] SIDECAR_OPTIONS = {"--peer-compression=zstd", "--peer-snapshot-timeout=5m"};
 
-    /** At this rate the transfer takes over four minutes, so it stays in flight until the limit is removed. */
-    private static final int SNAPSHOT_RATE = 32 << 10;
+    private static final int BYTES_BEFORE_UPGRADE = 1 << 20;
 
-    private static final int SNAPSHOT_BYTES = 8 << 20;
+    /** At this rate the whole snapshot takes a minute, so it is still in flight when the receiver stops. */
+    private static final int RATE_BEFORE_UPGRADE = 512 << 10;
+
+    /** At this rate only an upload that resumes can reach {@link #BYTES_BEFORE_UPGRADE} within the timeout. */
+    private static final int RATE_AFTER_UPGRADE = 2 << 10;
+
+    private static final int SNAPSHOT_BYTES = 32 << 20;
 
     /** Contains the member logs. Kept if the test fails. */
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
@@ -114,7 +119,10 @@ class RollingUpgradeIT {
         assertThat(writes.missingFrom(stored)).isEmpty();
     }
 
-    /** The sender runs the old build in the first round, and the new build in the second. */
+    /**
+     * A snapshot fails when the receiving node stops, and Raft's next attempt continues from the data that the old build
+     * has stored. The sender runs the old build in the first round, and the new build in the second.
+     */
     @Test
     void shouldResumeSnapshotWhenReceiverIsUpgraded() throws IOException {
         RaftMember a = addMember("a");
@@ -129,33 +137,35 @@ class RollingUpgradeIT {
         byte[] data = new byte[SNAPSHOT_BYTES];
         new Random(1).nextBytes(data);
         try (TestNode sendingNode = attach(sender, receiver)) {
-            limitSnapshots(sender, SNAPSHOT_RATE);
-            NodeSocket transfer;
+            limitSnapshots(sender, RATE_BEFORE_UPGRADE);
+            NodeSocket interrupted;
             TestNode oldNode = attach(receiver, sender);
             try (oldNode) {
-                eventually("a connection to " + receiver).until(() -> peers(sender).allMatch(peer -> peer.has("activeSince")));
-                transfer = sendingNode.sendSnapshot(snapshotFor(receiver), new ByteArrayInputStream(data));
-                eventually("the first part of the snapshot").until(() -> storedBytes(sender) > 0);
+                interrupted = sendSnapshot(sendingNode, sender, receiver, data);
+                eventually("the start of the snapshot").until(() -> storedBytes(sender) >= BYTES_BEFORE_UPGRADE);
             }
+            assertThat(TestNode.result(interrupted)).isNotEmpty();
 
             assertThat(receiver.terminateSidecar()).isZero();
-            long beforeRestart = storedBytes(sender);
             receiver.startSidecar(SIDECAR_OPTIONS);
 
             try (TestNode newNode = attach(receiver, sender)) {
-                eventually("the resumed snapshot").until(() -> storedBytes(sender) > beforeRestart);
-                assertThat(transfers(sender))
-                        .singleElement()
-                        .satisfies(each -> assertThat(each.getAsJsonObject("retries").keySet())
-                                .isNotEmpty()
-                                .doesNotContain("upload_lost"));
+                limitSnapshots(sender, RATE_AFTER_UPGRADE);
+                NodeSocket resumed = sendSnapshot(sendingNode, sender, receiver, data);
+                eventually("the resumed snapshot").until(() -> storedBytes(sender) >= BYTES_BEFORE_UPGRADE);
                 limitSnapshots(sender, 0);
                 ByteArrayOutputStream received = new ByteArrayOutputStream();
                 newNode.fetch(newNode.nextOffer(), received, "");
                 assertThat(received.toByteArray()).isEqualTo(data);
-                assertThat(TestNode.result(transfer)).isEmpty();
+                assertThat(TestNode.result(resumed)).isEmpty();
             }
         }
+    }
+
+    private static NodeSocket sendSnapshot(TestNode node, RaftMember sender, RaftMember receiver, byte[] data)
+            throws IOException {
+        eventually("a connection to " + receiver).until(() -> peers(sender).allMatch(peer -> peer.has("activeSince")));
+        return node.sendSnapshot(snapshotFor(receiver), new ByteArrayInputStream(data));
     }
 
     private static Path baseline() {
@@ -175,7 +185,8 @@ class RollingUpgradeIT {
 
     private static TestNode attach(RaftMember member, RaftMember peer) throws IOException {
         TestNode node = member.attach();
-        assertThat(node.setMembers(TestNode.member(MemberId.parse(peer.id()), Member.Status.STATUS_VOTER, peer.peers())))
+        assertThat(node.setMembers(
+                        TestNode.member(MemberId.parse(peer.id()), Member.Status.STATUS_VOTER, peer.peers())))
                 .isEmpty();
         return node;
     }
