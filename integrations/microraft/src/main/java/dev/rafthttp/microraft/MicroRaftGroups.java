@@ -298,8 +298,8 @@ public final class MicroRaftGroups implements AutoCloseable {
         }
 
         /**
-         * Connects to the peers through a sidecar instead of an in-process transport. The sidecar needs
-         * {@code --groups}. When it begins to shut down, the member transfers the leadership of its groups.
+         * Connects to the peers through a sidecar instead of an in-process transport. When the sidecar
+         * begins to shut down, the member transfers the leadership of its groups.
          *
          * @param address the sidecar's {@code --listen-node} address: {@code http(s)://HOST:PORT} or {@code unix:/PATH}
          */

@@ -2,24 +2,23 @@ package dev.rafthttp.kvstore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.ClusterIdentity;
-import dev.rafthttp.MemberId;
 import dev.rafthttp.kvstore.command.StopSignal;
 import dev.rafthttp.microraft.MicroRaftCallback;
-import dev.rafthttp.sidecarclient.fixture.ScriptedSidecar;
+import dev.rafthttp.session.Goodbye;
+import dev.rafthttp.session.ToNode;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.LogLines;
+import dev.rafthttp.testkit.SocketServer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,6 +29,7 @@ class MainTest {
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
     private final ByteArrayOutputStream err = new ByteArrayOutputStream();
     private final StopSignal stop = new StopSignal();
+    private final AtomicInteger sessions = new AtomicInteger();
 
     @ParameterizedTest
     @CsvSource({
@@ -111,51 +111,52 @@ class MainTest {
 
     @Test
     void shouldFailWhenSidecarBelongsToAnotherMember(@TempDir Path directory) {
-        String address = FreeUrls.next().toString();
-        try (ScriptedSidecar sidecar = new ScriptedSidecar(URI.create(address))) {
-            assertThat(node(directory, address)).isEqualTo(1);
+        try (SocketServer sidecar = rejectingSidecar(Goodbye.Reason.REASON_WRONG_MEMBER, "belongs to member a")) {
+            assertThat(node(directory, sidecar.url().toString())).isEqualTo(1);
 
-            assertThat(text(err)).contains("kvstore node: the sidecar at " + address + " belongs to member a");
-            assertThat(sidecar.posts).hasValue(0);
+            assertThat(text(err)).contains("kvstore node: belongs to member a; --name");
         }
     }
 
     @Test
     void shouldFailBeforeContactingSidecarWhenPortIsInUse(@TempDir Path directory) throws IOException {
-        String address = FreeUrls.next().toString();
-        try (ScriptedSidecar sidecar = new ScriptedSidecar(URI.create(address));
+        try (SocketServer sidecar = rejectingSidecar(Goodbye.Reason.REASON_WRONG_MEMBER, "");
                 ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             String kv = "http://127.0.0.1:" + taken.getLocalPort();
 
-            assertThat(node(directory, address, kv)).isEqualTo(1);
+            assertThat(node(directory, sidecar.url().toString(), kv)).isEqualTo(1);
 
             assertThat(text(err))
                     .isEqualTo("kvstore node: cannot listen for client requests on " + kv + ": Address already in use"
                             + System.lineSeparator());
-            assertThat(sidecar.statusRequests).hasValue(0);
+            assertThat(sessions).hasValue(0);
         }
     }
 
     @Test
     void shouldExitWithStatus3WhenMemberIsRemoved(@TempDir Path directory) {
-        String address = FreeUrls.next().toString();
-        // The sidecar must have the member ID that node() derives for its single-member cluster.
-        MemberId member = ClusterIdentity.memberId(List.of(URI.create("http://127.0.0.1:2380")), "etcd-cluster");
         try (LogLines log = LogLines.of(MicroRaftCallback.class);
-                ScriptedSidecar sidecar =
-                        new ScriptedSidecar(URI.create(address), member, ClusterIdentity.clusterId(List.of(member)))) {
-            sidecar.setInitialEvents("event: member-removed\ndata: {\"member\":\"" + member
-                    + "\",\"reportedBy\":\"b\",\"reason\":\"decommissioned\"}\n\n");
+                SocketServer sidecar = rejectingSidecar(Goodbye.Reason.REASON_REMOVED, "decommissioned")) {
+            assertThat(node(directory, sidecar.url().toString())).isEqualTo(3);
 
-            assertThat(node(directory, address)).isEqualTo(3);
-
-            assertThat(text(err))
-                    .contains("kvstore node: member " + member + " was removed from its cluster: decommissioned");
-            assertThat(log.texts())
-                    .containsExactly("member " + member + " was removed from the cluster: decommissioned; stopping");
+            assertThat(text(err)).contains("kvstore node: decommissioned");
+            assertThat(log.texts()).singleElement().asString().endsWith("decommissioned; stopping");
             assertThat(log.all())
                     .allSatisfy(line -> assertThat(line.getThrowableProxy()).isNull());
         }
+    }
+
+    private SocketServer rejectingSidecar(Goodbye.Reason reason, String detail) {
+        SocketServer sidecar = SocketServer.bind(0);
+        sidecar.start(socket -> {
+            sessions.incrementAndGet();
+            socket.getOutputStream().write("HTTP/1.1 101 \r\n\r\n".getBytes(StandardCharsets.UTF_8));
+            ToNode.newBuilder()
+                    .setGoodbye(Goodbye.newBuilder().setReason(reason).setDetail(detail))
+                    .build()
+                    .writeDelimitedTo(socket.getOutputStream());
+        });
+        return sidecar;
     }
 
     private int node(Path directory, String sidecar) {

@@ -3,13 +3,28 @@ package example;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
+import dev.rafthttp.sidecarclient.SidecarClient;
+import java.net.URI;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ModulePathTest {
     @Test
     void shouldExchangeMessages() throws Exception {
         TwoMembers.exchangeMessages();
+    }
+
+    @Test
+    void shouldLoadSidecarClientWithSessionProtocol() {
+        try (SidecarClient client = SidecarClient.builder(
+                        URI.create("http://127.0.0.1:1"), new MemberId(1), new ClusterId(1), envelope -> RaftCallback.ACCEPTED)
+                .build()) {
+            assertFalse(client.setPeers(List.of(), List.of(new MemberId(2))).isDone());
+        }
     }
 
     @Test

@@ -319,8 +319,7 @@ class NodeProcessIT {
                 "--name=" + name,
                 "--initial-cluster=" + initialCluster,
                 "--listen-node=" + sidecarUrl(name),
-                "--snapshot-dir=" + directory.resolve("snapshots-" + name),
-                "--state-dir=" + directory.resolve("state-" + name)));
+                "--snapshot-dir=" + directory.resolve("snapshots-" + name)));
         if (hasTls(name)) {
             options.addAll(List.of(
                     "--node-cert-file=" + directory.resolve("certificate.pem"),

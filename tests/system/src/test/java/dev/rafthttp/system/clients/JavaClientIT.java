@@ -1,26 +1,36 @@
 package dev.rafthttp.system.clients;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.UnsafeByteOperations;
 import dev.rafthttp.ClusterId;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.RecordingCallback.SnapshotReport;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.sidecarclient.Peer;
 import dev.rafthttp.sidecarclient.SidecarClient;
 import dev.rafthttp.testkit.ChildProcess;
+import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.GeneratedData;
 import dev.rafthttp.testkit.Jvm;
+import dev.rafthttp.testkit.LogLines;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -29,12 +39,12 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the Java client against real sidecar processes. */
 @Tag("nodes")
 class JavaClientIT {
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
     private static final MemberId A = new MemberId(0xa);
     private static final MemberId B = new MemberId(0xb);
     private static final MemberId UNKNOWN = new MemberId(0xc);
 
     private final Map<MemberId, List<URI>> peers = Map.of(A, List.of(FreeUrls.next()), B, List.of(FreeUrls.next()));
-    private final Map<MemberId, URI> nodes = Map.of(A, FreeUrls.next(), B, FreeUrls.next());
     private final RecordingCallback raftA = new RecordingCallback();
     private final RecordingCallback raftB = new RecordingCallback();
 
@@ -56,51 +66,153 @@ class JavaClientIT {
                 .setTerm(7)
                 .setIndex(9);
         Message snapshot = builder.build();
+        URI nodeA = FreeUrls.next();
+        URI nodeB = URI.create("unix:" + directory.resolve("b.sock"));
 
-        try (ChildProcess sidecarA = sidecar(A);
-                ChildProcess sidecarB = sidecar(B);
-                SidecarClient a = client(A, raftA);
-                SidecarClient b = client(B, raftB)) {
-            await().atMost(RaftMember.TIMEOUT).until(() -> a.isConnected() && b.isConnected() && a.isReachable(B));
+        try (ChildProcess sidecarA = sidecar(A, nodeA);
+                ChildProcess sidecarB = sidecar(B, nodeB);
+                SidecarClient a = started(client(nodeA, A, raftA));
+                SidecarClient b = started(client(nodeB, B, raftB))) {
+            awaitDelivery(a);
+            assertThat(b.isConnected()).isTrue();
 
             a.send(snapshot);
 
-            await().atMost(RaftMember.TIMEOUT).until(() -> !raftA.snapshots().isEmpty());
+            await().atMost(TIMEOUT).until(() -> !raftA.snapshots().isEmpty());
             // Send a second snapshot as a barrier. A duplicate result for the first snapshot would arrive before this
             // one's result.
             a.send(builder.setTo(UNKNOWN.value()).clearSnapshot().build());
-            await().atMost(RaftMember.TIMEOUT).until(() -> raftA.snapshots().size() > 1);
+            await().atMost(TIMEOUT).until(() -> raftA.snapshots().size() > 1);
             assertThat(raftA.snapshots())
                     .containsExactly(
                             new SnapshotReport(B, SnapshotStatus.FINISH),
                             new SnapshotReport(UNKNOWN, SnapshotStatus.FAILURE));
-            await().atMost(RaftMember.TIMEOUT).until(() -> !raftB.processed().isEmpty());
             // Compare manually, because AssertJ would print 256 MiB on failure.
-            boolean isUnchanged = raftB.processed().equals(List.of(snapshot));
+            boolean isUnchanged = raftB.processed().stream()
+                    .filter(message -> message.getType() == MessageType.MsgSnap)
+                    .toList()
+                    .equals(List.of(snapshot));
             assertThat(isUnchanged).as("the snapshot is unchanged").isTrue();
             assertThat(sidecarA.output() + sidecarB.output()).doesNotContain("OutOfMemory");
         }
     }
 
-    private ChildProcess sidecar(MemberId member) {
-        return Jvm.rafthttp(
-                        // Enable the C2 compiler, which has intrinsics for SHA-256.
-                        List.of("-Xmx128m", "-XX:TieredStopAtLevel=4"),
-                        List.of(
-                                "sidecar",
-                                "--member-id=" + member,
-                                "--cluster-id=1",
-                                "--peer=" + member + "=" + peers.get(member).get(0),
-                                "--listen-node=" + nodes.get(member),
-                                "--snapshot-dir=" + directory.resolve("snapshots-" + member),
-                                "--state-dir=" + directory.resolve("state-" + member)))
+    @Test
+    void shouldConnectOnlyWithTokenAndMatchingSelfSignedCertificate() throws Exception {
+        Path certificate = directory.resolve("cert.pem");
+        Path key = directory.resolve("key.pem");
+        Command.of(
+                        "openssl",
+                        "req",
+                        "-x509",
+                        "-newkey",
+                        "rsa:2048",
+                        "-nodes",
+                        "-subj",
+                        "/CN=sidecar",
+                        "-addext",
+                        "subjectAltName=IP:127.0.0.1",
+                        "-keyout",
+                        key,
+                        "-out",
+                        certificate)
+                .check();
+        Path token = Files.writeString(directory.resolve("token"), "secret\n");
+        int port = FreeUrls.next().getPort();
+        URI node = URI.create("https://127.0.0.1:" + port);
+
+        try (ChildProcess sidecar = sidecar(
+                        A,
+                        node,
+                        "--node-cert-file=" + certificate,
+                        "--node-key-file=" + key,
+                        "--node-token-file=" + token);
+                SidecarClient valid = started(
+                        client(node, A, raftA).trustedCaFile(certificate).tokenFile(token))) {
+            assertThat(valid.awaitConnected(TIMEOUT)).as(sidecar::output).isTrue();
+            assertThat(valid.forgetPeer(B)).succeedsWithin(TIMEOUT);
+
+            assertRejected(client(node, A, raftA).trustedCaFile(certificate).token(() -> "wrong"), "401");
+            assertRejected(client(node, A, raftA).tokenFile(token), "PKIX");
+            assertRejected(
+                    client(URI.create("https://localhost:" + port), A, raftA)
+                            .trustedCaFile(certificate)
+                            .tokenFile(token),
+                    "No name matching localhost");
+        }
+    }
+
+    @Test
+    void shouldFailPendingCallsWhenSidecarFreezesDuringSnapshot() throws Exception {
+        URI node = FreeUrls.next();
+        GeneratedData endless = new GeneratedData(1, Long.MAX_VALUE);
+        Message snapshot = Message.newBuilder()
+                .setType(MessageType.MsgSnap)
+                .setFrom(A.value())
+                .setTo(B.value())
+                .build();
+        CompletableFuture<Void> change;
+        try (ChildProcess sidecar = sidecar(A, node);
+                SidecarClient a = started(client(node, A, raftA))) {
+            assertThat(a.awaitConnected(TIMEOUT)).isTrue();
+            CompletableFuture<Void> sent =
+                    a.sendSnapshot(Envelope.of(snapshot), SnapshotSource.of(endless, SnapshotSource.UNKNOWN_SIZE));
+            await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(5)).until(() -> endless.position() > 1 << 20);
+
+            sidecar.suspend();
+            change = a.forgetPeer(B);
+
+            assertThat(sent).failsWithin(TIMEOUT).withThrowableThat().withMessageContaining("no data from the sidecar");
+            assertThat(raftA.snapshots()).containsExactly(new SnapshotReport(B, SnapshotStatus.FAILURE));
+            assertThat(endless.isClosed()).isTrue();
+            sidecar.kill();
+        }
+        assertThatThrownBy(change::join).hasCauseInstanceOf(IllegalStateException.class);
+    }
+
+    private void assertRejected(SidecarClient.Builder builder, String cause) {
+        try (LogLines log = LogLines.of(SidecarClient.class);
+                SidecarClient client = started(builder)) {
+            await().atMost(TIMEOUT)
+                    .untilAsserted(() -> assertThat(log.warnings()).anyMatch(line -> line.contains(cause)));
+            assertThat(client.isConnected()).isFalse();
+        }
+    }
+
+    private void awaitDelivery(SidecarClient a) {
+        await().atMost(TIMEOUT).until(() -> {
+            a.send(Message.newBuilder()
+                    .setType(MessageType.MsgHeartbeat)
+                    .setFrom(A.value())
+                    .setTo(B.value())
+                    .build());
+            return !raftB.processed().isEmpty();
+        });
+    }
+
+    private ChildProcess sidecar(MemberId member, URI node, String... options) {
+        List<String> arguments = new ArrayList<>(List.of(
+                "sidecar",
+                "--member-id=" + member,
+                "--cluster-id=1",
+                "--peer=" + member + "=" + peers.get(member).get(0),
+                "--listen-node=" + node,
+                "--snapshot-dir=" + directory.resolve("snapshots-" + member)));
+        arguments.addAll(List.of(options));
+        // Enable the C2 compiler, which has intrinsics for SHA-256.
+        return Jvm.rafthttp(List.of("-Xmx128m", "-XX:TieredStopAtLevel=4"), arguments)
                 .start(directory.resolve(member + ".log"));
     }
 
-    private SidecarClient client(MemberId member, RecordingCallback raft) {
-        SidecarClient client = SidecarClient.builder(nodes.get(member), member, new ClusterId(1), raft)
-                .build();
-        client.setPeers(peers, Set.of());
+    private static SidecarClient.Builder client(URI node, MemberId member, RecordingCallback raft) {
+        return SidecarClient.builder(node, member, new ClusterId(1), raft);
+    }
+
+    private SidecarClient started(SidecarClient.Builder builder) {
+        SidecarClient client = builder.build();
+        peers.forEach((id, urls) -> {
+            var unused = client.addPeer(Peer.voter(id, urls));
+        });
         client.start();
         return client;
     }

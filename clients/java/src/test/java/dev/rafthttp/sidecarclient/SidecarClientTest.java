@@ -1,0 +1,440 @@
+package dev.rafthttp.sidecarclient;
+
+import static dev.rafthttp.raftpb.MessageType.MsgApp;
+import static dev.rafthttp.raftpb.MessageType.MsgHeartbeat;
+import static dev.rafthttp.raftpb.MessageType.MsgProp;
+import static dev.rafthttp.raftpb.MessageType.MsgSnap;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.SnapshotSource;
+import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.fixture.RecordingCallback.SnapshotReport;
+import dev.rafthttp.raftpb.Entry;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.session.FromNode;
+import dev.rafthttp.session.Goodbye;
+import dev.rafthttp.session.Member;
+import dev.rafthttp.session.Membership;
+import dev.rafthttp.session.Result;
+import dev.rafthttp.session.SnapshotOffer;
+import dev.rafthttp.session.ToNode;
+import dev.rafthttp.session.Welcome;
+import dev.rafthttp.testkit.GeneratedData;
+import dev.rafthttp.testkit.SocketServer;
+import java.io.BufferedInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.Socket;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests the rules of docs/reference/session.md against a scripted sidecar. */
+class SidecarClientTest {
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+    private static final MemberId LOCAL = new MemberId(0xa);
+    private static final MemberId PEER = new MemberId(0xb);
+    private static final List<URI> URLS = List.of(URI.create("http://b:2380"));
+
+    private final SocketServer server = SocketServer.bind(0);
+    private final BlockingQueue<Socket> sockets = new LinkedBlockingQueue<>();
+    private final RecordingCallback raft = new RecordingCallback();
+    private final List<Loss> losses = new CopyOnWriteArrayList<>();
+    private final List<Exception> disconnects = new CopyOnWriteArrayList<>();
+    private final AtomicLong clock = new AtomicLong();
+    private SidecarClient client = builder(raft).build();
+
+    @BeforeEach
+    void listen() {
+        server.start(sockets::add);
+    }
+
+    @AfterEach
+    void close() {
+        server.close();
+        client.close();
+    }
+
+    @Test
+    void shouldRepeatUnansweredMembershipInNextHello() throws Exception {
+        CompletableFuture<Void> set = client.setPeers(List.of(Peer.voter(PEER, URLS)), List.of(new MemberId(0xc)));
+        Wire first = connect();
+        CompletableFuture<Void> changed = client.addPeer(Peer.learner(PEER, URLS));
+        assertThat(first.read().hasMembership()).isTrue();
+        first.write(ToNode.newBuilder().setMembershipResult(Result.getDefaultInstance()));
+        assertThat(set).succeedsWithin(TIMEOUT);
+
+        first.socket.close();
+
+        Wire second = new Wire();
+        Membership membership = second.first.getHello().getMembership();
+        assertThat(membership.getComplete()).isTrue();
+        assertThat(membership.getMembersList())
+                .extracting(Member::getId, Member::getStatus)
+                .containsExactly(tuple(0xbL, Member.Status.STATUS_LEARNER), tuple(0xcL, Member.Status.STATUS_REMOVED));
+        assertThat(changed).isNotDone();
+        second.welcome();
+        second.write(ToNode.newBuilder().setMembershipResult(Result.newBuilder().setError("invalid URL")));
+        assertThatThrownBy(changed::join).hasRootCause(new IllegalArgumentException("invalid URL"));
+    }
+
+    @Test
+    void shouldRereadTokenFileForEachConnection(@TempDir Path directory) throws Exception {
+        Path file = Files.writeString(directory.resolve("token"), "old\n");
+        client = builder(raft).tokenFile(file).build();
+        Wire first = connect();
+
+        Files.writeString(file, "new\n");
+        first.socket.close();
+
+        assertThat(first.request).contains("\r\nAuthorization: Bearer old\r\n");
+        assertThat(new Wire().request).contains("\r\nAuthorization: Bearer new\r\n");
+    }
+
+    @Test
+    void shouldReportDropsAndWriteHeartbeatFirstWhenBulkQueueIsFull() throws Exception {
+        Wire sidecar = connect();
+        Message large = message(MsgApp, 0).toBuilder()
+                .addEntries(Entry.newBuilder().setData(ByteString.copyFrom(new byte[4 << 20])))
+                .build();
+
+        for (int i = 0; i < 12; i++) {
+            client.send(large);
+        }
+        client.send(message(MsgHeartbeat, 1));
+
+        int appendsBefore = 0;
+        while (sidecar.readMessage().getType() == MsgApp) {
+            appendsBefore++;
+        }
+        assertThat(appendsBefore).isLessThanOrEqualTo(1);
+        await().untilAsserted(() -> assertThat(raft.unreachable()).contains(PEER));
+        assertThat(losses).extracting(Loss::reason).containsOnly("queue_full");
+    }
+
+    @Test
+    void shouldReportRecipientWhenSessionEndsOrIsAbsent() throws Exception {
+        client.send(message(MsgHeartbeat, 1));
+        await().until(() -> raft.unreachable().equals(List.of(PEER)));
+        Wire sidecar = connect();
+        client.send(message(MsgHeartbeat, 2));
+        assertThat(sidecar.readMessage().getIndex()).isEqualTo(2);
+
+        sidecar.socket.close();
+
+        await().until(() -> raft.unreachable().equals(List.of(PEER, PEER)));
+    }
+
+    @Test
+    void shouldReportGroupLossAndNotWaitForGroupMessage() throws Exception {
+        List<String> calls = new CopyOnWriteArrayList<>();
+        client = builder(new RaftCallback() {
+                    @Override
+                    public CompletionStage<Void> process(Envelope envelope) {
+                        return new CompletableFuture<>();
+                    }
+
+                    @Override
+                    public void reportDropped(MemberId peer, long group, DropReason reason) {
+                        calls.add(peer + " " + group + " " + reason);
+                    }
+                })
+                .build();
+        Wire sidecar = connect();
+
+        sidecar.write(ToNode.newBuilder().setMessage(Session.encode(new Envelope(PEER, 7, message(MsgApp, 1)))));
+        sidecar.write(ToNode.newBuilder()
+                .setLoss(dev.rafthttp.session.Loss.newBuilder()
+                        .setMember(PEER.value())
+                        .addGroups(7)
+                        .setReason("too_large")
+                        .setDetail("9 MiB")));
+
+        await().until(() -> calls.equals(List.of("b 7 TOO_LARGE")));
+        assertThat(losses).containsExactly(new Loss(PEER.value(), List.of(7L), "too_large", "9 MiB"));
+    }
+
+    @Test
+    void shouldContinueDeliveryWhenProposalBlocksCallbackThrowsOrFrameIsUnknown() throws Exception {
+        raft.backpressure().holdWhen(message -> message.getType() == MsgProp);
+        raft.onProcess(message -> {
+            if (message.getIndex() == 2) {
+                throw new IOException("simulated failure");
+            }
+        });
+        Wire sidecar = connect();
+
+        sidecar.deliver(message(MsgProp, 1));
+        await().until(() -> raft.backpressure().held() == 1);
+        sidecar.deliver(message(MsgApp, 2));
+        sidecar.write(ToNode.newBuilder());
+        sidecar.deliver(message(MsgApp, 3));
+
+        await().until(() -> raft.processed().equals(List.of(message(MsgApp, 3))));
+    }
+
+    @Test
+    void shouldPingAndDeliverNothingElseWhileDeliveryIsBlocked() throws Exception {
+        raft.backpressure().holdWhen(message -> message.getIndex() == 1);
+        Wire sidecar = connect();
+        sidecar.deliver(message(MsgApp, 1));
+        sidecar.deliver(message(MsgApp, 2));
+        await().until(() -> raft.backpressure().held() == 1);
+
+        assertThat(FromNode.parseDelimitedFrom(sidecar.in).hasPing()).isTrue();
+        assertThat(raft.processed()).isEmpty();
+        raft.backpressure().release();
+
+        await().until(() -> raft.processed().equals(List.of(message(MsgApp, 1), message(MsgApp, 2))));
+    }
+
+    @Test
+    void shouldDiscardQueuedProposalsWhenSessionEnds() throws Exception {
+        raft.backpressure().holdWhen(message -> message.getIndex() == 1);
+        Wire first = connect();
+        first.deliver(message(MsgProp, 1));
+        first.deliver(message(MsgProp, 2));
+        await().until(() -> raft.backpressure().held() == 1);
+
+        first.socket.close();
+        Wire second = new Wire().welcome();
+        raft.backpressure().release();
+        second.deliver(message(MsgProp, 3));
+
+        await().until(() -> raft.processed().equals(List.of(message(MsgProp, 1), message(MsgProp, 3))));
+    }
+
+    @Test
+    void shouldDiscardReceivedMessagesWhenProcessWasSuspended() throws Exception {
+        raft.onProcess(message -> clock.addAndGet(SECONDS.toNanos(4)));
+        Wire sidecar = connect();
+
+        sidecar.deliver(message(MsgApp, 1));
+        sidecar.deliver(message(MsgApp, 2));
+
+        await().until(() -> !disconnects.isEmpty());
+        assertThat(disconnects.get(0)).hasMessageContaining("suspended");
+        assertThat(raft.processed()).containsExactly(message(MsgApp, 1));
+    }
+
+    @Test
+    void shouldStopWhenSidecarBelongsToAnotherMember() throws Exception {
+        CompletableFuture<Void> pending = client.forgetPeer(PEER);
+        client.start();
+
+        new Wire().write(goodbye(Goodbye.Reason.REASON_WRONG_MEMBER));
+
+        assertThatThrownBy(client.stopped()::join).hasCauseInstanceOf(WrongSidecarException.class);
+        assertThatThrownBy(pending::join).hasCauseInstanceOf(IllegalStateException.class);
+        assertThat(client.awaitConnected(TIMEOUT)).isFalse();
+    }
+
+    @Test
+    void shouldReconnectWhenReplacedAndStopWhenRemoved() throws Exception {
+        connect().write(goodbye(Goodbye.Reason.REASON_REPLACED));
+
+        new Wire().welcome().write(goodbye(Goodbye.Reason.REASON_REMOVED));
+
+        assertThatThrownBy(client.stopped()::join).hasCauseInstanceOf(RemovedMemberException.class);
+        assertThat(raft.removals()).hasSize(1);
+    }
+
+    @Test
+    void shouldFlushAndStopAllThreadsWhenClosed() throws Exception {
+        Wire sidecar = connect();
+        for (int i = 0; i < 100; i++) {
+            client.send(message(MsgHeartbeat, i));
+        }
+
+        client.close();
+
+        for (int i = 0; i < 100; i++) {
+            assertThat(sidecar.readMessage().getIndex()).isEqualTo(i);
+        }
+        assertThat(client.stopped()).succeedsWithin(TIMEOUT);
+        await().until(() -> Thread.getAllStackTraces().keySet().stream()
+                .noneMatch(thread -> thread.getName().startsWith("sidecar-client-")));
+    }
+
+    @Test
+    void shouldStartSnapshotOnlyAfterMembershipResult() throws Exception {
+        Wire sidecar = connect();
+        CompletableFuture<Void> added = client.addPeer(Peer.voter(PEER, URLS));
+        client.send(message(MsgSnap, 1));
+        assertThat(sidecar.read().hasMembership()).isTrue();
+
+        assertThat(FromNode.parseDelimitedFrom(sidecar.in).hasPing()).isTrue();
+        assertThat(sockets).isEmpty();
+        sidecar.write(ToNode.newBuilder().setMembershipResult(Result.getDefaultInstance()));
+
+        assertThat(new Wire().first.getSendSnapshot().getInline()).isTrue();
+        assertThat(added).succeedsWithin(TIMEOUT);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"rejected", "canceled", "disconnected", "closed"})
+    void shouldCloseDataAndReportOnceWhenSnapshotEndsEarly(String how) throws Exception {
+        Wire sidecar = connect();
+        GeneratedData endless = new GeneratedData(1, Long.MAX_VALUE);
+        CompletableFuture<Void> sent = client.sendSnapshot(
+                Envelope.of(message(MsgSnap, 1)), SnapshotSource.of(endless, SnapshotSource.UNKNOWN_SIZE));
+        Wire transfer = new Wire();
+
+        switch (how) {
+            case "rejected" ->
+                transfer.write(ToNode.newBuilder().setResult(Result.newBuilder().setError("disk full")));
+            case "canceled" -> sent.cancel(false);
+            case "disconnected" -> sidecar.socket.close();
+            default -> client.close();
+        }
+
+        await().until(() -> sent.isCompletedExceptionally() && !raft.snapshots().isEmpty());
+        assertThat(raft.snapshots()).containsExactly(new SnapshotReport(PEER, SnapshotStatus.FAILURE));
+        assertThat(endless.isClosed()).isTrue();
+    }
+
+    @Test
+    void shouldFailSnapshotWhenDataCannotBeRead() throws Exception {
+        connect();
+        InputStream unreadable = InputStream.nullInputStream();
+        unreadable.close();
+
+        CompletableFuture<Void> sent =
+                client.sendSnapshot(Envelope.of(message(MsgSnap, 1)), SnapshotSource.of(unreadable, 1));
+
+        assertThat(new Wire().in.read()).as("end of stream").isEqualTo(-1);
+        assertThatThrownBy(sent::join).hasRootCauseMessage("Stream closed");
+    }
+
+    @Test
+    void shouldNotDeliverSnapshotWhenDataIsTruncated() throws Exception {
+        connect()
+                .write(ToNode.newBuilder()
+                        .setSnapshotOffer(SnapshotOffer.newBuilder()
+                                .setMessage(Session.encode(Envelope.of(message(MsgSnap, 1))))
+                                .setInline(true)
+                                .setSize(8)));
+        Wire fetch = new Wire();
+
+        fetch.write(ToNode.newBuilder().setChunk(ByteString.copyFromUtf8("half")));
+        fetch.socket.shutdownOutput();
+
+        assertThat(fetch.in.read()).as("end of stream").isEqualTo(-1);
+        assertThat(raft.processed()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"ftp://host:1", "http://host", "unix:relative", "host"})
+    void shouldRejectInvalidAddress(String address) {
+        assertThatThrownBy(SidecarClient.builder(URI.create(address), LOCAL, new ClusterId(1), raft)::build)
+                .hasMessageContaining(address);
+    }
+
+    private SidecarClient.Builder builder(RaftCallback callback) {
+        return SidecarClient.builder(server.url(), LOCAL, new ClusterId(1), callback)
+                .clock(clock::get)
+                .listener(new SidecarListener() {
+                    @Override
+                    public void onLoss(Loss loss) {
+                        losses.add(loss);
+                    }
+
+                    @Override
+                    public void onDisconnect(Exception cause) {
+                        disconnects.add(cause);
+                    }
+                });
+    }
+
+    private Wire connect() throws Exception {
+        client.start();
+        Wire sidecar = new Wire().welcome();
+        assertThat(client.awaitConnected(TIMEOUT)).isTrue();
+        return sidecar;
+    }
+
+    private static Message message(MessageType type, long index) {
+        return Message.newBuilder()
+                .setType(type)
+                .setTo(PEER.value())
+                .setIndex(index)
+                .build();
+    }
+
+    private static ToNode.Builder goodbye(Goodbye.Reason reason) {
+        return ToNode.newBuilder()
+                .setGoodbye(Goodbye.newBuilder().setReason(reason).setDetail("detail"));
+    }
+
+    /** The sidecar's end of the client's next connection. */
+    private final class Wire {
+        private final Socket socket;
+        private final InputStream in;
+        private final StringBuilder request = new StringBuilder();
+        private final FromNode first;
+
+        Wire() throws Exception {
+            socket = Objects.requireNonNull(sockets.poll(TIMEOUT.toSeconds(), SECONDS), "no connection");
+            socket.setSoTimeout((int) TIMEOUT.toMillis());
+            socket.setReceiveBufferSize(128 << 10);
+            in = new BufferedInputStream(socket.getInputStream());
+            while (request.indexOf("\r\n\r\n") < 0) {
+                request.append((char) in.readNBytes(1)[0]);
+            }
+            socket.getOutputStream().write("HTTP/1.1 101 Switching Protocols\r\n\r\n".getBytes(UTF_8));
+            first = FromNode.parseDelimitedFrom(in);
+        }
+
+        Wire welcome() throws IOException {
+            write(ToNode.newBuilder().setWelcome(Welcome.newBuilder().setSession(1)));
+            return this;
+        }
+
+        void write(ToNode.Builder frame) throws IOException {
+            frame.build().writeDelimitedTo(socket.getOutputStream());
+        }
+
+        void deliver(Message message) throws IOException {
+            write(ToNode.newBuilder().setMessage(Session.encode(Envelope.of(message))));
+        }
+
+        /** Returns the next frame other than a ping. */
+        FromNode read() throws IOException {
+            FromNode frame = FromNode.parseDelimitedFrom(in);
+            return frame.hasPing() ? read() : frame;
+        }
+
+        Message readMessage() throws IOException {
+            return Session.decode(read().getMessage()).message();
+        }
+    }
+}
