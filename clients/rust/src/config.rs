@@ -1,54 +1,59 @@
-//! The client's configuration.
-
 use std::path::PathBuf;
-use std::sync::mpsc::SyncSender;
 
-use raft::INVALID_ID;
-use slog::Logger;
+use crate::peer::{Membership, Peer};
 
-use crate::envelope::SeparateSnapshot;
-use crate::progress::SnapshotProgress;
-
-/// Connection settings and optional listeners for a client.
+/// Identifies the node, and says how to reach its sidecar.
 #[derive(Clone, Debug)]
+#[must_use]
 pub struct Config {
-    /// The sidecar's `--listen-node` address: `http(s)://HOST:PORT` or `unix:/PATH`.
-    pub url: String,
-    /// The local member ID. Must match the sidecar's.
-    pub member: u64,
-    /// The cluster ID. Must match the sidecar's.
-    pub cluster: u64,
-    /// The path of the sidecar's `--node-token-file`, if any. The file is read for each request.
-    pub token_file: Option<PathBuf>,
-    /// A PEM file containing the CA that issued the sidecar's certificate. Required for https URLs.
-    /// The file is read for each connection.
-    pub ca_file: Option<PathBuf>,
-    /// Receives progress updates for inbound and outbound snapshot transfers, about once per
-    /// second. Updates are dropped if the channel is full.
-    pub snapshot_progress: Option<SyncSender<SnapshotProgress>>,
-    /// Notified when the sidecar begins to shut down, unless the channel is full. The sidecar keeps
-    /// forwarding messages until the client is dropped or the grace period expires, so a leader
-    /// should transfer leadership at this point.
-    pub draining: Option<SyncSender<()>>,
-    /// Receives each MsgSnapshot whose data is stored at the sidecar. The snapshot is dropped if
-    /// the channel is full. By default, the data is delivered to the node inside the message.
-    pub separate_snapshots: Option<SyncSender<SeparateSnapshot>>,
-    /// The logger for outages and dropped messages. Warnings are rate-limited.
-    pub log: Logger,
+    pub(crate) url: String,
+    pub(crate) member: u64,
+    pub(crate) cluster: u64,
+    pub(crate) membership: Option<Membership>,
+    pub(crate) token_file: Option<PathBuf>,
+    #[cfg(feature = "tls")]
+    pub(crate) tls: Option<crate::tls::Tls>,
 }
 
-impl Default for Config {
-    fn default() -> Self {
+impl Config {
+    /// Creates a configuration. The IDs must match the sidecar's, and `url` is its `--listen-node` address:
+    /// `http(s)://HOST:PORT` or `unix:/PATH`.
+    pub fn new(url: impl Into<String>, member: u64, cluster: u64) -> Config {
         Config {
-            url: "http://127.0.0.1:2381".into(),
-            member: INVALID_ID,
-            cluster: 0,
+            url: url.into(),
+            member,
+            cluster,
+            membership: None,
             token_file: None,
-            ca_file: None,
-            snapshot_progress: None,
-            draining: None,
-            separate_snapshots: None,
-            log: Logger::root(slog::Discard, slog::o!()),
+            #[cfg(feature = "tls")]
+            tls: None,
         }
+    }
+
+    /// Sets the initial peers, like [`Client::set_peers`](crate::Client::set_peers). By default, the sidecar keeps
+    /// the peers that it has.
+    pub fn peers(mut self, peers: impl IntoIterator<Item = Peer>, removed: impl IntoIterator<Item = u64>) -> Config {
+        self.membership = Some(Membership::complete(peers, removed));
+        self
+    }
+
+    /// Sets the file that contains the sidecar's token. It is read for each connection.
+    pub fn token_file(mut self, path: impl Into<PathBuf>) -> Config {
+        self.token_file = Some(path.into());
+        self
+    }
+
+    /// Sets the PEM file that contains the sidecar's CA or self-signed certificate. It is read for each connection.
+    #[cfg(feature = "tls")]
+    pub fn ca_file(mut self, path: impl Into<PathBuf>) -> Config {
+        self.tls = Some(crate::tls::Tls::CaFile(path.into()));
+        self
+    }
+
+    /// Sets the complete TLS configuration, instead of a [CA file](Config::ca_file).
+    #[cfg(feature = "tls")]
+    pub fn tls(mut self, config: std::sync::Arc<crate::rustls::ClientConfig>) -> Config {
+        self.tls = Some(crate::tls::Tls::Custom(config));
+        self
     }
 }

@@ -1,69 +1,33 @@
-//! Connects a [raft-rs](raft) node to its peers through a rafthttp sidecar, a separate process that
-//! usually runs on the same machine.
-//!
-//! A [`RawNode`] is owned by one thread. The client queues incoming messages and wakes that thread
-//! through a callback, which typically writes to the thread's event channel. The thread then calls
-//! [`Client::deliver`] to step the messages into the node:
-//!
-//! ```no_run
-//! use rafthttp_sidecar::{Client, Config};
-//! use raft::{storage::MemStorage, RawNode};
-//! use std::sync::mpsc::{channel, RecvTimeoutError::Timeout};
-//! use std::time::Duration;
-//!
-//! enum Event {
-//!     Arrived, // Add other events here, such as client requests.
-//! }
-//!
-//! fn run(mut node: RawNode<MemStorage>) -> Result<(), Box<dyn std::error::Error>> {
-//!     let (events, inbox) = channel();
-//!     let config = Config { member: node.raft.id, cluster: 1, ..Config::default() };
-//!     let client = Client::start(config, move || drop(events.send(Event::Arrived)))?;
-//!     loop {
-//!         match inbox.recv_timeout(Duration::from_millis(100)) {
-//!             Ok(Event::Arrived) => client.deliver(&mut node)?,
-//!             Err(Timeout) => drop(node.tick()), // See examples/rust-raft for accurate tick timing.
-//!             Err(error) => return Err(error.into()),
-//!         }
-//!         if node.has_ready() {
-//!             let mut ready = node.ready();
-//!             client.send(ready.take_messages());
-//!             // Persist ready.entries() and ready.hs() here.
-//!             client.send(ready.take_persisted_messages());
-//!             client.send(node.advance(ready).take_messages());
-//!         }
-//!     }
-//! }
-//! ```
-//!
-//! Multi-group nodes use [`Client::send_groups`] and [`Client::take_arrivals`] instead.
-#![warn(missing_docs)]
+#![cfg_attr(feature = "raft-rs", doc = include_str!("../README.md"))]
+#![cfg_attr(not(feature = "raft-rs"), doc = "Connects a Raft node to its peers through a rafthttp sidecar.")]
+#![forbid(unsafe_code)]
+#![warn(missing_debug_implementations, missing_docs, unreachable_pub)]
 
-mod api;
 mod client;
 mod config;
-mod dialer;
-mod envelope;
+mod connection;
 mod error;
-mod events;
-mod fair_queue;
-#[cfg(all(test, unix))]
-mod fake_sidecar;
-mod frame;
-mod inbox;
-mod outbox;
-mod peers;
-mod progress;
+mod event;
+mod peer;
+#[allow(unreachable_pub, clippy::enum_variant_names, dead_code)]
+#[rustfmt::skip]
+mod proto;
+mod queue;
+#[cfg(feature = "raft-rs")]
+pub mod raft_rs;
 mod session;
 mod snapshot;
-#[cfg(all(test, unix))]
-mod tests;
-mod throttled_log;
+mod state;
+mod throttle;
 #[cfg(feature = "tls")]
 mod tls;
 
-pub use crate::client::Client;
+#[cfg(feature = "tls")]
+pub use tokio_rustls::rustls;
+
+pub use crate::client::{Client, Events, MembershipChange};
 pub use crate::config::Config;
-pub use crate::envelope::{Address, Arrivals, Envelope, SeparateSnapshot};
-pub use crate::error::{Error, Stop};
-pub use crate::progress::SnapshotProgress;
+pub use crate::error::{Error, Result};
+pub use crate::event::{Event, Loss, Message, Priority};
+pub use crate::peer::{Dialect, Peer};
+pub use crate::snapshot::{Download, Offer, Snapshot};

@@ -1,116 +1,96 @@
 package dev.rafthttp.system.clients;
 
-import static org.awaitility.Awaitility.await;
+import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.gson.JsonElement;
-import com.google.gson.JsonObject;
-import com.google.gson.JsonParser;
-import dev.rafthttp.fixture.TestCa;
-import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.testkit.ChildProcess;
+import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.Jvm;
 import dev.rafthttp.testkit.Toolchains;
-import dev.rafthttp.tls.PeerTls;
 import java.io.IOException;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the Rust client's tests, including a 256 MiB snapshot transfer between sidecars with 128 MiB heaps. */
+/** Runs the Rust crate's tests, including those that need real sidecars. */
 @Tag("rust")
 class RustClientIT {
     private static final String CRATE = "clients/rust";
+    private static final String FEATURES = "--features=protobuf-codec,tls";
 
-    private final URI node = URI.create("https://" + FreeUrls.next().getAuthority());
     private final List<String> peers = List.of("--peer=1=" + FreeUrls.next(), "--peer=2=" + FreeUrls.next());
 
     /** Contains the sidecar logs. Kept if the test fails. */
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path directory;
 
-    private final List<ChildProcess> sidecars = new ArrayList<>();
-
-    @AfterEach
-    void close() {
-        sidecars.forEach(ChildProcess::close);
+    @Test
+    void shouldPassTestsWhenSidecarIsScripted() throws Exception {
+        cargo("test", FEATURES).check();
     }
 
     @Test
-    void shouldPassCargoTests() throws Exception {
-        PeerTls tls = new TestCa("ca").mutual(directory, "node", "127.0.0.1");
+    void shouldCompileWhenOtherFeaturesAreSelected() throws Exception {
+        cargo("check").check();
+        cargo("check", "--features=prost-codec").check();
+    }
+
+    @Test
+    void shouldPassTestsWhenSidecarsAreReal() throws Exception {
+        URI node = URI.create("https://" + FreeUrls.next().getAuthority());
+        String socket = "unix:" + directory.resolve("socket").toAbsolutePath();
         Path token = Files.writeString(directory.resolve("token"), "secret\n");
-        Path socket = directory.resolve("socket").toAbsolutePath();
-        Path sources = Files.createDirectory(directory.resolve("sources"));
+        Path certificate = selfSigned("node");
+        cargo("test", FEATURES, "--test=client", "--no-run").check();
 
-        start(
-                "1",
-                "--listen-node=" + node,
-                "--node-cert-file=" + tls.certFile(),
-                "--node-key-file=" + tls.keyFile(),
-                "--node-token-file=" + token,
-                "--snapshot-source-dir=" + sources);
-        start("2", "--listen-node=unix:" + socket);
-        HttpClient client = HttpClient.newBuilder()
-                .sslContext(TlsMaterial.load(tls).newContext())
-                .build();
-        Toolchains.cargo(CRATE, directory.resolve("target"), "test", "--", "--include-ignored")
-                .env("SIDECAR_1", node)
-                .env("SIDECAR_2", "unix:" + socket)
-                .env("SNAPSHOT_SOURCE_DIR", sources)
-                .env("TOKEN_FILE", token)
-                .env("CA_FILE", tls.trustedCaFile().orElseThrow())
-                .check();
-
-        await("messages on every lane")
-                .atMost(RaftMember.TIMEOUT)
-                .until(() ->
-                        lanes(client).allMatch(lane -> lane.get("delivered").getAsLong() > 0));
+        try (ChildProcess first = start(
+                        "1",
+                        "--listen-node=" + node,
+                        "--node-cert-file=" + certificate,
+                        "--node-key-file=" + directory.resolve("node.key"),
+                        "--node-token-file=" + token);
+                ChildProcess second = start("2", "--listen-node=" + socket)) {
+            cargo("test", FEATURES, "--test=client", "--", "--ignored", "--test-threads=1")
+                    .env("SIDECAR_1", node)
+                    .env("SIDECAR_2", socket)
+                    .env("SIDECAR_2_PID", second.pid())
+                    .env("TOKEN_FILE", token)
+                    .env("CA_FILE", certificate)
+                    .env("OTHER_CA_FILE", selfSigned("other"))
+                    .check();
+            assertThat(first.isAlive()).isTrue();
+        }
     }
 
-    private void start(String member, String... extraArgs) throws IOException {
+    private Command cargo(Object... arguments) {
+        return Toolchains.cargo(CRATE, directory.resolve("target"), arguments);
+    }
+
+    /** Creates a certificate that is marked as a CA, as OpenSSL does by default. */
+    private Path selfSigned(String name) throws Exception {
+        String command = "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=sidecar"
+                + " -addext subjectAltName=IP:127.0.0.1 -keyout " + name + ".key -out " + name + ".crt";
+        Command.of(List.of(command.split(" "))).in(directory).check();
+        return directory.resolve(name + ".crt");
+    }
+
+    private ChildProcess start(String member, String... extraOptions) throws IOException {
         Path memberDirectory = Files.createDirectory(directory.resolve(member));
-        List<String> options = Stream.of(
-                        Stream.of(
-                                "sidecar",
-                                "--member-id=" + member,
-                                "--cluster-id=1",
-                                "--snapshot-dir=" + memberDirectory.resolve("snapshots"),
-                                "--state-dir=" + memberDirectory.resolve("state")),
-                        peers.stream(),
-                        Stream.of(extraArgs))
-                .flatMap(each -> each)
-                .toList();
+        List<String> options = new ArrayList<>(List.of(
+                "sidecar",
+                "--member-id=" + member,
+                "--cluster-id=1",
+                "--snapshot-dir=" + memberDirectory.resolve("snapshots")));
+        options.addAll(peers);
+        options.addAll(List.of(extraOptions));
         // Enable the C2 compiler, which has intrinsics for AES-GCM and SHA-256.
-        sidecars.add(Jvm.rafthttp(List.of("-Xmx128m", "-XX:TieredStopAtLevel=4"), options)
-                .start(memberDirectory.resolve("sidecar.log")));
-    }
-
-    /** Returns the status of each lane from member 1 to member 2. */
-    private Stream<JsonObject> lanes(HttpClient client) throws IOException, InterruptedException {
-        HttpRequest status = HttpRequest.newBuilder(node.resolve("/v1/status"))
-                .header("Authorization", "Bearer secret")
-                .build();
-        JsonObject peer = JsonParser.parseString(
-                        client.send(status, BodyHandlers.ofString()).body())
-                .getAsJsonObject()
-                .getAsJsonArray("peers")
-                .get(0)
-                .getAsJsonObject();
-        return peer.getAsJsonObject("lanes").entrySet().stream()
-                .map(Map.Entry::getValue)
-                .map(JsonElement::getAsJsonObject);
+        return Jvm.rafthttp(List.of("-Xmx128m", "-XX:TieredStopAtLevel=4"), options)
+                .start(memberDirectory.resolve("sidecar.log"));
     }
 }
