@@ -6,11 +6,12 @@ mod http;
 mod store;
 
 use std::collections::{BTreeMap, HashMap};
-use std::sync::mpsc::{channel, sync_channel};
+use std::sync::mpsc::channel;
 use std::{env, process, thread};
 
 use disk::Disk;
-use rafthttp_sidecar::{Client, Config, Stop};
+use rafthttp_sidecar::raft_rs::Transport;
+use rafthttp_sidecar::{Config, Error};
 use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::iterator::Signals;
 use slog::{Drain, Level, Logger, Never, OwnedKVList, Record, o};
@@ -23,7 +24,7 @@ fn main() {
     eprintln!("{reason}");
     // Exit status 3 signals that a restart will not help, for example because the member was
     // removed from the cluster.
-    process::exit(if reason.is::<Stop>() { 3 } else { 1 });
+    process::exit(if matches!(reason.downcast_ref(), Some(Error::Removed(_) | Error::WrongMember(_))) { 3 } else { 1 });
 }
 
 /// Runs the store. Accepts the same options as examples/go-raft, in the form `--name=value`.
@@ -36,27 +37,37 @@ fn run(arguments: &[String]) -> Result<()> {
         let (id, url) = entry.split_once('=').ok_or("invalid --members: expected ID=URL,ID=URL,...")?;
         urls.insert(parse_id(id)?, url.to_string());
     }
+    log::set_logger(&Stderr).map_err(|error| error.to_string())?;
+    log::set_max_level(log::LevelFilter::Info);
     let log = Logger::root(Stderr, o!());
     let (events, inbox) = channel();
-    let (wake, url) = (events.clone(), option("--node", "http://127.0.0.1:2381").into());
-    let (draining, notices) = sync_channel(1);
-    let config = Config { url, member, cluster, draining: Some(draining), log: log.clone(), ..Config::default() };
-    let client = Client::start(config, move || drop(wake.send(Event::Arrived)))?;
+    let (wake, config) = (events.clone(), Config::new(option("--node", "http://127.0.0.1:2381"), member, cluster));
+    let transport = Transport::start(config, move || drop(wake.send(Event::Arrived)))?;
     let (to_store, mut signals) = (events.clone(), Signals::new([SIGINT, SIGTERM])?);
     thread::spawn(move || signals.forever().try_for_each(|_| to_store.send(Event::Signal)));
-    let to_store = events.clone();
-    thread::spawn(move || notices.iter().try_for_each(|()| to_store.send(Event::Draining)));
     http::serve(option("--listen", "127.0.0.1:8080"), events)?;
     let disk = Disk::open(option("--data", "data"))?;
-    Store::open(member, urls, disk, !options.contains_key("--join"), client, &log)?.run(&inbox)
+    Store::open(member, urls, disk, !options.contains_key("--join"), transport, &log)?.run(&inbox)
 }
 
 fn parse_id(hex: &str) -> Result<u64> {
     Ok(u64::from_str_radix(hex, 16).map_err(|_| format!("invalid ID {hex:?}: expected 1 to 16 hexadecimal digits"))?)
 }
 
-/// Writes Raft and client log records to stderr.
+/// Writes the log records of the transport (`log`) and of Raft (`slog`) to stderr.
 struct Stderr;
+
+impl log::Log for Stderr {
+    fn enabled(&self, _: &log::Metadata) -> bool {
+        true
+    }
+
+    fn log(&self, record: &log::Record) {
+        eprintln!("{}", record.args());
+    }
+
+    fn flush(&self) {}
+}
 
 impl Drain for Stderr {
     type Ok = ();

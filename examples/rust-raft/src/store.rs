@@ -5,7 +5,8 @@ use std::time::{Duration, Instant};
 use protobuf::Message as _;
 use raft::eraftpb::{ConfChange, ConfChangeType, ConfState, Entry, EntryType, Snapshot};
 use raft::{Config, INVALID_ID, ProgressState, RawNode, StateRole, Storage};
-use rafthttp_sidecar::Client;
+use rafthttp_sidecar::Peer;
+use rafthttp_sidecar::raft_rs::{self, Transport};
 use serde_json::json;
 use slog::Logger;
 
@@ -25,10 +26,8 @@ const TRANSFER_TIMEOUT: Duration = Duration::from_secs(2);
 const SNAPSHOT_EVERY: u64 = 1000;
 
 pub enum Event {
-    /// The client has messages or reports to deliver.
+    /// The transport has messages or reports to deliver.
     Arrived,
-    /// The sidecar is shutting down.
-    Draining,
     /// The process received SIGTERM or SIGINT.
     Signal,
     /// An HTTP request: the method and path, the body, and the response channel.
@@ -42,7 +41,7 @@ type Urls = BTreeMap<u64, String>;
 /// The Raft node and its state machine, owned by a single thread.
 pub struct Store {
     node: RawNode<Disk>,
-    client: Client,
+    transport: Transport,
     state: State,
     applied: u64,
     /// The start time and response channel of each pending local proposal, keyed by proposal ID.
@@ -51,7 +50,14 @@ pub struct Store {
 
 impl Store {
     /// Opens the store. If `is_new` is false, the member joins a running cluster with an empty log.
-    pub fn open(id: u64, urls: Urls, mut disk: Disk, is_new: bool, client: Client, log: &Logger) -> Result<Store> {
+    pub fn open(
+        id: u64,
+        urls: Urls,
+        mut disk: Disk,
+        is_new: bool,
+        transport: Transport,
+        log: &Logger,
+    ) -> Result<Store> {
         let mut state: State = (BTreeMap::new(), urls, Vec::new());
         if is_new && disk.last_index()? == 0 {
             // All members of a new cluster start from the same snapshot.
@@ -71,7 +77,8 @@ impl Store {
             pre_vote: true,
             ..Config::new(id)
         };
-        let store = Store { node: RawNode::new(&config, disk, log)?, client, state, applied, waiting: HashMap::new() };
+        let store =
+            Store { node: RawNode::new(&config, disk, log)?, transport, state, applied, waiting: HashMap::new() };
         store.set_peers();
         Ok(store)
     }
@@ -82,19 +89,16 @@ impl Store {
         loop {
             let leader = self.node.raft.leader_id;
             let first = events.recv_timeout(next.saturating_duration_since(Instant::now())).ok();
+            let mut is_stopping = false;
             // Drain all pending events so that they share one disk write.
             for event in first.into_iter().chain(events.try_iter()) {
                 match event {
-                    Event::Arrived => self.client.deliver(&mut self.node)?,
-                    Event::Signal if is_signaled => return Ok(()),
-                    Event::Signal | Event::Draining => {
-                        is_signaled |= matches!(event, Event::Signal);
-                        // `Signal` and `Draining` may arrive together. Start only one transfer,
-                        // because a second one would make two members campaign.
-                        if transfer_deadline.is_none() && self.transfer_leadership() {
-                            transfer_deadline = Some(Instant::now() + TRANSFER_TIMEOUT);
-                        }
+                    Event::Arrived => {
+                        let others = self.transport.deliver(&mut self.node)?;
+                        is_stopping |= others.iter().any(|event| matches!(event, raft_rs::Event::Draining(_)));
                     }
+                    Event::Signal if is_signaled => return Ok(()),
+                    Event::Signal => (is_signaled, is_stopping) = (true, true),
                     Event::Request(route, body, result) => {
                         let id = rand::random::<[u8; 8]>().to_vec();
                         match self.handle_request(id.clone(), &route, body) {
@@ -103,6 +107,11 @@ impl Store {
                         }
                     }
                 }
+            }
+            // The node and its sidecar may stop together. Start only one transfer, because a second
+            // one would make two members campaign.
+            if is_stopping && transfer_deadline.is_none() && self.transfer_leadership() {
+                transfer_deadline = Some(Instant::now() + TRANSFER_TIMEOUT);
             }
             if Instant::now() >= next {
                 next = Instant::now() + TICK;
@@ -141,7 +150,7 @@ impl Store {
 
     fn ready(&mut self) -> Result<()> {
         let mut ready = self.node.ready();
-        self.client.send(ready.take_messages());
+        self.transport.send(ready.take_messages());
         if !ready.snapshot().is_empty() {
             self.node.mut_store().compact(ready.snapshot().clone(), 0)?;
             self.applied = ready.snapshot().get_metadata().index;
@@ -151,10 +160,10 @@ impl Store {
         if ready.must_sync() {
             self.node.mut_store().write(ready.hs(), ready.entries())?;
         }
-        self.client.send(ready.take_persisted_messages());
+        self.transport.send(ready.take_persisted_messages());
         let mut committed = ready.take_committed_entries();
         let mut rest = self.node.advance_append(ready);
-        self.client.send(rest.take_messages());
+        self.transport.send(rest.take_messages());
         committed.append(&mut rest.take_committed_entries());
         let mut is_snapshot_due = false;
         for entry in committed {
@@ -204,7 +213,7 @@ impl Store {
     /// Sends the current membership to the sidecar.
     fn set_peers(&self) {
         let (_, urls, removed) = &self.state;
-        self.client.set_peers(urls.iter().map(|(&id, url)| (id, vec![url.clone()])), removed.iter().copied());
+        self.transport.client().set_peers(urls.iter().map(|(&id, url)| Peer::new(id, [url])), removed.iter().copied());
     }
 
     /// Handles a request and returns the response. Returns `None` if the request was proposed to
