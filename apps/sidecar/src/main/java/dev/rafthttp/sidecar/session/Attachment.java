@@ -6,6 +6,7 @@ import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.session.Draining;
 import dev.rafthttp.session.Goodbye;
 import dev.rafthttp.session.Hello;
+import dev.rafthttp.session.Membership;
 import dev.rafthttp.session.ToNode;
 import dev.rafthttp.session.Welcome;
 import dev.rafthttp.sidecar.peers.Peers;
@@ -88,6 +89,13 @@ public final class Attachment {
         LOG.info("node attached");
         connection.switchTo(session);
         tick(session);
+    }
+
+    /** Applies a membership, unless a later session may already have stated a newer one. */
+    synchronized void apply(Session session, Membership membership) {
+        if (session.equals(current)) {
+            session.apply(membership);
+        }
     }
 
     private void tick(Session session) {

@@ -71,7 +71,9 @@ final class NodeConnection extends AbstractConnection implements Connection.Upgr
         Executor executor();
 
         /** Returns whether handling a frame may block. */
-        boolean blocks();
+        default boolean blocks() {
+            return false;
+        }
 
         /** Called when bytes have arrived, before they are decoded. */
         default void beforeDecode() {}
@@ -96,7 +98,7 @@ final class NodeConnection extends AbstractConnection implements Connection.Upgr
     /** Frames that are encoded and written together. */
     @FunctionalInterface
     interface Output {
-        void encode(FrameBuffer out) throws IOException;
+        void encode(FrameBuffer out);
 
         /** Returns whether encoding blocks or takes too long for the event loop. */
         default boolean isSlow() {
@@ -211,6 +213,7 @@ final class NodeConnection extends AbstractConnection implements Connection.Upgr
 
     /** Reads what is available, and returns the action that continues. That action may start another reading thread. */
     private Runnable read(ByteBuffer buffer) throws IOException {
+        int budget = MAX_LOOP_BYTES;
         while (true) {
             if (EventLoop.isCurrent() && decoder.bufferedBytes() > MAX_LOOP_BYTES) {
                 return () -> exchange.executor().execute(this::onFillable);
@@ -224,10 +227,13 @@ final class NodeConnection extends AbstractConnection implements Connection.Upgr
             if (count < 0) {
                 return this::close;
             }
-            if (count == 0) {
+            if (count > 0) {
+                decode(buffer);
+            }
+            // Yield to the event loop, which also writes what was read and serves the peers.
+            if (count == 0 || (EventLoop.isCurrent() && (budget -= count) <= 0)) {
                 return () -> getEndPoint().fillInterested(readable);
             }
-            decode(buffer);
         }
     }
 
@@ -245,8 +251,11 @@ final class NodeConnection extends AbstractConnection implements Connection.Upgr
     }
 
     private void abort(Throwable cause) {
-        // A node that exits or is killed causes I/O errors, which are not worth a warning.
-        if (!(cause instanceof IOException || cause instanceof TimeoutException)) {
+        // A node that exits or is killed causes I/O errors, which are not worth a warning. Neither are tasks that a
+        // stopped sidecar rejects.
+        if (!(cause instanceof IOException
+                || cause instanceof TimeoutException
+                || cause instanceof RejectedExecutionException)) {
             LOG.error("failed to serve the node's connection", cause);
         }
         getEndPoint().close(cause);
@@ -269,7 +278,6 @@ final class NodeConnection extends AbstractConnection implements Connection.Upgr
         };
 
         private @Nullable Output output;
-        private boolean isEncoded;
         private boolean isLast;
 
         void signal() {
@@ -277,17 +285,12 @@ final class NodeConnection extends AbstractConnection implements Connection.Upgr
                 if (EventLoop.isCurrent()) {
                     EventLoop.defer(wakeUp);
                 } else {
-                    execute(getExecutor(), wakeUp);
+                    try {
+                        getExecutor().execute(wakeUp);
+                    } catch (RejectedExecutionException e) {
+                        abort(e);
+                    }
                 }
-            }
-        }
-
-        private void execute(Executor executor, Runnable task) {
-            try {
-                executor.execute(task);
-            } catch (RejectedExecutionException e) {
-                // The sidecar has stopped.
-                getEndPoint().close(e);
             }
         }
 
@@ -299,19 +302,17 @@ final class NodeConnection extends AbstractConnection implements Connection.Upgr
                         getEndPoint().shutdownOutput();
                         return Action.SUCCEEDED;
                     }
-                    output = next();
-                    isEncoded = false;
-                    if (output == null) {
+                    Output next = next();
+                    if (next == null) {
                         return Action.IDLE;
                     }
-                    if (output.isSlow()) {
-                        execute(exchange.executor(), this::succeeded);
+                    output = next;
+                    if (next.isSlow()) {
+                        // Encode in the task itself: if it completes at once, this thread continues the iteration.
+                        exchange.executor().execute(() -> encodeAndContinue(next));
                         return Action.SCHEDULED;
                     }
-                }
-                if (!isEncoded) {
-                    isEncoded = true;
-                    output.encode(buffer);
+                    next.encode(buffer);
                 }
                 ByteBuffer piece = buffer.next();
                 if (piece != null) {
@@ -322,6 +323,16 @@ final class NodeConnection extends AbstractConnection implements Connection.Upgr
                 buffer.clear();
                 complete(true);
             }
+        }
+
+        private void encodeAndContinue(Output slow) {
+            try {
+                slow.encode(buffer);
+            } catch (RuntimeException | Error e) {
+                failed(e);
+                return;
+            }
+            succeeded();
         }
 
         private @Nullable Output next() {

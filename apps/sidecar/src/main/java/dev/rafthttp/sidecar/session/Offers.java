@@ -51,7 +51,7 @@ final class Offers {
     private long lastId;
     private boolean closed;
 
-    /** @param disk reads the data */
+    /** @param disk reads and closes the data */
     Offers(NodeConnection session, Executor disk, Scheduler scheduler) {
         this.session = session;
         this.disk = disk;
@@ -80,11 +80,13 @@ final class Offers {
             }
         }
         Scheduler.Task timer = scheduler.schedule(offer::expire, TIMEOUT);
-        CompletionStage<Void> result = offer.result.whenComplete((accepted, failure) -> {
-            timer.cancel();
-            remove(offer);
-            IO.close(data);
-        });
+        // The transport deletes the file on the thread that completes the stage, so that must be a disk thread.
+        CompletionStage<Void> result = offer.result
+                .whenComplete((accepted, failure) -> {
+                    timer.cancel();
+                    remove(offer);
+                })
+                .whenCompleteAsync((accepted, failure) -> IO.close(data), disk);
         if (rejection != null) {
             offer.result.completeExceptionally(rejection);
         }
@@ -189,12 +191,6 @@ final class Offers {
         @Override
         public Executor executor() {
             return disk;
-        }
-
-        /** Returns true, because the transport deletes the file on the thread that completes the offer. */
-        @Override
-        public boolean blocks() {
-            return true;
         }
 
         @Override

@@ -151,11 +151,6 @@ final class Session implements NodeConnection.Exchange {
     }
 
     @Override
-    public boolean blocks() {
-        return false;
-    }
-
-    @Override
     public void beforeDecode() {
         if (checkAlive()) {
             lastReadNanos = clock.getAsLong();
@@ -166,7 +161,7 @@ final class Session implements NodeConnection.Exchange {
     public void onFrame(FromNode frame) throws ProtocolException {
         switch (frame.getFrameCase()) {
             case MESSAGE -> outgoing.send(frame.getMessage(), unflushed);
-            case MEMBERSHIP -> apply(frame.getMembership());
+            case MEMBERSHIP -> attachment.apply(this, frame.getMembership());
             case PING, FRAME_NOT_SET -> {}
             default -> throw NodeConnection.unexpected(frame, "message, membership or ping");
         }

@@ -42,7 +42,12 @@ final class Spool implements Closeable {
         checkSpace(expectedBytes);
         // The file keeps its name while it is open, so that it counts toward the directory's quota.
         path = Files.createTempFile(store.directory(), PREFIX, ".tmp");
-        file = FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE);
+        try {
+            file = FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE);
+        } catch (IOException e) {
+            Files.deleteIfExists(path);
+            throw e;
+        }
     }
 
     /** Deletes the files of a process that crashed. */
