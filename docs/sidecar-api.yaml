@@ -1,9 +1,9 @@
 openapi: 3.1.0
 info:
-  title: rafthttp sidecar node API
+  title: rafthttp sidecar API
   version: "1"
   description: |
-    The HTTP API that a sidecar serves to its Raft node, at `--listen-node`. docs/reference/http-api.md explains it.
+    The HTTP API that a sidecar serves at `--listen-node`. docs/reference/http-api.md explains it.
 
     IDs are hexadecimal without leading zeros, except in JSON messages. Those follow protobuf's JSON mapping of
     `raftpb.Message`, in which all 64-bit numbers are decimal strings.
@@ -17,92 +17,24 @@ security:
   - {}
   - token: []
 paths:
-  /v1/messages:
-    post:
-      operationId: sendMessages
-      summary: Send messages to peers, in one long body or many short ones.
-      description: |
-        Each message is sent as soon as it has arrived completely. The response is sent at the end of the body.
-
-        A message that is oversized, malformed, invalid or cannot be queued is dropped, and the request continues. Every drop is
-        reported by an `unreachable`, `groups-dropped` or `snapshot-status` event. If the message itself was the cause, a
-        `message-dropped` event explains it. A MsgSnap frame can have any size. Only a framing error ends the body.
-
-        In JSON the body is one object per message, separated only by whitespace, for example one per line.
-      requestBody:
-        # An empty body contains no message.
-        required: false
-        content:
-          application/octet-stream:
-            schema: {$ref: "#/components/schemas/Frames"}
-          application/json:
-            schema:
-              allOf:
-                - $ref: "#/components/schemas/Message"
-              required: [type]
-      responses:
-        "200":
-          description: The whole body was read. Every message was accepted or dropped.
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/Account"}
-        "400": {$ref: "#/components/responses/RejectedMessages"}
-        "413": {$ref: "#/components/responses/RejectedMessages"}
-        "415": {$ref: "#/components/responses/RejectedMessages"}
-        "503": {$ref: "#/components/responses/RejectedMessages"}
-        "507": {$ref: "#/components/responses/RejectedMessages"}
-        default: {$ref: "#/components/responses/Rejected"}
+  /v1/session:
     get:
-      operationId: readMessages
-      summary: Read received messages, for as long as the connection lasts.
-      description: |
-        The node is attached while this response lasts. A newer reader ends the previous response. When a response ends, all
-        messages queued for it are discarded, and until the next reader arrives peers see this member as unreachable.
-      parameters:
-        - name: snapshot-data
-          in: query
-          description: Delivers separate snapshot data as `snapshot.data`, if the MsgSnap has no data of its own.
-          schema:
-            enum: [inline]
+      operationId: openSession
+      summary: Upgrade the connection to the node's session protocol (docs/reference/session.md).
+      description: "Needs the headers `Connection: Upgrade` and `Upgrade: rafthttp-session`."
       responses:
-        "200":
-          description: Messages as they arrive, as frames or, with `Accept` of JSON, as objects, one per line.
-          content:
-            application/octet-stream:
-              schema: {$ref: "#/components/schemas/Frames"}
-            application/json:
-              schema: {$ref: "#/components/schemas/Message"}
-        "400": {$ref: "#/components/responses/Error"}
-        "406": {$ref: "#/components/responses/Error"}
-        "409": {$ref: "#/components/responses/Error"}
-        default: {$ref: "#/components/responses/Rejected"}
-  /v1/messages/snapshots:
-    get:
-      operationId: readSnapshotMessages
-      summary: Read received snapshots on a separate connection, so that they do not delay heartbeats.
-      description: Optional. It requires an open `GET /v1/messages`, and ends with it.
-      responses:
-        "200":
-          description: Messages of type MsgSnap, in the formats of `GET /v1/messages`.
-          content:
-            application/octet-stream:
-              schema: {$ref: "#/components/schemas/Frames"}
-            application/json:
-              schema: {$ref: "#/components/schemas/Message"}
-        "406": {$ref: "#/components/responses/Error"}
-        "409": {$ref: "#/components/responses/Error"}
+        "101":
+          description: The connection now carries the frames of session.proto.
+        "426": {$ref: "#/components/responses/Error"}
+        "503": {$ref: "#/components/responses/Error"}
         default: {$ref: "#/components/responses/Rejected"}
   /v1/events:
     get:
       operationId: readEvents
       summary: Read events, as server-sent events.
       description: |
-        The first event is `run`, with an ID of this run of the sidecar. `unreachable` and `snapshot-status` are for Raft's
-        ReportUnreachable and ReportSnapshot, and `groups-dropped` is ReportUnreachable for single groups.
-        The other events are `peer-active`, `peer-inactive`, `peer-slow`,
-        `peer-recovered`, `member-removed`, `draining`, `message-dropped`,
-        `snapshot-progress`, `snapshot-receiving`, `safety-violation`, and `missed`, with the number of events
-        that are no longer retained.
+        The first event is `run`, with an ID of this run of the sidecar. The Event schema lists the others.
+        `missed` gives the number of events that are no longer retained.
       parameters:
         - $ref: "#/components/parameters/LastEventId"
       responses:
@@ -127,206 +59,6 @@ paths:
                     contentSchema: {$ref: "#/components/schemas/Event"}
         "400": {$ref: "#/components/responses/Error"}
         "503": {$ref: "#/components/responses/Error"}
-        default: {$ref: "#/components/responses/Rejected"}
-  /v1/peers:
-    get:
-      operationId: listPeers
-      summary: List the peers, and the members that have been removed.
-      responses:
-        "200": {$ref: "#/components/responses/Peers"}
-        default: {$ref: "#/components/responses/Rejected"}
-    put:
-      operationId: setPeers
-      summary: Set all peers and all removed members at once.
-      description: |
-        The whole request is validated before it is applied. Unlisted peers are dropped, and unchanged peers keep their
-        connections. The new set permanently overrides the peers in the options.
-      requestBody:
-        required: true
-        content:
-          application/json:
-            schema: {$ref: "#/components/schemas/PeerSet"}
-      responses:
-        "200": {$ref: "#/components/responses/Peers"}
-        "400": {$ref: "#/components/responses/Error"}
-        "409": {$ref: "#/components/responses/PeerConflict"}
-        "413": {$ref: "#/components/responses/Error"}
-        "415": {$ref: "#/components/responses/Error"}
-        "500": {$ref: "#/components/responses/Error"}
-        default: {$ref: "#/components/responses/Rejected"}
-  /v1/peers/{id}:
-    parameters:
-      - name: id
-        in: path
-        required: true
-        schema: {$ref: "#/components/schemas/Id"}
-    get:
-      operationId: getPeer
-      summary: Get one peer.
-      responses:
-        "200": {$ref: "#/components/responses/Peer"}
-        "400": {$ref: "#/components/responses/Error"}
-        "404": {$ref: "#/components/responses/Error"}
-        default: {$ref: "#/components/responses/Rejected"}
-    put:
-      operationId: putPeer
-      summary: Add a peer, or change its URLs and dialect.
-      requestBody:
-        required: true
-        content:
-          application/json:
-            schema: {$ref: "#/components/schemas/PeerSettings"}
-      responses:
-        "200": {$ref: "#/components/responses/Peer"}
-        "400": {$ref: "#/components/responses/Error"}
-        "409": {$ref: "#/components/responses/PeerConflict"}
-        "413": {$ref: "#/components/responses/Error"}
-        "415": {$ref: "#/components/responses/Error"}
-        "500": {$ref: "#/components/responses/Error"}
-        default: {$ref: "#/components/responses/Rejected"}
-    delete:
-      operationId: removePeer
-      summary: Remove a member, whether or not it is a peer. Its future requests are rejected.
-      responses:
-        "204":
-          description: The member was removed, or had already been removed.
-        "400": {$ref: "#/components/responses/Error"}
-        "500": {$ref: "#/components/responses/Error"}
-        default: {$ref: "#/components/responses/Rejected"}
-  /v1/snapshots:
-    get:
-      operationId: listSnapshots
-      summary: List the stored snapshot data, sorted by group, term and index.
-      responses:
-        "200":
-          description: Received snapshot data that the node has not deleted.
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/StoredSnapshots"}
-        default: {$ref: "#/components/responses/Rejected"}
-    post:
-      operationId: sendSnapshot
-      summary: Send a snapshot with its data to a peer.
-      description: |
-        The body is one frame with a message of type MsgSnap, and then the snapshot data, up to the end. The sidecar spools it
-        if it fits, and otherwise reads it as fast as the peer accepts it. The ID is `PEER-TERM-INDEX`, or in a group
-        `PEER-GROUP-TERM-INDEX`. `snapshot-progress` events
-        report the progress once per second, and the result.
-      parameters:
-        - name: file
-          in: query
-          description: |
-            The snapshot data is this regular file in `--snapshot-source-dir`, and the body is only the frame. Without that option
-            the response is 403.
-          schema:
-            type: string
-            pattern: "^[A-Za-z0-9_][A-Za-z0-9_.-]{0,254}$"
-      requestBody:
-        required: true
-        content:
-          application/octet-stream:
-            schema: {$ref: "#/components/schemas/Frames"}
-      responses:
-        "202":
-          description: The whole body has been read. An event reports whether the peer accepted the snapshot.
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/SnapshotId"}
-        "400": {$ref: "#/components/responses/Error"}
-        "404":
-          description: The message is addressed to a member that is not a peer.
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/Error"}
-        "413": {$ref: "#/components/responses/Error"}
-        "415": {$ref: "#/components/responses/Error"}
-        "502":
-          description: The peer is unreachable or rejected the snapshot. The rest of the body was not read.
-          content:
-            application/json:
-              schema:
-                type: object
-                required: [id, error]
-                additionalProperties: false
-                properties:
-                  id:
-                    type: string
-                  error:
-                    type: string
-        "503":
-          description: |
-            Too many snapshots are pending, including one to this peer; or the sidecar is closing,
-            or the message exceeds the memory limit. The rest of the body was not read.
-          headers:
-            Retry-After:
-              description: Seconds.
-              required: true
-              schema:
-                type: integer
-                minimum: 0
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/Error"}
-        default: {$ref: "#/components/responses/Rejected"}
-  /v1/snapshots/{term}-{index}:
-    parameters:
-      - $ref: "#/components/parameters/Term"
-      - $ref: "#/components/parameters/Index"
-    get:
-      operationId: getSnapshotData
-      summary: Get the snapshot data of a received MsgSnap, by the term and index in its metadata.
-      description: |
-        Newer data with the same term and index replaces this data immediately, but open downloads are not affected.
-        The `ETag` is strong and can be used with `If-Range`. A request for multiple ranges returns the complete data.
-      parameters:
-        - $ref: "#/components/parameters/Range"
-        - $ref: "#/components/parameters/IfRange"
-      responses:
-        "200": {$ref: "#/components/responses/SnapshotData"}
-        "206": {$ref: "#/components/responses/Range"}
-        "400": {$ref: "#/components/responses/Error"}
-        "404": {$ref: "#/components/responses/Error"}
-        "416": {$ref: "#/components/responses/RangeNotSatisfiable"}
-        default: {$ref: "#/components/responses/Rejected"}
-    delete:
-      operationId: deleteSnapshotData
-      summary: Delete snapshot data. Data that was received several times requires one delete per receipt.
-      responses:
-        "204":
-          description: The snapshot data is deleted.
-        "400": {$ref: "#/components/responses/Error"}
-        "404": {$ref: "#/components/responses/Error"}
-        default: {$ref: "#/components/responses/Rejected"}
-  /v1/snapshots/{group}-{term}-{index}:
-    parameters:
-      - name: group
-        in: path
-        required: true
-        schema: {$ref: "#/components/schemas/Group"}
-      - $ref: "#/components/parameters/Term"
-      - $ref: "#/components/parameters/Index"
-    get:
-      operationId: getGroupSnapshotData
-      summary: Get the snapshot data of a MsgSnap that was received in a group, by the term and index in its metadata.
-      description: Behaves like the operation for snapshots outside of groups.
-      parameters:
-        - $ref: "#/components/parameters/Range"
-        - $ref: "#/components/parameters/IfRange"
-      responses:
-        "200": {$ref: "#/components/responses/SnapshotData"}
-        "206": {$ref: "#/components/responses/Range"}
-        "400": {$ref: "#/components/responses/Error"}
-        "404": {$ref: "#/components/responses/Error"}
-        "416": {$ref: "#/components/responses/RangeNotSatisfiable"}
-        default: {$ref: "#/components/responses/Rejected"}
-    delete:
-      operationId: deleteGroupSnapshotData
-      summary: Delete the snapshot data of a group. Data that was received several times requires one delete per receipt.
-      responses:
-        "204":
-          description: The snapshot data is deleted.
-        "400": {$ref: "#/components/responses/Error"}
-        "404": {$ref: "#/components/responses/Error"}
         default: {$ref: "#/components/responses/Rejected"}
   /v1/snapshot-rate:
     get:
@@ -514,49 +246,14 @@ components:
       scheme: bearer
       description: Required if the sidecar was started with `--node-token-file`.
   parameters:
-    Index:
-      name: index
-      in: path
-      required: true
-      schema: {$ref: "#/components/schemas/Uint64"}
-    Term:
-      name: term
-      in: path
-      required: true
-      schema: {$ref: "#/components/schemas/Uint64"}
-    IfRange:
-      name: If-Range
-      in: header
-      description: Respond with the range only if the snapshot data has this `ETag`, otherwise with the complete data.
-      schema:
-        type: string
     LastEventId:
       name: Last-Event-ID
       in: header
       description: |
-        The last event that the node has seen. Without it, the response has only new events. If it is from another run, the response
+        The last event that the reader has seen. Without it, the response has only new events. If it is from another run, the response
         contains all retained events of this run, and `run` names the other run as `previousRun`.
       schema: {$ref: "#/components/schemas/EventId"}
-    Range:
-      name: Range
-      in: header
-      schema:
-        type: string
-        examples: [bytes=0-1048575]
   responses:
-    RangeNotSatisfiable:
-      description: The range is outside of the snapshot data.
-      headers:
-        Content-Range:
-          required: true
-          schema:
-            type: string
-            examples: ["bytes */100000"]
-      content:
-        application/json:
-          schema: {$ref: "#/components/schemas/Error"}
-    NoBody:
-      description: The status, without a body.
     Rejected:
       description: |
         Possible for any request. 401, with `WWW-Authenticate`: the token is missing or wrong. 403: a web page of
@@ -581,11 +278,6 @@ components:
       content:
         application/json:
           schema: {$ref: "#/components/schemas/Error"}
-    PeerConflict:
-      description: The member is the local member, has been removed, is listed as both a peer and removed, or uses the etcd dialect while `--peer-checksums` is `on`.
-      content:
-        application/json:
-          schema: {$ref: "#/components/schemas/Error"}
     NotEnabled:
       description: The sidecar was started without the option that the error names, or the request is `Rejected`.
       content:
@@ -604,57 +296,11 @@ components:
               rules:
                 type: array
                 items: {$ref: "#/components/schemas/ActiveFaultRule"}
-    RejectedMessages:
-      description: The body is invalid. Messages before the error were sent and are included in the counts.
-      content:
-        application/json:
-          schema:
-            type: object
-            required: [error, accepted, dropped]
-            additionalProperties: false
-            properties:
-              error:
-                type: string
-              accepted: {$ref: "#/components/schemas/Count"}
-              dropped: {$ref: "#/components/schemas/Count"}
-              reasons: {$ref: "#/components/schemas/DropReasons"}
-    Peer:
-      description: The peer's configuration.
-      content:
-        application/json:
-          schema: {$ref: "#/components/schemas/Peer"}
-    Peers:
-      description: All peers, and all members that have been removed, by ID.
-      content:
-        application/json:
-          schema:
-            type: object
-            required: [peers, removed]
-            additionalProperties: false
-            properties:
-              peers:
-                type: array
-                items: {$ref: "#/components/schemas/Peer"}
-              removed: {$ref: "#/components/schemas/Ids"}
     SnapshotRate:
       description: The current limit.
       content:
         application/json:
           schema: {$ref: "#/components/schemas/SnapshotRate"}
-    SnapshotData:
-      description: The snapshot data.
-      content:
-        application/octet-stream:
-          schema:
-            type: string
-            format: binary
-    Range:
-      description: A range of the snapshot data.
-      content:
-        application/octet-stream:
-          schema:
-            type: string
-            format: binary
   schemas:
     Version:
       type: object
@@ -696,14 +342,6 @@ components:
     NonNegative:
       type: number
       minimum: 0
-    Frames:
-      description: |
-        Frames. Each is a big-endian u64 length, and that many bytes of raftpb.Message. In a group there is a header before the
-        length: the 8 bytes `ENVELOPE`, a u64 group and a u64 member, which mean what they do in `Message`. A received MsgSnap
-        with separate data starts with the 8 bytes `SEPARATE` and the u64 size of that data. The 8 bytes `OVERFLOW`, a u64 group and
-        a u64 member report that the node has dropped messages from that group.
-      type: string
-      format: binary
     Message:
       description: |
         protobuf's JSON mapping of raftpb.Message, with etcd's names. raft-rs' `request_snapshot` is field 13, which etcd calls
@@ -711,16 +349,6 @@ components:
       type: object
       additionalProperties: false
       properties:
-        group:
-          description: The Raft group ID. In a group, `from` and `to` are replica IDs. Absent or 0 for none.
-          $ref: "#/components/schemas/Uint64"
-        member:
-          description: In a group, the recipient of an outgoing message (defaults to `to`), or the sender of a received one.
-          $ref: "#/components/schemas/Uint64"
-        separateDataBytes:
-          description: Only in a received MsgSnap whose data is at `/v1/snapshots`. The size of that data.
-          readOnly: true
-          $ref: "#/components/schemas/Uint64"
         type:
           description: The type name, or the number of an unknown type.
           anyOf:
@@ -743,10 +371,7 @@ components:
         vote: {$ref: "#/components/schemas/Uint64"}
         responses:
           type: array
-          items:
-            $ref: "#/components/schemas/Message"
-            not:
-              anyOf: [{required: [group]}, {required: [member]}]
+          items: {$ref: "#/components/schemas/Message"}
         unknownFields: {$ref: "#/components/schemas/UnknownFields"}
     MessageType:
       type: string
@@ -838,19 +463,6 @@ components:
       type: string
       format: protobuf-fields
       contentEncoding: base64
-    Account:
-      type: object
-      required: [accepted, dropped]
-      additionalProperties: false
-      properties:
-        accepted: {$ref: "#/components/schemas/Count"}
-        dropped: {$ref: "#/components/schemas/Count"}
-        reasons: {$ref: "#/components/schemas/DropReasons"}
-    DropReasons:
-      description: The error of the first dropped message for each drop reason. Absent if nothing was dropped.
-      type: object
-      additionalProperties:
-        type: string
     Error:
       type: object
       required: [error]
@@ -872,55 +484,9 @@ components:
             - type: integer
               minimum: 32768
               maximum: 1000000000000000
-    SnapshotId:
-      type: object
-      required: [id]
-      additionalProperties: false
-      properties:
-        id:
-          type: string
-          pattern: "^[0-9a-f]{1,16}(-[0-9]{1,20}){2,3}$"
-    Peer:
-      type: object
-      required: [id, urls, dialect]
-      additionalProperties: false
-      properties:
-        id: {$ref: "#/components/schemas/Id"}
-        urls: {$ref: "#/components/schemas/PeerUrls"}
-        dialect: {$ref: "#/components/schemas/Dialect"}
-    PeerSettings:
-      description: The settings of the peer whose ID is in the path or in the property's name. A property `id` may repeat that ID.
-      type: object
-      required: [urls]
-      additionalProperties: false
-      properties:
-        urls: {$ref: "#/components/schemas/PeerUrls"}
-        dialect: {$ref: "#/components/schemas/Dialect"}
-    PeerUrls:
-      type: array
-      minItems: 1
-      items:
-        description: http or https, a host, a port from 1 to 65535, and nothing else.
-        type: string
-        format: peer-url
-        pattern: "^https?://.+:[0-9]{1,5}$"
-        examples: [http://127.0.0.1:2390]
     Dialect:
       type: string
       enum: [push, etcd]
-    PeerSet:
-      type: object
-      required: [peers, removed]
-      additionalProperties: false
-      properties:
-        peers:
-          description: Every peer, by ID.
-          type: object
-          propertyNames: {$ref: "#/components/schemas/Id"}
-          additionalProperties: {$ref: "#/components/schemas/PeerSettings"}
-        removed:
-          description: Every member that has been removed. None of them may also be a peer.
-          $ref: "#/components/schemas/Ids"
     EventId:
       type: string
       format: event-id
@@ -931,30 +497,6 @@ components:
       type: string
       pattern: "^[0-9a-f]{16}$"
       examples: [19cba4b6f0e52c1d]
-    StoredSnapshots:
-      type: object
-      required: [snapshots]
-      additionalProperties: false
-      properties:
-        snapshots:
-          type: array
-          items:
-            type: object
-            required: [id, term, index, bytes, stored]
-            additionalProperties: false
-            properties:
-              id:
-                description: "`TERM-INDEX` or `GROUP-TERM-INDEX`, as in the path of the data."
-                type: string
-              group: {$ref: "#/components/schemas/Group"}
-              term:
-                description: Unsigned and decimal, as in a message.
-                type: string
-              index:
-                description: Unsigned and decimal, as in a message.
-                type: string
-              bytes: {$ref: "#/components/schemas/Count"}
-              stored: {$ref: "#/components/schemas/Time"}
     Time:
       type: string
       format: date-time
@@ -1154,37 +696,6 @@ components:
               type: string
             group: {$ref: "#/components/schemas/Group"}
             time: {$ref: "#/components/schemas/Time"}
-        - title: groups-dropped
-          type: object
-          required: [peer, reason, groups, time]
-          additionalProperties: false
-          properties:
-            peer: {$ref: "#/components/schemas/Id"}
-            reason:
-              description: Such as `queue_full`, `backlog_full`, `too_large` or `groups_unsupported`.
-              type: string
-            groups:
-              description: The groups that lost messages since the previous event for this peer and reason.
-              type: array
-              maxItems: 256
-              items: {$ref: "#/components/schemas/Group"}
-            time: {$ref: "#/components/schemas/Time"}
-        - title: snapshot-status
-          type: object
-          required: [peer, status, time]
-          additionalProperties: false
-          properties:
-            peer: {$ref: "#/components/schemas/Id"}
-            status:
-              enum: [finish, failure]
-            error:
-              description: The cause of a failure.
-              type: string
-            group: {$ref: "#/components/schemas/Group"}
-            replica:
-              description: In a group, the `to` of the MsgSnap.
-              $ref: "#/components/schemas/Uint64"
-            time: {$ref: "#/components/schemas/Time"}
         - title: snapshot-progress
           type: object
           required: [id, peer, state, bytes, retries, time]
@@ -1310,7 +821,7 @@ components:
           type: string
     Status:
       type: object
-      required: [member, cluster, run, maxMessageBytes, problems, raft, node, refused, refusedConnections, refusedPeerRequests, peers]
+      required: [member, cluster, run, maxMessageBytes, problems, raft, node, refused, refusedConnections, refusedPeerRequests, learners, removedMembers, peers]
       additionalProperties: false
       properties:
         member: {$ref: "#/components/schemas/Id"}
@@ -1330,7 +841,7 @@ components:
           type: string
         node:
           type: object
-          required: [attached, waitingMessages, backpressured, taken, inDoubt, rejected, discarded, dropped]
+          required: [attached, waitingMessages, backpressured, taken, inDoubt, discarded, dropped]
           additionalProperties: false
           properties:
             attached:
@@ -1339,9 +850,6 @@ components:
             backpressured: {$ref: "#/components/schemas/Count"}
             taken: {$ref: "#/components/schemas/Count"}
             inDoubt: {$ref: "#/components/schemas/Count"}
-            rejected:
-              description: Messages dropped because a POST request to the node failed.
-              $ref: "#/components/schemas/Count"
             discarded:
               description: Messages that were still queued when their node detached.
               $ref: "#/components/schemas/Count"
@@ -1349,9 +857,7 @@ components:
               description: The node's messages that were oversized, malformed, invalid or for an unknown peer, by reason.
               $ref: "#/components/schemas/Counts"
         refused:
-          description: |
-            Rejected requests to this API, by response status: unauthenticated and cross-origin requests, and rejected
-            messages and snapshots.
+          description: Rejected requests to this API, by response status.
           type: object
           propertyNames:
             pattern: "^[45][0-9]{2}$"
@@ -1370,6 +876,12 @@ components:
           propertyNames:
             pattern: "^[45][0-9]{2}$"
           additionalProperties: {$ref: "#/components/schemas/Count"}
+        learners:
+          description: The learners according to the node.
+          $ref: "#/components/schemas/Ids"
+        removedMembers:
+          description: The removed members according to the node.
+          $ref: "#/components/schemas/Ids"
         peers:
           type: array
           items: {$ref: "#/components/schemas/PeerStatus"}

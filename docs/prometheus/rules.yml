@@ -233,7 +233,7 @@ groups:
             Sidecar {{ $labels.instance }} is applying backpressure to its peers because its node reads too slowly.
 
       - alert: RafthttpNodeLosesMessages
-        expr: rate(rafthttp_node_rejected_messages_total[5m]) + rate(rafthttp_node_in_doubt_messages_total[5m]) > 0
+        expr: rate(rafthttp_node_in_doubt_messages_total[5m]) > 0
         for: 10m
         labels:
           severity: warning

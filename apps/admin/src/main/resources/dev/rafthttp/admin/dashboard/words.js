@@ -127,13 +127,9 @@ const SENTENCES = {
     "warn",
     `${count(e.messages)} × ${e.type} from ${name(e.from)} to ${name(e.to)} dropped: ${e.reason}`,
   ],
-  "snapshot-status": (e, name) =>
-    e.status === "finish"
-      ? ["good", `Snapshot to ${name(e.peer)} succeeded`]
-      : ["bad", `Snapshot to ${name(e.peer)} failed`],
   "snapshot-progress": (e, name) => {
     const what = `Snapshot to ${name(e.peer)}: ${bytes(e.bytes)}`;
-    return e.state === "failed" ? ["bad", `${what}, failed: ${e.error}`] : ["", `${what}, ${e.state}`];
+    return e.state === "failed" ? ["bad", `${what}, failed: ${e.error}`] : ["good", `${what}, ${e.state}`];
   },
   draining: (e) => ["warn", `Shutting down within ${e.graceSeconds} s`],
   "member-removed": (e, name) => ["bad", `${name(e.member)} was removed: ${e.reason}`],
