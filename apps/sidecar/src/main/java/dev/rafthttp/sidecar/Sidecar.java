@@ -30,6 +30,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.eclipse.jetty.util.component.LifeCycle;
 import org.eclipse.jetty.util.thread.ScheduledExecutorScheduler;
 import org.slf4j.Logger;
@@ -59,6 +60,11 @@ public final class Sidecar implements Service {
 
     /** @throws CannotRunException if the snapshot directory is locked by another process, or cannot be written */
     public Sidecar(SidecarOptions options) {
+        this(options, System::nanoTime);
+    }
+
+    /** @param clock the nanosecond time source by which sessions expire */
+    Sidecar(SidecarOptions options, LongSupplier clock) {
         this.options = options;
         SidecarOptions.Cluster cluster = options.cluster();
         MemberId member = options.member();
@@ -96,7 +102,7 @@ public final class Sidecar implements Service {
                         events.unsent(message, reason, error);
                         node().attachment().reportLoss(message.to(), message.group(), reason, error);
                     });
-            Attachment attachment = new Attachment(transport, peers, outgoing, sessionThreads);
+            Attachment attachment = new Attachment(transport, peers, outgoing, sessionThreads, clock);
             node = new NodeCallback.Node(
                     peers,
                     attachment,

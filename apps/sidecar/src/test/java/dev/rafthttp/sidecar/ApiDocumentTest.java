@@ -1,18 +1,23 @@
 package dev.rafthttp.sidecar;
 
 import static org.assertj.core.api.Assertions.assertThat;
-
+import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.networknt.schema.JsonSchema;
 import com.networknt.schema.JsonSchemaFactory;
 import com.networknt.schema.SpecVersion;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.EntryType;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import dev.rafthttp.session.Member;
+import dev.rafthttp.sidecar.fixture.NodeSocket;
+import dev.rafthttp.sidecar.fixture.SidecarPair;
 import dev.rafthttp.sidecar.fixture.Sidecars;
+import dev.rafthttp.sidecar.fixture.TestNode;
 import dev.rafthttp.testkit.Checkout;
 import java.io.BufferedReader;
 import java.io.ByteArrayOutputStream;
@@ -29,8 +34,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -38,20 +41,12 @@ import org.junit.jupiter.api.Test;
 import org.yaml.snakeyaml.Yaml;
 
 /** Verifies that the server's responses conform to docs/sidecar-api.yaml. */
-class ApiDocumentTest extends SidecarFixture {
+class ApiDocumentTest extends SidecarPair {
     private static final Path DOCUMENT = Checkout.resolve("docs/sidecar-api.yaml");
     private static final Set<String> METHODS = Set.of("get", "put", "post", "delete");
 
     /** Statuses covered by an operation's default response. */
     private static final Set<Integer> COMMON_STATUSES = Set.of(401, 403, 405);
-
-    /** JSON messages, one per line. Includes a message with the wrong sender and a message with unknown fields. */
-    private static final String MESSAGES = """
-            {"type":"MsgHeartbeat","from":"10","to":"11"}
-            {"type":"MsgHeartbeat","from":"12","to":"11"}
-            {"group":"7","member":"11","type":"MsgHeartbeat","from":"1","to":"2","term":"1"}
-            {"type":99,"from":"10","to":"11","entries":[{"Type":7,"Term":"1"}],"unknownFields":"eAU="}
-            """;
 
     private static final String FAULTS = """
             {"seed":5,"rules":[
@@ -174,34 +169,16 @@ class ApiDocumentTest extends SidecarFixture {
     @Test
     void shouldConformToOpenApiResponses() throws Exception {
         aWithExperiments();
-        b(Optional.empty());
+        b();
         awaitStreams();
         String frames = "application/octet-stream";
         String json = "application/json";
 
-        assertThat(exercise("post /v1/messages", "/v1/messages", frames, frames(1, 3)))
-                .isEqualTo(200);
-        assertThat(exercise("post /v1/messages", "/v1/messages", frames, new byte[] {1}))
-                .isEqualTo(400);
-        assertThat(exercise("post /v1/messages", "/v1/messages", frames, new byte[] {1, 0, 0, 0, 0, 0, 0, 0}))
-                .isEqualTo(413);
-        assertThat(exercise("post /v1/messages", "/v1/messages", "text/plain", new byte[0]))
-                .isEqualTo(415);
-        assertThat(exercise("post /v1/messages", "/v1/messages", json, utf8(MESSAGES)))
-                .isEqualTo(200);
-        assertThat(exercise("post /v1/messages", "/v1/messages", json, utf8("[]")))
-                .isEqualTo(400);
-        assertThat(exercise("get /readyz", "/readyz")).isEqualTo(503);
+        assertThat(exercise("get /v1/session", "/v1/session")).isEqualTo(426);
+        sender().close();
+        await().atMost(AWAIT_TIMEOUT).until(() -> exercise("get /readyz", "/readyz") == 503);
         assertThat(exercise("head /readyz", "/readyz")).isEqualTo(503);
-        assertThat(exercise("head /v1/messages", "/v1/messages")).isEqualTo(200);
-        assertThat(exercise("get /v1/messages", "/v1/messages", frames, new byte[0], "Accept", "text/plain"))
-                .isEqualTo(406);
-        assertThat(exercise("get /v1/messages", "/v1/messages?snapshot-data=x")).isEqualTo(400);
-        assertThat(exercise("get /v1/messages/snapshots", "/v1/messages/snapshots"))
-                .isEqualTo(409);
-        assertThat(exercise("get /v1/messages", "/v1/messages")).isEqualTo(200);
-        assertThat(exercise("get /v1/messages/snapshots", "/v1/messages/snapshots"))
-                .isEqualTo(200);
+        attach(optionsOfA()).setMembers(TestNode.member(Sidecars.B, Member.Status.STATUS_LEARNER, peerB), TestNode.member(new MemberId(0xc), Member.Status.STATUS_REMOVED));
         assertThat(exercise("get /readyz", "/readyz")).isEqualTo(200);
         assertThat(exercise("get /healthz", "/healthz")).isEqualTo(200);
         assertThat(exercise("get /v1/status", "/v1/status")).isEqualTo(200);
@@ -231,39 +208,6 @@ class ApiDocumentTest extends SidecarFixture {
         assertThat(exercise("delete /v1/safety", "/v1/safety")).isEqualTo(204);
         assertThat(exercise("get /v1/tap", "/v1/tap")).isEqualTo(200);
         assertThat(exercise("get /v1/tap", "/v1/tap?from=x")).isEqualTo(400);
-        assertThat(exercise("get /v1/peers", "/v1/peers")).isEqualTo(200);
-        assertThat(exercise("get /v1/peers/{id}", "/v1/peers/b")).isEqualTo(200);
-        assertThat(exercise("get /v1/peers/{id}", "/v1/peers/c")).isEqualTo(404);
-        assertThat(exercise("get /v1/peers/{id}", "/v1/peers/xyz")).isEqualTo(400);
-        assertThat(exercise("put /v1/peers/{id}", "/v1/peers/c", json, utf8("{\"urls\":[\"http://127.0.0.1:9\"]}")))
-                .isEqualTo(200);
-        assertThat(exercise("put /v1/peers/{id}", "/v1/peers/c", json, utf8("{}")))
-                .isEqualTo(400);
-        assertThat(exercise("delete /v1/peers/{id}", "/v1/peers/c")).isEqualTo(204);
-        assertThat(exercise("put /v1/peers/{id}", "/v1/peers/c", json, utf8("{\"urls\":[\"http://127.0.0.1:9\"]}")))
-                .isEqualTo(409);
-        assertThat(exercise("put /v1/peers/{id}", "/v1/peers/a", json, utf8("{\"urls\":[\"http://127.0.0.1:9\"]}")))
-                .isEqualTo(409);
-
-        assertThat(exercise(
-                        "put /v1/peers",
-                        "/v1/peers",
-                        json,
-                        utf8("{\"peers\":{\"c\":{\"urls\":[\"http://127.0.0.1:9\"]}},\"removed\":[\"c\"]}")))
-                .isEqualTo(409);
-        assertThat(exercise("put /v1/peers", "/v1/peers", json, utf8("{\"peers\":{}}")))
-                .isEqualTo(400);
-        assertThat(exercise(
-                        "put /v1/peers",
-                        "/v1/peers",
-                        json,
-                        utf8("{\"peers\":{\"b\":{\"urls\":[\"" + peerB + "\"]}},\"removed\":[\"c\"]}")))
-                .isEqualTo(200);
-        assertThat(exercise("get /v1/peers", "/v1/peers")).isEqualTo(200);
-        assertThat(exercise("put /v1/peers/{id}", "/v1/peers/c", "text/plain", utf8("{}")))
-                .isEqualTo(415);
-        assertThat(exercise("put /v1/peers", "/v1/peers", "text/plain", utf8("{}")))
-                .isEqualTo(415);
         for (String path : List.of(
                 "/",
                 "/healthz",
@@ -274,14 +218,11 @@ class ApiDocumentTest extends SidecarFixture {
                 "/v1/tap",
                 "/v1/faults",
                 "/v1/snapshot-rate",
-                "/v1/safety",
-                "/v1/peers")) {
+                "/v1/safety")) {
             assertThat(exercise("head " + path, path)).as(path).isEqualTo(200);
         }
-        assertThat(exercise("head /v1/peers/{id}", "/v1/peers/b")).isEqualTo(200);
         assertThat(exercise("get /v1/tap", "/v1/tap", frames, new byte[0], "Accept", "image/png"))
                 .isEqualTo(406);
-        snapshots(frames);
 
         assertThat(exercised).isEqualTo(operations());
     }
@@ -292,25 +233,20 @@ class ApiDocumentTest extends SidecarFixture {
         String earlier = lines(nodeA.resolve("/v1/events")).readLine().substring("id: ".length());
         first.close();
         aWithExperiments();
-        b(Optional.empty());
+        b();
         awaitStreams();
-        Message.Builder message =
-                Sidecars.message(0).toBuilder().setType(MessageType.MsgSnap).clearIndex();
-        message.getSnapshotBuilder().getMetadataBuilder().setTerm(1).setIndex(9);
-        request("POST", nodeA.resolve("/v1/snapshots"), "application/octet-stream", Sidecars.frame(message.build()));
-        request("DELETE", nodeB.resolve("/v1/peers/a"), "application/json", new byte[0]);
-        post(frames(1, 1));
-        post(new byte[Long.BYTES]);
+        NodeSocket transfer = sender().sendSnapshot(Envelope.of(Sidecars.snapshot(10)));
+        receiver().nextSnapshot();
+        TestNode.result(transfer);
         // Member a votes both for itself and for b in the same term.
-        request("POST", nodeA.resolve("/v1/messages"), "application/json", utf8("""
-                {"type":"MsgVote","from":"10","to":"11","term":"5"}
-                {"type":"MsgVoteResp","from":"10","to":"11","term":"5"}
-                """));
+        Message.Builder vote = Sidecars.message(0).toBuilder().setTerm(5);
+        send(vote.setType(MessageType.MsgVote).build(), vote.setType(MessageType.MsgVoteResp).build(), Sidecars.message(1).toBuilder().setTo(0x77).build());
+        sync(sender());
+        receiver().setMembers(TestNode.member(Sidecars.A, Member.Status.STATUS_REMOVED));
         Set<String> expected = new TreeSet<>(Set.of(
                 "run",
                 "peer-active",
                 "peer-inactive",
-                "snapshot-status",
                 "snapshot-progress",
                 "member-removed",
                 "message-dropped",
@@ -331,61 +267,14 @@ class ApiDocumentTest extends SidecarFixture {
         }
     }
 
-    private void snapshots(String frames) throws Exception {
-        Message.Builder message =
-                Sidecars.message(0).toBuilder().setType(MessageType.MsgSnap).clearIndex();
-        message.getSnapshotBuilder().getMetadataBuilder().setTerm(1).setIndex(9);
-        ByteArrayOutputStream body = new ByteArrayOutputStream();
-        body.writeBytes(Sidecars.frame(message.build()));
-        body.writeBytes(new byte[100_000]);
-        assertThat(exercise("post /v1/snapshots", "/v1/snapshots", frames, body.toByteArray()))
-                .isEqualTo(202);
-        assertThat(exercise("post /v1/snapshots", "/v1/snapshots", "text/plain", new byte[1]))
-                .isEqualTo(415);
-        assertThat(exercise("post /v1/snapshots", "/v1/snapshots", frames, new byte[1]))
-                .isEqualTo(400);
-        byte[] toUnknownPeer = Sidecars.frame(message.setTo(0x77).build());
-        assertThat(exercise("post /v1/snapshots", "/v1/snapshots", frames, toUnknownPeer))
-                .isEqualTo(404);
-        // Simulate a snapshot received from a peer.
-        Files.write(
-                directory.resolve("snapshots-a").resolve("0000000000000001-0000000000000009.snap.db"),
-                new byte[100_000]);
-        assertThat(exercise("get /v1/snapshots", "/v1/snapshots")).isEqualTo(200);
-        assertThat(exercise("head /v1/snapshots", "/v1/snapshots")).isEqualTo(200);
-        for (String method : List.of("get", "head", "delete")) {
-            assertThat(exercise(method + " /v1/snapshots/{group}-{term}-{index}", "/v1/snapshots/7-1-9"))
-                    .isEqualTo(404);
-        }
-        String snapshotData = "/v1/snapshots/{term}-{index}";
-        assertThat(exercise("get " + snapshotData, "/v1/snapshots/1-9")).isEqualTo(200);
-        assertThat(exercise("get " + snapshotData, "/v1/snapshots/1-9", frames, new byte[0], "Range", "bytes=0-9"))
-                .isEqualTo(206);
-        assertThat(exercise("head " + snapshotData, "/v1/snapshots/1-9")).isEqualTo(200);
-        assertThat(exercise(
-                        "get " + snapshotData, "/v1/snapshots/1-9", frames, new byte[0], "Range", "bytes=0-9,20-29"))
-                .isEqualTo(200);
-        assertThat(exercise("get " + snapshotData, "/v1/snapshots/1-9", frames, new byte[0], "Range", "bytes=200000-"))
-                .isEqualTo(416);
-        assertThat(exercise("get " + snapshotData, "/v1/snapshots/1-8")).isEqualTo(404);
-        assertThat(exercise("get " + snapshotData, "/v1/snapshots/1")).isEqualTo(400);
-        assertThat(exercise("delete " + snapshotData, "/v1/snapshots/1-9")).isEqualTo(204);
-        assertThat(exercise("delete " + snapshotData, "/v1/snapshots/1-9")).isEqualTo(404);
-    }
-
     @Test
     void shouldRequireTokenForDocumentedOperations() throws Exception {
         startWithToken("secret");
-        Map<String, String> values = Map.of("{id}", "b", "{group}", "7", "{term}-{index}", "1-9");
 
         List<String> open = new ArrayList<>();
         for (String operation : operations()) {
             String path = operation.substring(operation.indexOf(' ') + 1);
-            String filled = path;
-            for (Map.Entry<String, String> value : values.entrySet()) {
-                filled = filled.replace(value.getKey(), value.getValue());
-            }
-            if (exercise(operation, filled) != 401) {
+            if (exercise(operation, path) != 401) {
                 open.add(operation);
             }
         }
@@ -407,10 +296,7 @@ class ApiDocumentTest extends SidecarFixture {
 
         for (String operation : all) {
             String path = operation
-                    .substring(operation.indexOf(' ') + 1)
-                    .replace("{id}", "b")
-                    .replace("{group}", "7")
-                    .replace("{term}-{index}", "1-9");
+                    .substring(operation.indexOf(' ') + 1);
             assertThat(exercise(operation, path, json, new byte[0], "Origin", "http://evil.example"))
                     .as(operation)
                     .isEqualTo(403);

@@ -1,15 +1,16 @@
 package dev.rafthttp.sidecar;
 
 import static org.assertj.core.api.Assertions.assertThat;
-
-import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import dev.rafthttp.session.Member;
+import dev.rafthttp.sidecar.fixture.SidecarPair;
+import dev.rafthttp.sidecar.fixture.Sidecars;
+import dev.rafthttp.sidecar.fixture.TestNode;
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@code GET /v1/events} over loopback HTTP. */
-class EventsIT extends SidecarFixture {
+class EventsIT extends SidecarPair {
     static String next(BufferedReader events, String name) throws IOException {
         String id = "";
         for (String line = events.readLine(); line != null; line = events.readLine()) {
@@ -28,7 +29,7 @@ class EventsIT extends SidecarFixture {
         a();
         BufferedReader events = lines(nodeA.resolve("/v1/events"));
 
-        Sidecar b = b(Optional.empty());
+        Sidecar b = b();
 
         assertThat(next(events, "peer-active")).contains("data: {\"peer\":\"b\",\"time\":\"");
         b.close();
@@ -40,7 +41,7 @@ class EventsIT extends SidecarFixture {
     void shouldResumeAfterLastEventId() throws Exception {
         a();
         BufferedReader first = lines(nodeA.resolve("/v1/events"));
-        Sidecar b = b(Optional.empty());
+        Sidecar b = b();
         String active = next(first, "peer-active");
         first.close();
         b.close();
@@ -59,7 +60,7 @@ class EventsIT extends SidecarFixture {
         a();
         BufferedReader now = lines(nodeA.resolve("/v1/events"));
         String thisRun = run(now);
-        b(Optional.empty());
+        b();
         String active = next(now, "peer-active");
 
         BufferedReader resumed = lines(nodeA.resolve("/v1/events"), "Last-Event-ID", earlierRun + "-77-70");
@@ -78,7 +79,7 @@ class EventsIT extends SidecarFixture {
     void shouldSendRunEventAtResumePosition() throws Exception {
         a();
         BufferedReader first = lines(nodeA.resolve("/v1/events"));
-        b(Optional.empty());
+        b();
         String active = next(first, "peer-active");
         String last = active.substring(0, active.indexOf(' '));
 
@@ -93,11 +94,10 @@ class EventsIT extends SidecarFixture {
     void shouldReplayMemberRemovedEventToNewReaders() throws Exception {
         a();
         BufferedReader events = lines(nodeA.resolve("/v1/events"));
-        b(Optional.empty());
+        b();
         awaitStreams();
 
-        request("DELETE", nodeB.resolve("/v1/peers/a"), "application/json", new byte[0]);
-        post(frames(1, 1));
+        receiver().setMembers(TestNode.member(Sidecars.A, Member.Status.STATUS_REMOVED));
         String reported = next(events, "member-removed");
         BufferedReader later = lines(nodeA.resolve("/v1/events"));
         BufferedReader resumed =

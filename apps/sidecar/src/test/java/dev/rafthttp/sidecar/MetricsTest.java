@@ -2,32 +2,31 @@ package dev.rafthttp.sidecar;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-
 import dev.rafthttp.AccessLimits;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import dev.rafthttp.session.Member;
+import dev.rafthttp.session.Membership;
+import dev.rafthttp.sidecar.fixture.SidecarPair;
 import dev.rafthttp.sidecar.fixture.Sidecars;
+import dev.rafthttp.sidecar.fixture.TestNode;
 import dev.rafthttp.testkit.Checkout;
-import java.io.DataInputStream;
 import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@code GET /metrics} with two connected sidecars. */
-class MetricsTest extends SidecarFixture {
-    private static final String JSON = "application/json";
-
+class MetricsTest extends SidecarPair {
     private String metrics(URI node) throws Exception {
         HttpResponse<String> response = get(node.resolve("/metrics"));
         assertThat(response.statusCode()).isEqualTo(200);
@@ -47,17 +46,17 @@ class MetricsTest extends SidecarFixture {
     @Test
     void shouldCountEveryMessageAtBothEnds() throws Exception {
         a();
-        b(Optional.empty());
+        b();
         awaitStreams();
-        DataInputStream in = read();
-        byte[] frames = frames(1, 1_000);
-        post(frames);
+        TestNode in = receiver();
+        int bytes = IntStream.rangeClosed(1, 1_000).map(index -> Long.BYTES + Sidecars.message(index).getSerializedSize()).sum();
+        send(1, 1_000);
         for (int i = 0; i < 1_000; i++) {
-            next(in);
+            in.nextMessage();
         }
 
         // Poll, because the counters are updated only after the messages are delivered.
-        await().atMost(AWAIT_TIMEOUT).untilAsserted(() -> assertCounted(metrics(nodeA), metrics(nodeB), frames.length));
+        await().atMost(AWAIT_TIMEOUT).untilAsserted(() -> assertCounted(metrics(nodeA), metrics(nodeB), bytes));
     }
 
     private static void assertCounted(String sent, String received, int bytes) {
@@ -81,11 +80,11 @@ class MetricsTest extends SidecarFixture {
     @Test
     void shouldRemoveMetricsWhenPeerIsRemoved() throws Exception {
         a();
-        b(Optional.empty());
+        b();
         awaitStreams();
         assertThat(metrics(nodeA)).contains("\"b\"");
 
-        request("DELETE", nodeA.resolve("/v1/peers/b"), JSON, new byte[0]);
+        sender().setMembers();
 
         assertThat(metrics(nodeA)).doesNotContain("\"b\"");
     }
@@ -108,22 +107,17 @@ class MetricsTest extends SidecarFixture {
     @Test
     void shouldExportAllMetricsUsedByAlertsAndDashboard() throws Exception {
         a();
-        start(Sidecars.with(
-                Sidecars.options(
-                        Sidecars.B, peerB, Sidecars.A, peerA, nodeB, directory, Optional.empty(), Optional.empty()),
+        b(Sidecars.with(
+                optionsOfB(),
                 builder -> builder.accessLimits(new AccessLimits(16, 8, Duration.ofSeconds(10), 0, 0))));
         awaitStreams();
-        post(frames(1, 1));
+        send(1, 1);
         Message fromUnknownMember =
                 Sidecars.message(1).toBuilder().setFrom(0x77).build();
-        post(Sidecars.frame(fromUnknownMember));
-        request("POST", nodeB.resolve("/v1/messages"), "text/plain", new byte[0]);
-        request(
-                "PUT",
-                nodeA.resolve("/v1/peers/c"),
-                JSON,
-                ("{\"urls\":[\"" + Sidecars.freeUrl() + "\"]}").getBytes(StandardCharsets.UTF_8));
-        post(Sidecars.frame(Sidecars.message(1).toBuilder().setTo(0xc).build()));
+        send(fromUnknownMember);
+        get(nodeB.resolve("/v1/session"));
+        sender().apply(Membership.newBuilder().addMembers(TestNode.member(new MemberId(0xc), Member.Status.STATUS_VOTER, Sidecars.freeUrl())).build());
+        send(Sidecars.message(1).toBuilder().setTo(0xc).build());
         for (int i = 0; i < 3; i++) {
             running.add(0, new Socket(peerB.getHost(), peerB.getPort()));
         }

@@ -1,8 +1,7 @@
 package dev.rafthttp.sidecar;
 
 import static org.assertj.core.api.Assertions.assertThat;
-
-import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import dev.rafthttp.sidecar.fixture.SidecarPair;
 import java.io.OutputStream;
 import java.net.Socket;
 import java.net.URI;
@@ -11,16 +10,14 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Tests behavior common to all node API paths: methods, media types, errors and ID formats. */
-class NodeHttpTest extends SidecarFixture {
+class NodeHttpTest extends SidecarPair {
     private static final String JSON = "application/json";
-    private static final byte[] URLS = "{\"urls\":[\"http://127.0.0.1:9\"]}".getBytes(StandardCharsets.UTF_8);
+    private static final byte[] RATE = "{\"bytesPerSecond\":0}".getBytes(StandardCharsets.UTF_8);
 
     private URI at(String path) {
         return nodeA.resolve(path);
@@ -38,14 +35,12 @@ class NodeHttpTest extends SidecarFixture {
 
     @Test
     void shouldReturn405WithAllowHeaderForUnsupportedMethod() throws Exception {
-        a();
+        start(optionsOfA());
         Map<String, String> paths = Map.of(
-                "/v1/messages", "GET, HEAD, POST",
+                "/v1/session", "GET, HEAD",
                 "/v1/events", "GET, HEAD",
                 "/v1/tap", "GET, HEAD",
-                "/v1/peers/b", "GET, HEAD, PUT, DELETE",
-                "/v1/snapshots", "GET, HEAD, POST",
-                "/v1/snapshots/1-9", "GET, HEAD, DELETE",
+                "/v1/snapshot-rate", "GET, HEAD, PUT",
                 "/v1/status", "GET, HEAD",
                 "/healthz", "GET, HEAD",
                 "/readyz", "GET, HEAD");
@@ -67,8 +62,8 @@ class NodeHttpTest extends SidecarFixture {
 
     @Test
     void shouldServeHeadWithoutAttachingNode() throws Exception {
-        a();
-        for (String path : List.of("/v1/messages", "/v1/events", "/v1/tap", "/v1/peers", "/v1/peers/b", "/v1/status")) {
+        start(optionsOfA());
+        for (String path : List.of("/v1/events", "/v1/tap", "/v1/status")) {
             HttpResponse<String> response = request("HEAD", path, new byte[0]);
 
             assertThat(response.statusCode()).as(path).isEqualTo(200);
@@ -81,34 +76,27 @@ class NodeHttpTest extends SidecarFixture {
 
     @Test
     void shouldRejectUnsupportedContentTypeOrEncoding() throws Exception {
-        a();
-        String octets = "application/octet-stream";
-        assertThat(request("POST", "/v1/snapshots", new byte[9], "Content-Type", "text/plain")
-                        .statusCode())
-                .isEqualTo(415);
-        assertThat(request("PUT", "/v1/peers/c", URLS, "Content-Type", "application/x-www-form-urlencoded")
+        start(optionsOfA());
+        assertThat(request("PUT", "/v1/snapshot-rate", RATE, "Content-Type", "application/x-www-form-urlencoded")
                         .body())
                 .contains("application/x-www-form-urlencoded: expected application/json");
-        assertThat(request("PUT", "/v1/peers/c", URLS, "Content-Type", "application/JSON; charset=UTF-8")
+        assertThat(request("PUT", "/v1/snapshot-rate", RATE, "Content-Type", "application/JSON; charset=UTF-8")
                         .statusCode())
                 .isEqualTo(200);
-        assertThat(request("PUT", "/v1/peers/c", URLS, "Content-Type", "application/json;charset=utf-16")
+        assertThat(request("PUT", "/v1/snapshot-rate", RATE, "Content-Type", "application/json;charset=utf-16")
                         .statusCode())
                 .isEqualTo(415);
-        for (String path : List.of("/v1/messages", "/v1/snapshots")) {
-            HttpResponse<String> response = request(
-                    "POST", path, new byte[] {0x1f, (byte) 0x8b}, "Content-Type", octets, "Content-Encoding", "gzip");
-            assertThat(response.statusCode()).as(path).isEqualTo(415);
-            assertThat(response.body()).contains("Content-Encoding \\\"gzip\\\"");
-        }
-        assertThat(request("POST", "/v1/messages", frames(1, 1), "Content-Encoding", "identity")
+        HttpResponse<String> compressed = request("PUT", "/v1/snapshot-rate", RATE, "Content-Type", JSON, "Content-Encoding", "gzip");
+        assertThat(compressed.statusCode()).isEqualTo(415);
+        assertThat(compressed.body()).contains("Content-Encoding", "gzip");
+        assertThat(request("PUT", "/v1/snapshot-rate", RATE, "Content-Type", JSON, "Content-Encoding", "identity")
                         .statusCode())
                 .isEqualTo(200);
     }
 
     @Test
     void shouldNegotiateContentTypeByQuality() throws Exception {
-        a();
+        start(optionsOfA());
         Map<String, String> tap = Map.of(
                 "APPLICATION/JSON", JSON,
                 "application/json;q=0, */*", "text/plain",
@@ -125,79 +113,49 @@ class NodeHttpTest extends SidecarFixture {
         }
         assertThat(request("GET", "/v1/tap", new byte[0], "Accept", "text/html").statusCode())
                 .isEqualTo(406);
-        assertThat(request("GET", "/v1/messages", new byte[0], "Accept", "application/json;q=0")
+        assertThat(request("GET", "/v1/tap", new byte[0], "Accept", "application/json;q=0")
                         .body())
                 .contains("q=0")
-                .contains("supported types: application/octet-stream");
-    }
-
-    @Test
-    void shouldRejectNonCanonicalIds() throws Exception {
-        a();
-        for (String id : List.of("0", "0b", "B", "00000000000000000b", "-1", "")) {
-            for (String method : List.of("GET", "PUT", "DELETE")) {
-                assertThat(request(
-                                        method,
-                                        "/v1/peers/" + id,
-                                        method.equals("PUT") ? URLS : new byte[0],
-                                        "Content-Type",
-                                        JSON)
-                                .statusCode())
-                        .as("%s %s", method, id)
-                        .isEqualTo(400);
-            }
-        }
-        assertThat(request("GET", "/v1/tap?from=0B", new byte[0]).statusCode()).isEqualTo(400);
-        for (String name : List.of("01-9", "1-09", "1", "x-1", "18446744073709551616-1")) {
-            assertThat(request("GET", "/v1/snapshots/" + name, new byte[0]).statusCode())
-                    .as(name)
-                    .isEqualTo(400);
-        }
-    }
-
-    @Test
-    void shouldReportFileSizeWhenRangeIsNotSatisfiable() throws Exception {
-        a();
-        Path snapshotData = directory.resolve("snapshots-a").resolve("0000000000000001-0000000000000009.snap.db");
-        Files.write(snapshotData, new byte[100]);
-        String path = "/v1/snapshots/1-9";
-
-        HttpResponse<String> outside = request("GET", path, new byte[0], "Range", "bytes=200-300");
-
-        assertThat(outside.statusCode()).isEqualTo(416);
-        assertThat(outside.headers().firstValue("Content-Range")).hasValue("bytes */100");
-        assertThat(json(outside).get("error").getAsString()).contains("bytes=200-300", "100 bytes");
+                .contains("supported types: text/plain");
     }
 
     @Test
     void shouldHideParserDetailsWhenJsonIsInvalid() throws Exception {
-        a();
+        start(optionsOfA());
 
         HttpResponse<String> response =
-                request("PUT", "/v1/peers/c", "{\"urls\":]".getBytes(StandardCharsets.UTF_8), "Content-Type", JSON);
+                request("PUT", "/v1/snapshot-rate", "{\"urls\":]".getBytes(StandardCharsets.UTF_8), "Content-Type", JSON);
 
         assertThat(response.statusCode()).isEqualTo(400);
         assertThat(response.body())
                 .contains("malformed JSON")
-                .contains("expected a JSON object")
+                .contains("expected ")
                 .doesNotContain("gson");
     }
 
     /** Some clients write the entire request before they read the response. */
     @Test
     void shouldReturn413WhenPutBodyIsTooLarge() throws Exception {
-        a();
+        start(optionsOfA());
         try (Socket client = new Socket("127.0.0.1", nodeA.getPort())) {
             client.setSoTimeout((int) TIMEOUT.toMillis());
             OutputStream out = client.getOutputStream();
             int length = 20 << 20;
-            out.write(("PUT /v1/peers/c HTTP/1.1\r\nHost: localhost\r\nContent-Length: " + length + "\r\n\r\n")
+            out.write(("PUT /v1/snapshot-rate HTTP/1.1\r\nHost: localhost\r\nContent-Length: " + length + "\r\n\r\n")
                     .getBytes(StandardCharsets.US_ASCII));
             out.write(new byte[length]);
 
             byte[] response = client.getInputStream().readAllBytes();
 
             assertThat(new String(response, StandardCharsets.US_ASCII)).startsWith("HTTP/1.1 413");
+        }
+    }
+
+    @Test
+    void shouldRejectNonCanonicalIds() throws Exception {
+        start(optionsOfA());
+        for (String id : List.of("0", "0b", "B", "00000000000000000b", "-1")) {
+            assertThat(request("GET", "/v1/tap?from=" + id, new byte[0]).statusCode()).as(id).isEqualTo(400);
         }
     }
 }

@@ -1,35 +1,27 @@
 package dev.rafthttp.sidecar;
 
 import static org.assertj.core.api.Assertions.assertThat;
-
 import dev.rafthttp.admin.fixture.OddHeaders;
-import dev.rafthttp.sidecar.fixture.SidecarFixture;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import dev.rafthttp.sidecar.fixture.SidecarPair;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Verifies that malformed headers cause client errors on both the node and peer ports. */
-class OddHeadersIT extends SidecarFixture {
+class OddHeadersIT extends SidecarPair {
     @BeforeEach
     void start() throws Exception {
         a();
-        Path snapshotData = directory.resolve("snapshots-a").resolve("0000000000000001-0000000000000009.snap.db");
-        Files.write(snapshotData, new byte[100]);
     }
 
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "GET /v1/snapshots/1-9",
-                "GET /v1/messages",
+                "GET /v1/session",
                 "GET /v1/events",
                 "GET /v1/tap",
                 "GET /v1/status",
-                "POST /v1/messages",
-                "POST /v1/snapshots",
-                "PUT /v1/peers/c"
+                "PUT /v1/snapshot-rate"
             })
     void shouldNotReturn5xxWhenNodeSendsMalformedHeader(String request) throws Exception {
         assertThat(OddHeaders.findServerErrors(nodeA, request)).isEmpty();

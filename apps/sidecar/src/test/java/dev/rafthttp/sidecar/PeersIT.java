@@ -2,267 +2,221 @@ package dev.rafthttp.sidecar;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-
-import com.google.gson.JsonArray;
+import static org.awaitility.Awaitility.await;
 import com.google.gson.JsonElement;
-import com.google.gson.JsonObject;
 import dev.rafthttp.Checksums;
-import dev.rafthttp.admin.config.ApiSettings;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.PeerEncoding;
-import dev.rafthttp.admin.state.ChangesFile;
-import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import dev.rafthttp.admin.config.TransportSettings;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.session.Goodbye;
+import dev.rafthttp.session.Hello;
+import dev.rafthttp.session.Member;
+import dev.rafthttp.session.Membership;
+import dev.rafthttp.session.ToNode;
+import dev.rafthttp.sidecar.fixture.NodeSocket;
+import dev.rafthttp.sidecar.fixture.SidecarPair;
 import dev.rafthttp.sidecar.fixture.Sidecars;
-import dev.rafthttp.testkit.LogLines;
-import java.io.BufferedReader;
+import dev.rafthttp.sidecar.fixture.TestNode;
+import java.io.IOException;
 import java.net.URI;
-import java.net.http.HttpResponse;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests {@code /v1/peers} over loopback HTTP. */
-class PeersIT extends SidecarFixture {
-    private final URI peers = nodeA.resolve("/v1/peers");
+/** Tests how the sidecar follows the node's membership. */
+class PeersIT extends SidecarPair {
+    private static final MemberId C = MemberId.parse("c");
+    private static final MemberId D = MemberId.parse("d");
 
-    private HttpResponse<String> put(URI at, String body) throws Exception {
-        return request("PUT", at, "application/json", body.getBytes(StandardCharsets.UTF_8));
+    private final URI nowhere = Sidecars.freeUrl();
+
+    private static Member voter(MemberId id, URI... urls) {
+        return TestNode.member(id, Member.Status.STATUS_VOTER, urls);
     }
 
-    private int delete(URI at) throws Exception {
-        return request("DELETE", at, "application/json", new byte[0]).statusCode();
+    private static Member removed(MemberId id) {
+        return TestNode.member(id, Member.Status.STATUS_REMOVED);
     }
 
-    private URI one(String id) {
-        return peers.resolve("/v1/peers/" + id);
+    private static Member etcd(Member member) {
+        return member.toBuilder().setDialect(Member.Dialect.DIALECT_ETCD).build();
     }
 
-    private static String peer(URI url) {
-        return "{\"urls\":[\"" + url + "\"]}";
+    private String amend(Member... members) throws IOException {
+        return sender().apply(Membership.newBuilder().addAllMembers(List.of(members)).build());
     }
 
-    private static List<String> ids(JsonArray array) {
-        return array.asList().stream()
-                .map(each -> each.isJsonObject() ? each.getAsJsonObject().get("id") : each)
-                .map(JsonElement::getAsString)
-                .toList();
+    private List<String> peers() throws Exception {
+        return status(nodeA).getAsJsonArray("peers").asList().stream().map(peer -> peer.getAsJsonObject().get("id").getAsString()).sorted().toList();
     }
 
-    private void assertSet(JsonObject all, List<String> members, List<String> removed) {
-        assertThat(ids(all.getAsJsonArray("peers"))).isEqualTo(members);
-        assertThat(ids(all.getAsJsonArray("removed"))).isEqualTo(removed);
+    @Test
+    void shouldKeepConfiguredPeersOnlyWhenMembershipIsPartial() throws Exception {
+        a();
+
+        assertThat(amend(voter(C, nowhere))).isEmpty();
+        assertThat(peers()).containsExactly("b", "c");
+        assertThat(amend(TestNode.member(Sidecars.B, Member.Status.STATUS_FORGOTTEN))).isEmpty();
+        assertThat(peers()).isEmpty();
+        assertThat(sender().setMembers(voter(Sidecars.A), voter(D, nowhere))).isEmpty();
+        assertThat(peers()).containsExactly("d");
+    }
+
+    @Test
+    void shouldKeepMembershipBetweenSessionsButNotAfterRestart() throws Exception {
+        Sidecar first = start(optionsOfA());
+        Hello hello = TestNode.hello(Sidecars.A, Sidecars.CLUSTER).toBuilder()
+                .setMembership(Membership.newBuilder().setComplete(true).addMembers(voter(C, nowhere))).build();
+        try (TestNode node = TestNode.attach(NodeSocket.Address.of(nodeA), hello)) {
+            assertThat(node.next(ToNode.FrameCase.MEMBERSHIP_RESULT).getMembershipResult().getError()).isEmpty();
+        }
+
+        attach(optionsOfA()).close();
+        assertThat(peers()).containsExactly("c");
+        first.close();
+        a();
+        assertThat(peers()).containsExactly("b");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "127.0.0.1:9", "ftp://host:9", "http://host:9/path", "http://host:99999", "http://user:secret@host:9"})
+    void shouldApplyOtherEntriesWhenUrlIsInvalid(String url) throws Exception {
+        a();
+
+        String error = sender().setMembers(voter(Sidecars.B).toBuilder().addUrls(url).build(), voter(C, nowhere));
+
+        assertThat(error).startsWith("invalid membership: member b: ").doesNotContain("secret");
+        assertThat(peers()).containsExactly("b", "c");
+        assertThat(firstPeerOf(nodeA).get("urls").toString()).contains(peerB.toString());
+    }
+
+    @Test
+    void shouldReportEachInvalidEntry() throws Exception {
+        a();
+
+        String error = amend(Member.getDefaultInstance(), voter(C), voter(D, nowhere), removed(D),
+                voter(Sidecars.B, peerB).toBuilder().setStatusValue(9).build());
+
+        assertThat(error).contains("0 is not a member ID", "member c: a peer needs", "member d: it is listed more", "unknown status 9");
+        assertThat(peers()).containsExactly("b");
+    }
+
+    @Test
+    void shouldKeepMembershipWhenThereAreTooManyPeers() throws Exception {
+        a();
+
+        String error = sender().setMembers(LongStream.range(0, 257).mapToObj(id -> voter(new MemberId(0x100 + id), nowhere)).toArray(Member[]::new));
+
+        assertThat(error).contains("257 (limit 256)");
+        assertThat(peers()).containsExactly("b");
     }
 
     @Test
     void shouldRejectEtcdDialectWhenChecksumsAreOn() throws Exception {
-        SidecarOptions defaults = Sidecars.options(
-                Sidecars.A, peerA, Sidecars.B, peerB, nodeA, directory, Optional.empty(), Optional.empty());
-        SidecarOptions strict = defaults.withTransport(
-                defaults.transport().withEncoding(new PeerEncoding(Checksums.ON, Optional.empty())));
-        String etcd = "{\"urls\":[\"" + peerB + "\"],\"dialect\":\"etcd\"}";
-        String error = "--peer-checksums is on";
-        Sidecar first = start(strict);
+        a(optionsOfA().withTransport(TransportSettings.DEFAULT.withEncoding(new PeerEncoding(Checksums.ON, Optional.empty()))));
 
-        for (HttpResponse<String> response :
-                List.of(put(one("c"), etcd), put(peers, "{\"peers\":{\"c\":" + etcd + "},\"removed\":[]}"))) {
-            assertThat(response.statusCode()).isEqualTo(409);
-            assertThat(response.body()).contains(error);
-        }
-        first.close();
-
-        Sidecar second = start(defaults);
-        assertSet(json(get(peers)), List.of("b"), List.of());
-        put(one("c"), etcd);
-        second.close();
-        assertThatThrownBy(() -> start(strict))
-                .hasMessageContaining("peers.json")
-                .hasMessageContaining(error);
-    }
-
-    @Test
-    void shouldPersistRemovalOfUnknownMember() throws Exception {
-        Sidecar first = a();
-
-        assertThat(delete(one("4"))).isEqualTo(204);
-        assertThat(delete(one("4"))).isEqualTo(204);
-
-        assertSet(json(get(peers)), List.of("b"), List.of("4"));
-        assertThat(post(Sidecars.frame(Sidecars.message(1).toBuilder().setTo(4).build()))
-                        .body())
-                .contains("\"dropped\": 1");
-        first.close();
-        a();
-        assertSet(json(get(peers)), List.of("b"), List.of("4"));
-    }
-
-    @Test
-    void shouldNotifyNonPeerMemberOfRemoval() throws Exception {
-        a();
-        delete(one("b"));
-        put(peers, "{\"peers\":{},\"removed\":[]}");
-        assertThat(delete(one("b"))).isEqualTo(204);
-
-        b(Optional.empty());
-        BufferedReader events = lines(nodeB.resolve("/v1/events"));
-
-        assertThat(EventsIT.next(events, "member-removed")).contains("\"member\":\"b\"");
-    }
-
-    @Test
-    void shouldRejectAddingRemovedMember() throws Exception {
-        a();
-        delete(one("b"));
-
-        HttpResponse<String> response = put(one("b"), peer(peerB));
-
-        assertThat(response.statusCode()).isEqualTo(409);
-        assertThat(response.body()).contains("cannot add peer b: it has been removed", "use a new ID");
-        assertSet(json(get(peers)), List.of(), List.of("b"));
-    }
-
-    @Test
-    void shouldPreferPersistedPeerSetOverOptionsAfterRestart() throws Exception {
-        Sidecar first = a();
-        put(one("c"), peer(URI.create("http://127.0.0.1:9")));
-        delete(one("d"));
-
-        HttpResponse<String> response = put(
-                peers,
-                "{\"peers\":{\"e\":{\"urls\":[\"http://127.0.0.1:9\"],\"dialect\":\"etcd\"}},\"removed\":[\"f\",\"c\"]}");
-
-        assertThat(response.statusCode()).isEqualTo(200);
-        assertSet(json(response), List.of("e"), List.of("c", "f"));
-        first.close();
-        a();
-        // Peer b is no longer listed, even though it is configured in the options.
-        assertSet(json(get(peers)), List.of("e"), List.of("c", "f"));
-    }
-
-    @Test
-    void shouldRejectPeerSetWithTooManyPeers() throws Exception {
-        a();
-        String many = IntStream.rangeClosed(1, ApiSettings.MAX_PEERS + 1)
-                .mapToObj(id -> "\"" + Integer.toHexString(0x1000 + id) + "\":" + peer(peerB))
-                .collect(Collectors.joining(","));
-
-        HttpResponse<String> response = put(peers, "{\"peers\":{" + many + "},\"removed\":[]}");
-
-        assertThat(response.statusCode()).isEqualTo(409);
-        assertThat(response.body()).contains("too many peers: 257 (limit 256)");
-        assertSet(json(get(peers)), List.of("b"), List.of());
+        assertThat(amend(etcd(voter(C, nowhere)))).contains("--peer-checksums");
+        assertThat(peers()).containsExactly("b");
     }
 
     @Test
     void shouldKeepConnectionsOfUnchangedPeers() throws Exception {
-        a();
-        b(Optional.empty());
+        connect();
+        sendUntilReceived(1);
+        JsonElement since = firstPeerOf(nodeA).get("activeSince");
+
+        sender().setMembers(TestNode.member(Sidecars.B, Member.Status.STATUS_LEARNER, peerB), voter(C, nowhere));
+
+        assertThat(firstPeerOf(nodeA).get("activeSince")).isNotNull().isEqualTo(since);
+    }
+
+    @Test
+    void shouldReconnectWhenDialectChanges() throws Exception {
+        connect();
+
+        assertThat(sender().setMembers(etcd(voter(Sidecars.B, peerB)))).isEmpty();
+        assertThat(receiver().setMembers(etcd(voter(Sidecars.A, peerA)))).isEmpty();
+
+        assertThat(firstPeerOf(nodeA).get("dialect").getAsString()).isEqualTo("etcd");
         awaitStreams();
-        String since = activeSince();
-
-        HttpResponse<String> response = put(
-                peers,
-                "{\"peers\":{\"b\":" + peer(peerB) + ",\"c\":{\"urls\":[\"http://127.0.0.1:9\"]}},\"removed\":[]}");
-
-        assertThat(response.statusCode()).isEqualTo(200);
-        assertThat(activeSince()).isEqualTo(since);
+        sendUntilReceived(1);
     }
 
-    private String activeSince() throws Exception {
-        return json(get(nodeA.resolve("/v1/status")))
-                .getAsJsonArray("peers")
-                .get(0)
-                .getAsJsonObject()
-                .get("activeSince")
-                .getAsString();
-    }
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void shouldTellRemovedMemberToStop(boolean wasPeer) throws Exception {
+        a(wasPeer ? optionsOfA() : withPeers(optionsOfA(), List.of()));
+        b();
+        awaitStreams(nodeB);
 
-    /** @param expected the request body, followed by the expected error fragments */
-    private static void assertRejected(HttpResponse<String> response, int status, String[] expected) {
-        assertThat(response.statusCode()).as(expected[0]).isEqualTo(status);
-        String error = json(response).get("error").getAsString();
-        for (int part = 1; part < expected.length; part++) {
-            assertThat(error).contains(expected[part]);
-        }
+        assertThat(amend(removed(Sidecars.B))).isEmpty();
+
+        Goodbye goodbye = receiver().goodbye();
+        assertThat(goodbye.getReason()).isEqualTo(Goodbye.Reason.REASON_REMOVED);
+        assertThat(goodbye.getDetail()).contains("bert", "anna");
+        assertThatThrownBy(() -> attach(optionsOfB())).hasMessageContaining("REASON_REMOVED");
+        assertThat(status(nodeA).get("removedMembers")).hasToString("[\"b\"]");
     }
 
     @Test
-    void shouldKeepPeersUnchangedWhenRequestIsInvalid() throws Exception {
+    void shouldAcceptMemberWhenRemovalIsUndone() throws Exception {
         a();
-        String c = "\"c\":{\"urls\":[\"http://127.0.0.1:9\"]}";
+        amend(removed(Sidecars.B));
 
-        for (String[] invalid : new String[][] {
-            {"{}", "missing field peers", "missing field removed"},
-            {"{\"peers\":[],\"removed\":{}}", "peers []", "removed {}"},
-            {"{\"peers\":{" + c + "},\"removed\":[\"xyz\"]}", "xyz"},
-            {"{\"peers\":{" + c + ",\"d\":{\"urls\":[]}},\"removed\":[]}", "peers.d.urls []"},
-            {"{\"peers\":{" + c + "},\"removed\":[7]}", "removed"},
-            {"{\"peers\":{" + c + "},\"removed\":[],\"more\":1}", "unknown field more (supported: peers, removed)"},
-        }) {
-            assertRejected(put(peers, invalid[0]), 400, invalid);
-        }
-        for (String[] conflict : new String[][] {
-            {"{\"peers\":{" + c + "},\"removed\":[\"c\"]}", "member c", "both \"peers\" and \"removed\""},
-        }) {
-            assertRejected(put(peers, conflict[0]), 409, conflict);
-        }
-        assertThat(request("POST", peers, "application/json", new byte[0]).statusCode())
-                .isEqualTo(405);
+        assertThat(amend()).isEmpty();
+        b();
 
-        assertSet(json(get(peers)), List.of("b"), List.of());
+        awaitStreams(nodeB);
+        receiver().send(reply(1));
+        assertThat(sender().nextMessage()).isEqualTo(reply(1));
     }
 
-    @Test
-    void shouldIgnoreLocalMemberInPeerList() throws Exception {
-        a();
-
-        HttpResponse<String> response =
-                put(peers, "{\"peers\":{\"a\":" + peer(peerA) + ",\"b\":" + peer(peerB) + "},\"removed\":[]}");
-
-        assertSet(json(response), List.of("b"), List.of());
-    }
-
-    /** A leader that removes itself must still notify its followers that the change is committed. */
     @Test
     void shouldKeepSendingWhenLocalMemberIsListedAsRemoved() throws Exception {
-        a();
-        b(Optional.empty());
-        awaitStreams();
+        connect();
 
-        HttpResponse<String> response = put(peers, "{\"peers\":{\"b\":" + peer(peerB) + "},\"removed\":[\"a\"]}");
-        post(frames(1, 1));
+        assertThat(amend(removed(Sidecars.A))).isEmpty();
+        send(1, 1);
 
-        assertSet(json(response), List.of("b"), List.of("a"));
-        assertThat(next(read())).isEqualTo(Sidecars.message(1));
+        assertThat(receiver().nextMessage()).isEqualTo(Sidecars.message(1));
     }
 
     @Test
-    void shouldKeepPeersUnchangedWhenPersistingFails() throws Exception {
-        a();
-        Files.createDirectories(directory.resolve("state-a/peers.json.new"));
+    void shouldCountOnlyVotersInQuorum() throws Exception {
+        connect();
+        awaitStreams(nodeB);
+        Member learner = TestNode.member(D, Member.Status.STATUS_LEARNER, nowhere);
+        sender().setMembers(voter(Sidecars.B, peerB), voter(C, nowhere), learner, learner.toBuilder().setId(0xe).build());
 
-        assertThat(delete(one("b"))).isEqualTo(500);
-        assertThat(put(one("c"), peer(peerB)).statusCode()).isEqualTo(500);
-        assertThat(put(peers, "{\"peers\":{},\"removed\":[\"d\"]}").statusCode())
-                .isEqualTo(500);
-
-        assertSet(json(get(peers)), List.of("b"), List.of());
+        await().atMost(AWAIT_TIMEOUT).untilAsserted(() -> {
+            for (long member = 0xb; member <= 0xe; member++) {
+                send(Sidecars.message(0).toBuilder().setType(MessageType.MsgHeartbeat).setTo(member).build());
+            }
+            receiver().send(reply(0).toBuilder().setType(MessageType.MsgHeartbeatResp).build());
+            assertThat(status(nodeA).getAsJsonObject("raft").get("quorum"))
+                    .hasToString("{\"voters\":3,\"needed\":2,\"connected\":2,\"tolerates\":0,\"assumed\":false}");
+        });
+        assertThat(status(nodeA).get("learners")).hasToString("[\"d\",\"e\"]");
+        assertThat(problems()).doesNotContain("no_quorum");
+        assertThat(get(nodeA.resolve("/metrics")).body()).containsPattern("(?m)^rafthttp_raft_tolerated_failures\\S* 0");
     }
 
     @Test
-    void shouldWarnAtStartupWhenConfiguredPeerIsRemoved() throws Exception {
-        Sidecar first = a();
-        delete(one("b"));
-        first.close();
+    void shouldListRemoteThatAcknowledgesEntriesUntilItBecomesPeer() throws Exception {
+        a(withPeers(optionsOfA(), List.of()));
+        b();
+        awaitStreams(nodeB);
+        assertThat(problems()).doesNotContain("missing_peer");
 
-        try (LogLines log = LogLines.of(ChangesFile.class)) {
-            a();
-            assertThat(log.warnings())
-                    .singleElement()
-                    .asString()
-                    .contains("member b", "peers.json", "restored from a backup");
-        }
+        receiver().send(reply(1));
+        sender().nextMessage();
+
+        assertThat(problems()).contains("missing_peer", "bert acknowledges entries");
+        amend(voter(Sidecars.B, peerB));
+        assertThat(problems()).doesNotContain("missing_peer");
     }
 }

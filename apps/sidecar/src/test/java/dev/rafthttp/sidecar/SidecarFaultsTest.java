@@ -1,18 +1,17 @@
 package dev.rafthttp.sidecar;
 
 import static org.assertj.core.api.Assertions.assertThat;
-
 import com.google.gson.JsonObject;
-import dev.rafthttp.sidecar.fixture.SidecarFixture;
-import java.io.BufferedReader;
-import java.io.DataInputStream;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.sidecar.fixture.SidecarPair;
+import dev.rafthttp.sidecar.fixture.Sidecars;
+import dev.rafthttp.sidecar.fixture.TestNode;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@code /v1/faults} with two connected sidecars. */
-class SidecarFaultsTest extends SidecarFixture {
+class SidecarFaultsTest extends SidecarPair {
     private HttpResponse<String> faults(String method, String body) throws Exception {
         return request(method, nodeA.resolve("/v1/faults"), "application/json", body.getBytes(StandardCharsets.UTF_8));
     }
@@ -20,9 +19,9 @@ class SidecarFaultsTest extends SidecarFixture {
     @Test
     void shouldDropAndDuplicateMessagesUntilRulesAreDeleted() throws Exception {
         aWithExperiments();
-        b(Optional.empty());
+        b();
         awaitStreams();
-        DataInputStream in = read();
+        TestNode in = receiver();
 
         // Rules can refer to members by name.
         assertThat(faults(
@@ -31,36 +30,29 @@ class SidecarFaultsTest extends SidecarFixture {
                                         + "{\"action\":\"duplicate\",\"limit\":1}]}")
                         .statusCode())
                 .isEqualTo(200);
-        assertThat(json(post(frames(1, 4))).get("accepted").getAsLong()).isEqualTo(4);
+        send(1, 4);
 
-        assertThat(next(in).getIndex()).isEqualTo(3);
-        assertThat(next(in).getIndex()).isEqualTo(3);
-        assertThat(next(in).getIndex()).isEqualTo(4);
+        assertThat(in.nextMessage().getIndex()).isEqualTo(3);
+        assertThat(in.nextMessage().getIndex()).isEqualTo(3);
+        assertThat(in.nextMessage().getIndex()).isEqualTo(4);
         JsonObject rule = json(faults("GET", "")).getAsJsonArray("rules").get(0).getAsJsonObject();
         assertThat(rule.get("applied").getAsLong()).isEqualTo(2);
 
         assertThat(faults("DELETE", "").statusCode()).isEqualTo(204);
-        post(frames(5, 5));
-        assertThat(next(in).getIndex()).isEqualTo(5);
+        send(5, 5);
+        assertThat(in.nextMessage().getIndex()).isEqualTo(5);
     }
 
     @Test
     void shouldDropInboundMessageWhenRuleMatchesSender() throws Exception {
         aWithExperiments();
-        b(Optional.empty());
-        BufferedReader atA = lines(nodeA.resolve("/v1/messages"), "Accept", "application/json");
+        b();
         awaitStreams(nodeB);
         faults("PUT", "{\"rules\":[{\"action\":\"drop\",\"from\":\"b\",\"limit\":1}]}");
-        String toA = "{\"type\":\"MsgHeartbeat\",\"from\":\"11\",\"to\":\"10\",\"term\":\"1\",\"commit\":\"%d\"}";
-        for (int commit = 1; commit <= 2; commit++) {
-            request(
-                    "POST",
-                    nodeB.resolve("/v1/messages"),
-                    "application/json",
-                    toA.formatted(commit).getBytes(StandardCharsets.UTF_8));
-        }
 
-        assertThat(atA.readLine()).contains("\"commit\":\"2\"");
+        receiver().send(reply(1), reply(2));
+
+        assertThat(sender().nextMessage()).isEqualTo(reply(2));
     }
 
     @Test
@@ -72,5 +64,13 @@ class SidecarFaultsTest extends SidecarFixture {
             assertThat(response.statusCode()).as(method).isEqualTo(403);
             assertThat(response.body()).as(method).contains("--enable-faults");
         }
+    }
+
+    @Test
+    void shouldFailSnapshotWhenRuleDropsIt() throws Exception {
+        aWithExperiments();
+        faults("PUT", "{\"rules\":[{\"action\":\"drop\"}]}");
+
+        assertThat(TestNode.result(sender().sendSnapshot(Envelope.of(Sidecars.snapshot(10))))).contains("fault injection");
     }
 }

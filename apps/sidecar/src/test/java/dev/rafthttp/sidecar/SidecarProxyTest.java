@@ -1,27 +1,24 @@
 package dev.rafthttp.sidecar;
 
 import static org.assertj.core.api.Assertions.assertThat;
-
 import com.google.gson.JsonObject;
-import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import dev.rafthttp.sidecar.fixture.SidecarPair;
 import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.testkit.TunnelProxy;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-class SidecarProxyTest extends SidecarFixture {
+class SidecarProxyTest extends SidecarPair {
     @Test
     void shouldShowBatchingInStatusAndMetricsWhenProxyBlocksStreams() throws Exception {
         TunnelProxy proxy = new TunnelProxy();
         running.add(proxy);
         proxy.blockStreams();
-        b(Optional.empty());
-        start(Sidecars.withForwardProxy(
-                Sidecars.options(
-                        Sidecars.A, peerA, Sidecars.B, peerB, nodeA, directory, Optional.empty(), Optional.empty()),
+        b();
+        a(Sidecars.withForwardProxy(
+                optionsOfA(),
                 proxy.url()));
         awaitStreams();
-        postUntilReceived(frames(1, 1));
+        sendUntilReceived(1);
 
         JsonObject lanes = firstPeerOf(nodeA).getAsJsonObject("lanes");
         assertThat(lanes.getAsJsonObject("message").get("batched").getAsBoolean())

@@ -2,9 +2,8 @@ package dev.rafthttp.sidecar;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
-
 import dev.rafthttp.admin.config.CannotRunException;
-import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import dev.rafthttp.sidecar.fixture.SidecarPair;
 import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.testkit.DialWatch;
 import java.io.IOException;
@@ -15,14 +14,14 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** Verifies that a sidecar acquires its directories and ports before dialing, and reports conflicts. */
-class SidecarStartTest extends SidecarFixture {
+class SidecarStartTest extends SidecarPair {
     /**
      * Returns options for a second sidecar of member a. Only the given ports and directory can conflict with the first
      * sidecar.
      */
     private SidecarOptions second(URI own, URI other, URI node, String name) {
         return Sidecars.options(
-                Sidecars.A, own, Sidecars.B, other, node, directory.resolve(name), Optional.empty(), Optional.empty());
+                Sidecars.A, own, Sidecars.B, other, node, directory.resolve(name), Optional.empty());
     }
 
     @Test
@@ -81,7 +80,6 @@ class SidecarStartTest extends SidecarFixture {
                     peer.url(),
                     Sidecars.freeUrl(),
                     directory,
-                    Optional.empty(),
                     Optional.empty());
 
             assertThatExceptionOfType(CannotRunException.class)
@@ -108,22 +106,20 @@ class SidecarStartTest extends SidecarFixture {
     }
 
     @Test
-    void shouldFailToStartWhenStateBelongsToAnotherCluster() throws IOException {
-        Path state = Files.createDirectory(directory.resolve("state-a")).resolve("peers.json");
-        Files.writeString(state, "{\"cluster\":\"77\",\"put\":[],\"removed\":[\"b\"]}");
+    void shouldDeleteSpoolOfCrashedProcess() throws IOException {
+        Path spool = Files.createFile(Files.createDirectory(optionsOfA().snapshotDir()).resolve("spool-1.tmp"));
 
-        assertThatExceptionOfType(CannotRunException.class)
-                .isThrownBy(this::a)
-                .withMessageStartingWith(state + " belongs to cluster 77, not ");
+        a();
+
+        assertThat(spool).doesNotExist();
     }
 
     @Test
-    void shouldReleaseDirectoriesWhenStateIsUnreadable() throws IOException {
-        Path state = Files.createDirectory(directory.resolve("state-a")).resolve("peers.json");
-        Files.writeString(state, "nonsense");
-        assertThatExceptionOfType(CannotRunException.class).isThrownBy(this::a).withMessageContaining("peers.json");
+    void shouldReleaseDirectoryWhenCleanupFails() throws IOException {
+        Path obstacle = Files.createDirectories(optionsOfA().snapshotDir().resolve("spool-1.tmp/obstacle"));
+        assertThatExceptionOfType(CannotRunException.class).isThrownBy(this::a).withMessageContaining("cannot clean up");
 
-        Files.delete(state);
+        Files.delete(obstacle);
 
         assertThat(a()).isNotNull();
     }

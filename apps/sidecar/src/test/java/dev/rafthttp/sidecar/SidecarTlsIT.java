@@ -2,15 +2,15 @@ package dev.rafthttp.sidecar;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-
 import com.google.gson.JsonObject;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.internal.tls.TlsContexts;
-import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import dev.rafthttp.session.Member;
+import dev.rafthttp.sidecar.fixture.SidecarPair;
 import dev.rafthttp.sidecar.fixture.Sidecars;
+import dev.rafthttp.sidecar.fixture.TestNode;
 import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.tls.PeerTls;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -18,7 +18,6 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.security.cert.X509Certificate;
 import java.util.Optional;
@@ -29,7 +28,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests two sidecars connected over TLS. */
-class SidecarTlsIT extends SidecarFixture {
+class SidecarTlsIT extends SidecarPair {
     private final TestCa ca = new TestCa("ca");
     private final URI secureA = secure(peerA);
     private final URI secureB = secure(peerB);
@@ -56,17 +55,17 @@ class SidecarTlsIT extends SidecarFixture {
         return URI.create("https://" + url.getAuthority());
     }
 
-    private void startA() {
-        start(Sidecars.withTls(
+    private void startA() throws IOException {
+        a(Sidecars.withTls(
                 Sidecars.options(
-                        Sidecars.A, secureA, Sidecars.B, secureB, nodeA, directory, Optional.empty(), Optional.empty()),
+                        Sidecars.A, secureA, Sidecars.B, secureB, nodeA, directory, Optional.empty()),
                 filesA));
     }
 
-    private void startB(PeerTls files) {
-        start(Sidecars.withTls(
+    private void startB(PeerTls files) throws IOException {
+        b(Sidecars.withTls(
                 Sidecars.options(
-                        Sidecars.B, secureB, Sidecars.A, secureA, nodeB, directory, Optional.empty(), Optional.empty()),
+                        Sidecars.B, secureB, Sidecars.A, secureA, nodeB, directory, Optional.empty()),
                 files));
     }
 
@@ -82,12 +81,12 @@ class SidecarTlsIT extends SidecarFixture {
         startA();
         startB(ca.mutual(directory, "b", "127.0.0.1"));
         awaitStreams();
-        DataInputStream in = read();
+        TestNode in = receiver();
 
-        assertThat(json(post(frames(1, 1000))).get("accepted").getAsLong()).isEqualTo(1000);
+        send(1, 1000);
 
         for (long index = 1; index <= 1000; index++) {
-            assertThat(next(in)).isEqualTo(Sidecars.message(index));
+            assertThat(in.nextMessage()).isEqualTo(Sidecars.message(index));
         }
         assertThat(peerOfA().getAsJsonArray("urls").get(0).getAsString()).isEqualTo(secureB.toString());
         // Tolerate handshake timeouts, which can occur on a busy machine.
@@ -98,33 +97,29 @@ class SidecarTlsIT extends SidecarFixture {
     @Test
     void shouldDialWithTlsWhenListenerIsPlaintext() throws Exception {
         PeerTls ofB = ca.mutual(directory, "b", "127.0.0.1");
-        start(Sidecars.withTls(
+        a(Sidecars.withTls(
                 Sidecars.options(
-                        Sidecars.A, peerA, Sidecars.B, secureB, nodeA, directory, Optional.empty(), Optional.empty()),
+                        Sidecars.A, peerA, Sidecars.B, secureB, nodeA, directory, Optional.empty()),
                 PeerTls.trustOnly(ofB.trustedCaFile().orElseThrow())));
-        start(Sidecars.withTls(
+        b(Sidecars.withTls(
                 Sidecars.options(
-                        Sidecars.B, secureB, Sidecars.A, peerA, nodeB, directory, Optional.empty(), Optional.empty()),
+                        Sidecars.B, secureB, Sidecars.A, peerA, nodeB, directory, Optional.empty()),
                 PeerTls.of(ofB.certFile(), ofB.keyFile())));
 
-        attach(nodeA);
         awaitStreams(nodeA);
         awaitStreams(nodeB);
-        postUntilReceived(frames(1, 1));
+        sendUntilReceived(1);
     }
 
     @Test
     void shouldAcceptHttpsUrlsWhenPeerIsUpdated() throws Exception {
         startA();
         startB(ca.mutual(directory, "b", "127.0.0.1"));
-        byte[] body = ("{\"urls\":[\"https://127.0.0.1:9\",\"" + secureB + "\"]}").getBytes(StandardCharsets.UTF_8);
 
-        assertThat(request("PUT", nodeA.resolve("/v1/peers/b"), "application/json", body)
-                        .statusCode())
-                .isEqualTo(200);
+        assertThat(sender().setMembers(TestNode.member(Sidecars.B, Member.Status.STATUS_VOTER, URI.create("https://127.0.0.1:9"), secureB))).isEmpty();
 
         awaitStreams();
-        assertThat(get(nodeA.resolve("/v1/peers")).body()).contains("https://127.0.0.1:9");
+        assertThat(get(nodeA.resolve("/v1/status")).body()).contains("https://127.0.0.1:9");
     }
 
     @Test
@@ -140,8 +135,8 @@ class SidecarTlsIT extends SidecarFixture {
         HttpRequest request =
                 HttpRequest.newBuilder(secureA.resolve("/raft/probing")).build();
 
-        assertThat(send(context, request)).isEmpty();
-        assertThat(send(TlsContexts.load(filesA), request)).contains(200);
+        assertThat(statusOf(context, request)).isEmpty();
+        assertThat(statusOf(TlsContexts.load(filesA), request)).contains(200);
 
         await().untilAsserted(() -> assertThat(handshakes.warnings())
                 .anySatisfy(line -> assertThat(line).contains("was issued by CA \"CN=other\", which is not trusted")));
@@ -159,14 +154,14 @@ class SidecarTlsIT extends SidecarFixture {
                 .build();
         assertThat(peerOfA().get("impersonated").getAsLong()).isZero();
 
-        assertThat(send(other, request)).contains(412);
-        assertThat(send(other, request)).contains(412);
+        assertThat(statusOf(other, request)).contains(412);
+        assertThat(statusOf(other, request)).contains(412);
 
         assertThat(peerOfA().get("impersonated").getAsLong()).isEqualTo(2);
     }
 
     /** Returns the response status, or empty if the request fails. */
-    private static Optional<Integer> send(SSLContext context, HttpRequest request) throws InterruptedException {
+    private static Optional<Integer> statusOf(SSLContext context, HttpRequest request) throws InterruptedException {
         try {
             HttpResponse<Void> response =
                     HttpClient.newBuilder().sslContext(context).build().send(request, BodyHandlers.discarding());
@@ -199,9 +194,9 @@ class SidecarTlsIT extends SidecarFixture {
         startA();
         startB(ca.mutual(directory, "b", "127.0.0.1"));
         awaitStreams();
-        DataInputStream in = read();
-        post(frames(1, 1));
-        assertThat(next(in)).isEqualTo(Sidecars.message(1));
+        TestNode in = receiver();
+        send(1, 1);
+        assertThat(in.nextMessage()).isEqualTo(Sidecars.message(1));
 
         String subject = "CN=renewed";
         TestCa.Issued renewed = ca.issue("renewed", "127.0.0.1");
@@ -211,8 +206,8 @@ class SidecarTlsIT extends SidecarFixture {
                 .until(() ->
                         certificateOfA().getSubjectX500Principal().getName().equals(subject));
 
-        post(frames(2, 2));
-        assertThat(next(in)).isEqualTo(Sidecars.message(2));
+        send(2, 2);
+        assertThat(in.nextMessage()).isEqualTo(Sidecars.message(2));
         assertThat(peerOfA().getAsJsonObject("lanes").toString()).contains("\"inDoubt\":0");
         assertThat(lost.warnings()).isEmpty();
     }

@@ -2,37 +2,30 @@ package dev.rafthttp.sidecar;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.admin.config.ApiSettings;
-import dev.rafthttp.admin.config.Experiment;
-import dev.rafthttp.admin.config.Storage;
-import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import dev.rafthttp.sidecar.fixture.SidecarPair;
 import dev.rafthttp.sidecar.fixture.Sidecars;
+import dev.rafthttp.sidecar.fixture.TestNode;
 import dev.rafthttp.sidecar.peers.NodePeer;
 import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /** Verifies that messages waiting for a stalled node occupy no threads and block no other requests. */
-class StalledNodeIT extends SidecarFixture {
+class StalledNodeIT extends SidecarPair {
     private static final int PEERS = 32;
     private static final int POSTS = 300;
 
@@ -43,20 +36,12 @@ class StalledNodeIT extends SidecarFixture {
         return new MemberId(0x100 + number);
     }
 
-    private DataInputStream startWithStalledNode() throws Exception {
+    private TestNode startWithStalledNode() throws Exception {
         URI unreachable = Sidecars.freeUrl();
         List<NodePeer> peers = LongStream.range(0, PEERS)
                 .mapToObj(number -> new NodePeer(peer((int) number), List.of(unreachable), Dialect.PUSH))
                 .toList();
-        start(new SidecarOptions(
-                Sidecars.cluster(Sidecars.B, peerB, peers),
-                TransportSettings.DEFAULT,
-                ApiSettings.plain(nodeB),
-                Optional.empty(),
-                Storage.in(directory.resolve("state")),
-                Optional.empty(),
-                Duration.ofMillis(500),
-                Experiment.NONE));
+        b(withPeers(optionsOfB(), peers));
         // This message is larger than the socket buffers, so writing it blocks all later messages.
         byte[] large = message(0, MessageType.MsgVote).toBuilder()
                 .setContext(ByteString.copyFrom(new byte[16 << 20]))
@@ -64,7 +49,7 @@ class StalledNodeIT extends SidecarFixture {
                 .toByteArray();
         send(0, "/raft", "Content-Length: " + large.length, large);
         await().atMost(AWAIT_TIMEOUT).until(() -> node().get("taken").getAsInt() == 1);
-        return read();
+        return receiver();
     }
 
     private static Message message(int from, MessageType type) {
@@ -104,6 +89,11 @@ class StalledNodeIT extends SidecarFixture {
         return send(from, path, "Transfer-Encoding: chunked", chunk(frames));
     }
 
+    private static byte[] frame(Message message) {
+        byte[] encoded = message.toByteArray();
+        return ByteBuffer.allocate(Long.BYTES + encoded.length).putLong(encoded.length).put(encoded).array();
+    }
+
     private static byte[] msgAppFrame(int from) {
         byte[] message = message(from, MessageType.MsgApp).toByteArray();
         return ByteBuffer.allocate(1 + Long.BYTES + message.length)
@@ -141,29 +131,29 @@ class StalledNodeIT extends SidecarFixture {
 
     @Test
     void shouldNotDelayVoteWhenAnotherPeerFloodsInbox() throws Exception {
-        DataInputStream reader = startWithStalledNode();
-        flood(0, Lane.MESSAGE, Sidecars.frame(message(1, MessageType.MsgReadIndex)));
+        TestNode reader = startWithStalledNode();
+        flood(0, Lane.MESSAGE, frame(message(1, MessageType.MsgReadIndex)));
         awaitCount("backpressured", 1);
         Message vote = message(1, MessageType.MsgVote);
-        stream(1, Lane.MESSAGE, Sidecars.frame(vote));
+        stream(1, Lane.MESSAGE, frame(vote));
         awaitCount("waitingMessages", CAPACITY + 1);
 
         // Peers are served round-robin, so one batch from the flooding peer may be delivered before the vote.
         List<Message> first = new ArrayList<>();
         while (first.size() < CAPACITY / 10) {
-            first.add(next(reader));
+            first.add(reader.nextMessage());
         }
         assertThat(first).contains(vote);
     }
 
     @Test
     void shouldNotBlockThreadsWhileNodeIsStalled() throws Exception {
-        DataInputStream reader = startWithStalledNode();
+        TestNode reader = startWithStalledNode();
 
         List<Socket> streams = new ArrayList<>();
         streams.add(flood(0, Lane.MSGAPP, msgAppFrame(0)));
         for (int i = 0; i < PEERS; i++) {
-            streams.add(flood(i, Lane.MESSAGE, Sidecars.frame(message(i, MessageType.MsgAppResp))));
+            streams.add(flood(i, Lane.MESSAGE, frame(message(i, MessageType.MsgAppResp))));
         }
         awaitCount("backpressured", streams.size());
         List<Socket> posts = new ArrayList<>();
@@ -184,21 +174,11 @@ class StalledNodeIT extends SidecarFixture {
         }
         assertThat(get(peerB.resolve("/raft/probing")).statusCode()).isEqualTo(200);
         assertThat(get(nodeB.resolve("/healthz")).statusCode()).isEqualTo(200);
-        assertThat(json(request(
-                                "POST",
-                                nodeB.resolve("/v1/messages"),
-                                "application/octet-stream",
-                                Sidecars.frame(Message.newBuilder()
-                                        .setType(MessageType.MsgAppResp)
-                                        .setFrom(Sidecars.B.value())
-                                        .setTo(peer(1).value())
-                                        .build())))
-                        .get("accepted")
-                        .getAsLong())
-                .isEqualTo(1);
+        reader.send(reply(1).toBuilder().setTo(0x99).build());
+        await().atMost(AWAIT_TIMEOUT).until(() -> node().getAsJsonObject("dropped").has("unknown_peer"));
 
         for (int i = 0; i < 1 + streams.size() * (CAPACITY + 1) + POSTS; i++) {
-            next(reader);
+            reader.nextMessage();
         }
         for (Socket each : posts) {
             assertThat(new String(each.getInputStream().readNBytes(12), StandardCharsets.US_ASCII))

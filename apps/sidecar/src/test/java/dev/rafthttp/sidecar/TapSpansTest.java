@@ -2,36 +2,31 @@ package dev.rafthttp.sidecar;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-
 import com.google.protobuf.ByteString;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecar.examples.TapSpans;
-import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import dev.rafthttp.sidecar.fixture.SidecarPair;
 import dev.rafthttp.sidecar.fixture.Sidecars;
+import dev.rafthttp.sidecar.fixture.TestNode;
 import io.opentelemetry.api.common.AttributeKey;
 import io.opentelemetry.sdk.testing.exporter.InMemorySpanExporter;
 import io.opentelemetry.sdk.trace.SdkTracerProvider;
 import io.opentelemetry.sdk.trace.data.SpanData;
 import io.opentelemetry.sdk.trace.export.SimpleSpanProcessor;
 import java.io.BufferedReader;
-import java.io.DataInputStream;
-import java.io.IOException;
-import java.net.URI;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** Runs the monitoring guide's OpenTelemetry example between two sidecars. */
-class TapSpansTest extends SidecarFixture {
+class TapSpansTest extends SidecarPair {
 
     private final InMemorySpanExporter spans = InMemorySpanExporter.create();
 
     @Test
     void shouldCreateSpanForAcknowledgedAppend() throws Exception {
         a();
-        b(Optional.empty());
-        attach(nodeA);
+        b();
         awaitStreams(nodeA);
         awaitStreams(nodeB);
         SdkTracerProvider tracing = SdkTracerProvider.builder()
@@ -44,23 +39,21 @@ class TapSpansTest extends SidecarFixture {
         // The test closes the connection when it finishes, which makes the reader throw.
         reader.setUncaughtExceptionHandler((thread, closed) -> {});
         reader.start();
-        DataInputStream received = read();
+        TestNode received = receiver();
 
         send(
-                nodeA,
                 Message.newBuilder()
                         .setType(MessageType.MsgApp)
                         .setFrom(Sidecars.A.value())
                         .setTo(Sidecars.B.value())
-                        .addEntries(Entry.newBuilder().setTerm(1).setIndex(1).setData(ByteString.copyFromUtf8("x"))));
-        assertThat(next(received).getEntriesCount()).isEqualTo(1);
-        send(
-                nodeB,
+                        .addEntries(Entry.newBuilder().setTerm(1).setIndex(1).setData(ByteString.copyFromUtf8("x"))).build());
+        assertThat(received.nextMessage().getEntriesCount()).isEqualTo(1);
+        received.send(
                 Message.newBuilder()
                         .setType(MessageType.MsgAppResp)
                         .setFrom(Sidecars.B.value())
                         .setTo(Sidecars.A.value())
-                        .setIndex(1));
+                        .setIndex(1).build());
 
         await().atMost(AWAIT_TIMEOUT).until(() -> !spans.getFinishedSpanItems().isEmpty());
         SpanData span = spans.getFinishedSpanItems().get(0);
@@ -68,12 +61,5 @@ class TapSpansTest extends SidecarFixture {
         assertThat(span.getEndEpochNanos()).isGreaterThanOrEqualTo(span.getStartEpochNanos());
         assertThat(span.getAttributes().get(AttributeKey.stringKey("raft.follower")))
                 .isEqualTo(Long.toUnsignedString(Sidecars.B.value()));
-    }
-
-    private void send(URI node, Message.Builder message) throws IOException, InterruptedException {
-        byte[] frame = Sidecars.frame(message.build());
-        assertThat(request("POST", node.resolve("/v1/messages"), "application/octet-stream", frame)
-                        .statusCode())
-                .isEqualTo(200);
     }
 }

@@ -1,32 +1,27 @@
 package dev.rafthttp.sidecar;
 
 import static org.assertj.core.api.Assertions.assertThat;
-
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import dev.rafthttp.sidecar.fixture.SidecarPair;
 import dev.rafthttp.sidecar.fixture.Sidecars;
 import java.io.BufferedReader;
-import java.io.DataInputStream;
-import java.io.IOException;
-import java.io.OutputStream;
 import java.net.URI;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@code GET /v1/tap} over loopback HTTP. */
-class TapTest extends SidecarFixture {
+class TapTest extends SidecarPair {
     @Test
     void shouldShowMessageAtSenderAndReceiver() throws Exception {
         a();
-        b(Optional.empty());
+        b();
         awaitStreams();
         BufferedReader sent = lines(nodeA.resolve("/v1/tap"));
         BufferedReader received =
                 lines(nodeB.resolve("/v1/tap?type=MsgAppResp&from=a&to=b"), "Accept", "application/json");
 
-        post(frames(7, 7));
+        send(7, 7);
 
         assertThat(sent.readLine())
                 .containsPattern("^20.*Z +a → b +MsgAppResp +term 1 +index 7 +entries 0 +bytes \\d+ ");
@@ -38,14 +33,14 @@ class TapTest extends SidecarFixture {
     @Test
     void shouldFilterByMessageType() throws Exception {
         a();
-        b(Optional.empty());
+        b();
         awaitStreams();
         BufferedReader others = lines(nodeA.resolve("/v1/tap?type=MsgVote"));
         BufferedReader all = lines(nodeA.resolve("/v1/tap"));
 
-        post(frames(1, 3));
-        post(Sidecars.frame(
-                Sidecars.message(4).toBuilder().setType(MessageType.MsgVote).build()));
+        send(1, 3);
+        send(
+                Sidecars.message(4).toBuilder().setType(MessageType.MsgVote).build());
 
         assertThat(others.readLine()).contains("MsgVote").contains("index 4");
         for (int index = 1; index <= 4; index++) {
@@ -56,14 +51,16 @@ class TapTest extends SidecarFixture {
     @Test
     void shouldReportMissedCountToSlowReader() throws Exception {
         a();
-        b(Optional.empty());
+        b();
         awaitStreams();
         BufferedReader shown = lines(nodeB.resolve("/v1/tap"), "Accept", "application/json");
-        drain(read());
 
         long count = 0;
-        while (count < 30_000) {
-            count += json(post(largeFrames(1_000))).get("accepted").getAsLong();
+        for (; count < 30_000; count += 1_000) {
+            sendLarge(1_000);
+            for (int i = 0; i < 1_000; i++) {
+                receiver().nextMessage();
+            }
         }
 
         long messages = 0;
@@ -89,21 +86,6 @@ class TapTest extends SidecarFixture {
         assertThat(get(tap("?form=a")).body())
                 .contains("unknown query parameter form; supported: from, to, group, type");
         assertThat(get(tap("?type=MsgNone")).statusCode()).isEqualTo(400);
-    }
-
-    /** Discards all input in the background to avoid backpressure on the peer. */
-    private static void drain(DataInputStream in) {
-        Thread reader = new Thread(
-                () -> {
-                    try {
-                        in.transferTo(OutputStream.nullOutputStream());
-                    } catch (IOException closed) {
-                        // Expected: the test closes the stream when it finishes.
-                    }
-                },
-                "reader");
-        reader.setDaemon(true);
-        reader.start();
     }
 
     private URI tap(String query) {

@@ -1,13 +1,11 @@
 package dev.rafthttp.sidecar;
 
 import static org.assertj.core.api.Assertions.assertThat;
-
 import com.google.protobuf.UnknownFieldSet;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import dev.rafthttp.sidecar.fixture.SidecarPair;
 import dev.rafthttp.sidecar.fixture.Sidecars;
-import java.io.DataInputStream;
-import java.util.Optional;
+import dev.rafthttp.sidecar.fixture.TestNode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -15,7 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests message types that raft.proto does not define. In Java, Python and Rust, the generated getter for the {@code
  * type} field returns MsgHup for such types.
  */
-class UnknownTypesIT extends SidecarFixture {
+class UnknownTypesIT extends SidecarPair {
     private static final Message UNKNOWN = Sidecars.message(1).toBuilder()
             .clearType()
             .setUnknownFields(UnknownFieldSet.newBuilder()
@@ -28,16 +26,15 @@ class UnknownTypesIT extends SidecarFixture {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void shouldDeliverUnknownMessageTypeOnlyWhenEnabled(boolean isRequested) throws Exception {
-        SidecarOptions b = Sidecars.options(
-                Sidecars.B, peerB, Sidecars.A, peerA, nodeB, directory, Optional.empty(), Optional.empty());
-        start(isRequested ? Sidecars.withUnknownTypes(b) : b);
+        SidecarOptions b = optionsOfB();
+        b(isRequested ? Sidecars.withUnknownTypes(b) : b);
         a();
         awaitStreams();
-        DataInputStream node = read();
+        TestNode node = receiver();
 
-        post(Sidecars.frame(UNKNOWN));
-        post(frames(2, 2));
+        send(UNKNOWN);
+        send(2, 2);
 
-        assertThat(next(node)).isEqualTo(isRequested ? UNKNOWN : Sidecars.message(2));
+        assertThat(node.nextMessage()).isEqualTo(isRequested ? UNKNOWN : Sidecars.message(2));
     }
 }

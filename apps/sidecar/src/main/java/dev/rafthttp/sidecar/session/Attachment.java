@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,6 +32,7 @@ public final class Attachment {
     private final Peers peers;
     private final Outgoing outgoing;
     private final SessionThreads threads;
+    private final LongSupplier clock;
     private final Inbox.Counters counters = new Inbox.Counters();
 
     private volatile @Nullable Session current;
@@ -51,11 +53,12 @@ public final class Attachment {
     public record Status(int waiting, int backpressured, long taken, long inDoubt, long discarded) {}
 
     /** Creates an instance without a session, and makes the transport reject its peers. */
-    public Attachment(RaftTransport transport, Peers peers, Outgoing outgoing, SessionThreads threads) {
+    public Attachment(RaftTransport transport, Peers peers, Outgoing outgoing, SessionThreads threads, LongSupplier clock) {
         this.transport = transport;
         this.peers = peers;
         this.outgoing = outgoing;
         this.threads = threads;
+        this.clock = clock;
         transport.stopReceiving();
     }
 
@@ -74,7 +77,7 @@ public final class Attachment {
                 new Inbox(Inbox.MAX_MESSAGES, MemoryBudget.ofProcess(), counters, transport::reportBacklogFull),
                 new Offers(connection, threads.disk(), threads.scheduler()),
                 threads.pool(),
-                System::nanoTime);
+                clock);
         Welcome.Builder welcome =
                 Welcome.newBuilder().setSession(session.id()).setMaxMessageBytes(outgoing.maxMessageBytes());
         session.write(ToNode.newBuilder().setWelcome(welcome).build());

@@ -1,19 +1,16 @@
-package dev.rafthttp.sidecar.messages;
+package dev.rafthttp.sidecar.events;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-
-import com.google.gson.JsonObject;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.events.EventPages;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.sidecar.peers.MemberNames;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
@@ -22,15 +19,13 @@ class NodeEventRetentionTest {
     private static final MemberId C = MemberId.parse("c");
 
     private final EventLog log = new EventLog();
-    private final NodeEvents events = new NodeEvents(log, MemberId.parse("a"), new MemberNames(Map.of()));
+    private final NodeEvents events = new NodeEvents(log, MemberId.parse("a"), new MemberNames(Map.of()), (task, millis) -> {});
+    private final SnapshotEvents snapshots = new SnapshotEvents(log, new MemberNames(Map.of()), new SendFailures(() -> 0));
     private final String begin = log.id(EventLog.Position.START);
 
     @Test
     void shouldRetainOtherEventsDuringLongOutage() {
-        events.snapshot(
-                new Envelope(C, Envelope.NO_GROUP, Message.getDefaultInstance()),
-                SnapshotStatus.FAILURE,
-                Optional.empty());
+        begin(C, 0).end("disk full");
         events.active(B, false);
         for (int second = 0; second < 10_000; second++) {
             events.unreachable(B);
@@ -38,38 +33,33 @@ class NodeEventRetentionTest {
         }
 
         assertThat(names(pages(begin)))
-                .containsExactly("run", "snapshot-status", "peer-inactive", "unreachable", "unreachable");
+                .containsExactly("run", "snapshot-progress", "peer-inactive", "unreachable", "unreachable");
     }
 
     @Test
     void shouldRetainSnapshotEventsWhenPeerFlaps() {
-        events.snapshot(
-                new Envelope(C, Envelope.NO_GROUP, Message.getDefaultInstance()),
-                SnapshotStatus.FAILURE,
-                Optional.empty());
+        begin(C, 0).end("disk full");
         for (int time = 0; time < 3 * EventLog.CAPACITY; time++) {
             events.active(B, time % 2 == 0);
         }
 
         String page = pages(begin);
 
-        assertThat(names(page).subList(0, 3)).containsExactly("run", "missed", "snapshot-status");
+        assertThat(names(page).subList(0, 3)).containsExactly("run", "missed", "snapshot-progress");
         assertThat(page).contains("{\"events\":" + 2 * EventLog.CAPACITY + "}");
         assertThat(names(page)).hasSize(3 + EventLog.CAPACITY);
     }
 
     @Test
-    void shouldRetainAllStatusEventsWhenAllGroupSnapshotsFail() {
+    void shouldRetainAllResultsWhenAllGroupSnapshotsFail() {
         int inFlight = 1024 + 512;
         for (int group = 1; group <= inFlight; group++) {
-            events.snapshot(
-                    new Envelope(B, group, Message.getDefaultInstance()), SnapshotStatus.FAILURE, Optional.empty());
-            events.snapshotEnded("b-" + group + "-1-7", progress("failed"));
+            begin(B, group).end("disk full");
         }
 
         assertThat(names(pages(begin)))
                 .doesNotContain("missed")
-                .filteredOn("snapshot-status"::equals)
+                .filteredOn("snapshot-progress"::equals)
                 .hasSize(inFlight);
     }
 
@@ -102,10 +92,9 @@ class NodeEventRetentionTest {
 
     @Test
     void shouldReplaceSnapshotProgressWithFinalEvent() {
-        events.snapshotSending("b-1-7", progress("sending"));
-        events.snapshotSending("c-1-7", progress("sending"));
-        events.snapshotSending("b-1-7", progress("sending"));
-        events.snapshotEnded("b-1-7", progress("finished"));
+        SnapshotEvents.Sending first = begin(B, 0);
+        begin(C, 0);
+        first.end("");
 
         String page = pages(begin);
 
@@ -133,10 +122,8 @@ class NodeEventRetentionTest {
         }
     }
 
-    private static JsonObject progress(String state) {
-        JsonObject data = new JsonObject();
-        data.addProperty("state", state);
-        return data;
+    private SnapshotEvents.Sending begin(MemberId peer, long group) {
+        return snapshots.begin(new Envelope(peer, group, Message.getDefaultInstance()), 1);
     }
 
     private String pages(String lastId) {

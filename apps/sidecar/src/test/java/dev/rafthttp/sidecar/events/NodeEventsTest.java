@@ -1,10 +1,10 @@
-package dev.rafthttp.sidecar.messages;
+package dev.rafthttp.sidecar.events;
 
 import static org.assertj.core.api.Assertions.assertThat;
-
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.admin.events.EventLog;
+import dev.rafthttp.sidecar.peers.MemberNames;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -13,7 +13,7 @@ class NodeEventsTest {
     private static final MemberId PEER = MemberId.parse("b");
 
     private final EventLog log = new EventLog();
-    private final NodeEvents events = new NodeEvents(log, MemberId.parse("a"), new MemberNames(Map.of()));
+    private final NodeEvents events = new NodeEvents(log, MemberId.parse("a"), new MemberNames(Map.of()), (task, millis) -> {});
 
     @Test
     void shouldIncludeMeasurementsInSlowPeerEvents() {

@@ -1,7 +1,6 @@
-package dev.rafthttp.sidecar.messages;
+package dev.rafthttp.sidecar.events;
 
 import static org.assertj.core.api.Assertions.assertThat;
-
 import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
@@ -19,9 +18,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class SendFailuresTest {
+    private static final MemberId PEER = new MemberId(2);
+
     private final AtomicLong nanos = new AtomicLong();
     private final SendFailures failures = new SendFailures(nanos::get);
-    private final PeerListener peer = failures.forPeer(new MemberId(2));
+    private final PeerListener peer = failures.forPeer(PEER);
 
     @BeforeEach
     void addPeer() {
@@ -59,18 +60,20 @@ class SendFailuresTest {
     @Test
     void shouldEvictOldestSnapshotFailureWhenLimitIsReached() {
         for (long group = 1; group <= SendFailures.MAX_SNAPSHOT_FAILURES + 1; group++) {
-            peer.snapshotReported(group, Optional.of("disk full"));
+            failures.snapshotEnded(PEER, group, "disk full");
         }
 
-        assertThat(failures.snapshotFailure(new MemberId(2), 1)).isEmpty();
-        assertThat(failures.snapshotFailure(new MemberId(2), 2)).contains("disk full");
+        failures.snapshotEnded(PEER, 1, "disk full");
+        assertThat(problems()).isEmpty();
+        failures.snapshotEnded(PEER, 3, "disk full");
+        assertThat(problems()).singleElement().asString().contains("group 3");
     }
 
     @Test
     void shouldReportFailingSnapshotEvenIfOtherGroupsSucceed() {
-        peer.snapshotReported(7, Optional.of("disk full"));
-        peer.snapshotReported(8, Optional.empty());
-        peer.snapshotReported(7, Optional.of("disk full"));
+        failures.snapshotEnded(PEER, 7, "disk full");
+        failures.snapshotEnded(PEER, 8, "");
+        failures.snapshotEnded(PEER, 7, "disk full");
 
         assertThat(problems()).singleElement().asString().contains("snapshot_failing", "group 7", "disk full");
     }

@@ -1,16 +1,20 @@
-package dev.rafthttp.sidecar.messages;
+package dev.rafthttp.sidecar.session;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
+import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.memory.MemoryBudget;
-import dev.rafthttp.internal.queue.MessageQueue;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.session.ToNode;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -25,14 +29,15 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests an inbox shared by several peers. Their streams and the node are simulated on one thread. */
-class NodeInboxTest {
+class InboxTest {
     private static final int MESSAGES = 100;
     private static final int BYTES = 1 << 20;
 
     private final List<Envelope> dropped = new ArrayList<>();
-    private final NodeCounters counters = new NodeCounters();
+    private final Inbox.Counters counters = new Inbox.Counters();
     private final MemoryBudget budget = new MemoryBudget(8L * BYTES);
-    private final NodeInbox inbox = new NodeInbox(MESSAGES, budget, false, counters, dropped::add);
+    private final Inbox inbox = new Inbox(MESSAGES, budget, counters, dropped::add);
+    private final FrameBuffer buffer = new FrameBuffer();
     private final Stream flood = new Stream(1);
     private final Stream other = new Stream(2);
 
@@ -82,12 +87,24 @@ class NodeInboxTest {
     private List<Message> take(int capacity) {
         List<Message> taken = new ArrayList<>();
         while (bytes(taken) < capacity) {
-            MessageQueue.Batch batch = inbox.poll();
-            if (batch == null) {
+            NodeConnection.Output output = inbox.poll();
+            if (output == null) {
                 break;
             }
-            batch.takeMessages().forEach(each -> taken.add(each.envelope().message()));
-            batch.release();
+            output.encode(buffer);
+            ByteString written = ByteString.EMPTY;
+            for (ByteBuffer piece = buffer.next(); piece != null; piece = buffer.next()) {
+                written = written.concat(ByteString.copyFrom(piece));
+            }
+            buffer.clear();
+            output.onComplete(true);
+            try (InputStream in = written.newInput()) {
+                for (ToNode frame = ToNode.parseDelimitedFrom(in); frame != null; frame = ToNode.parseDelimitedFrom(in)) {
+                    taken.add(Message.parseFrom(frame.getMessage().getRaftpb()));
+                }
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
         }
         return taken;
     }
@@ -169,7 +186,7 @@ class NodeInboxTest {
         taken.addAll(take(Integer.MAX_VALUE));
 
         assertThat(budget.usedBytes()).isZero();
-        assertThat(counters.taken.sum()).isEqualTo(taken.size());
+        assertThat(counters.taken().sum()).isEqualTo(taken.size());
         for (Stream stream : streams) {
             assertThat(stream.isBackpressured()).isFalse();
             assertThat(stream.among(taken).stream().map(Message::getIndex).toList())
@@ -181,7 +198,7 @@ class NodeInboxTest {
     void shouldDiscardAndCountAllMessagesWhenClosed() {
         flood.fill(10);
         other.fill(10);
-        inbox.close();
+        inbox.close(Session.detached());
 
         for (Stream stream : List.of(flood, other)) {
             CompletableFuture<Void> stage = stream.last.toCompletableFuture();
@@ -190,7 +207,7 @@ class NodeInboxTest {
         other.send(10);
         assertThat(other.last).isCompletedExceptionally();
         assertThat(take(Integer.MAX_VALUE)).isEmpty();
-        assertThat(counters.discarded.sum()).isEqualTo(flood.sent + other.sent);
+        assertThat(counters.discarded().sum()).isEqualTo(flood.sent + other.sent);
         assertThat(budget.usedBytes()).isZero();
     }
 
