@@ -2,6 +2,7 @@ package dev.rafthttp.sidecar;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -178,7 +179,10 @@ class ApiDocumentTest extends SidecarPair {
         sender().close();
         await().atMost(AWAIT_TIMEOUT).until(() -> exercise("get /readyz", "/readyz") == 503);
         assertThat(exercise("head /readyz", "/readyz")).isEqualTo(503);
-        attach(optionsOfA()).setMembers(TestNode.member(Sidecars.B, Member.Status.STATUS_LEARNER, peerB), TestNode.member(new MemberId(0xc), Member.Status.STATUS_REMOVED));
+        attach(optionsOfA())
+                .setMembers(
+                        TestNode.member(Sidecars.B, Member.Status.STATUS_LEARNER, peerB),
+                        TestNode.member(new MemberId(0xc), Member.Status.STATUS_REMOVED));
         assertThat(exercise("get /readyz", "/readyz")).isEqualTo(200);
         assertThat(exercise("get /healthz", "/healthz")).isEqualTo(200);
         assertThat(exercise("get /v1/status", "/v1/status")).isEqualTo(200);
@@ -240,7 +244,10 @@ class ApiDocumentTest extends SidecarPair {
         TestNode.result(transfer);
         // Member a votes both for itself and for b in the same term.
         Message.Builder vote = Sidecars.message(0).toBuilder().setTerm(5);
-        send(vote.setType(MessageType.MsgVote).build(), vote.setType(MessageType.MsgVoteResp).build(), Sidecars.message(1).toBuilder().setTo(0x77).build());
+        send(
+                vote.setType(MessageType.MsgVote).build(),
+                vote.setType(MessageType.MsgVoteResp).build(),
+                Sidecars.message(1).toBuilder().setTo(0x77).build());
         sync(sender());
         receiver().setMembers(TestNode.member(Sidecars.A, Member.Status.STATUS_REMOVED));
         Set<String> expected = new TreeSet<>(Set.of(
@@ -295,8 +302,7 @@ class ApiDocumentTest extends SidecarPair {
         Set<String> all = operations();
 
         for (String operation : all) {
-            String path = operation
-                    .substring(operation.indexOf(' ') + 1);
+            String path = operation.substring(operation.indexOf(' ') + 1);
             assertThat(exercise(operation, path, json, new byte[0], "Origin", "http://evil.example"))
                     .as(operation)
                     .isEqualTo(403);

@@ -3,6 +3,7 @@ package dev.rafthttp.sidecar;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.raftpb.Message;
@@ -28,9 +29,7 @@ class DrainTest extends SidecarPair {
      */
     @Test
     void shouldDeliverInFlightMessageBeforeClosing() throws Exception {
-        Sidecar a = a(Sidecars.withGrace(
-                optionsOfA(),
-                TIMEOUT));
+        Sidecar a = a(Sidecars.withGrace(optionsOfA(), TIMEOUT));
         b();
         awaitStreams();
         Message large = Sidecars.message(1).toBuilder()
@@ -54,7 +53,8 @@ class DrainTest extends SidecarPair {
         a.drain();
         send(1, 1);
 
-        assertThat(sender().next(ToNode.FrameCase.DRAINING).getDraining().getGraceMillis()).isEqualTo(a.grace().toMillis());
+        assertThat(sender().next(ToNode.FrameCase.DRAINING).getDraining().getGraceMillis())
+                .isEqualTo(a.grace().toMillis());
         assertThat(receiver().nextMessage()).isEqualTo(Sidecars.message(1));
         assertThat(get(nodeA.resolve("/readyz")).statusCode()).isEqualTo(503);
         TestNode later = attach(optionsOfA());

@@ -2,6 +2,7 @@ package dev.rafthttp.sidecar;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.ApiSettings;
@@ -49,7 +50,9 @@ class MetricsTest extends SidecarPair {
         b();
         awaitStreams();
         TestNode in = receiver();
-        int bytes = IntStream.rangeClosed(1, 1_000).map(index -> Long.BYTES + Sidecars.message(index).getSerializedSize()).sum();
+        int bytes = IntStream.rangeClosed(1, 1_000)
+                .map(index -> Long.BYTES + Sidecars.message(index).getSerializedSize())
+                .sum();
         send(1, 1_000);
         for (int i = 0; i < 1_000; i++) {
             in.nextMessage();
@@ -108,15 +111,16 @@ class MetricsTest extends SidecarPair {
     void shouldExportAllMetricsUsedByAlertsAndDashboard() throws Exception {
         a();
         b(Sidecars.with(
-                optionsOfB(),
-                builder -> builder.accessLimits(new AccessLimits(16, 8, Duration.ofSeconds(10), 0, 0))));
+                optionsOfB(), builder -> builder.accessLimits(new AccessLimits(16, 8, Duration.ofSeconds(10), 0, 0))));
         awaitStreams();
         send(1, 1);
         Message fromUnknownMember =
                 Sidecars.message(1).toBuilder().setFrom(0x77).build();
         send(fromUnknownMember);
         get(nodeB.resolve("/v1/session"));
-        sender().apply(Membership.newBuilder().addMembers(TestNode.member(new MemberId(0xc), Member.Status.STATUS_VOTER, Sidecars.freeUrl())).build());
+        sender().apply(Membership.newBuilder()
+                .addMembers(TestNode.member(new MemberId(0xc), Member.Status.STATUS_VOTER, Sidecars.freeUrl()))
+                .build());
         send(Sidecars.message(1).toBuilder().setTo(0xc).build());
         for (int i = 0; i < 3; i++) {
             running.add(0, new Socket(peerB.getHost(), peerB.getPort()));

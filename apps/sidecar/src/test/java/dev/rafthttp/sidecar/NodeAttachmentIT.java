@@ -2,6 +2,7 @@ package dev.rafthttp.sidecar;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+
 import com.google.gson.JsonObject;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
@@ -32,7 +33,10 @@ class NodeAttachmentIT extends SidecarPair {
     }
 
     private void send(MessageType type, long group, long index, int bytes) throws IOException {
-        sender().sendAll(List.of(new Envelope(Sidecars.B, group, padded(index, bytes).toBuilder().setType(type).build())));
+        sender().sendAll(List.of(new Envelope(
+                Sidecars.B,
+                group,
+                padded(index, bytes).toBuilder().setType(type).build())));
     }
 
     /** Sends new messages of the given type until one arrives, and returns the first message received. */

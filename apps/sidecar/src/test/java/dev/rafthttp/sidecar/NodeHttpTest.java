@@ -1,6 +1,7 @@
 package dev.rafthttp.sidecar;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.rafthttp.sidecar.fixture.SidecarPair;
 import java.io.OutputStream;
 import java.net.Socket;
@@ -86,7 +87,8 @@ class NodeHttpTest extends SidecarPair {
         assertThat(request("PUT", "/v1/snapshot-rate", RATE, "Content-Type", "application/json;charset=utf-16")
                         .statusCode())
                 .isEqualTo(415);
-        HttpResponse<String> compressed = request("PUT", "/v1/snapshot-rate", RATE, "Content-Type", JSON, "Content-Encoding", "gzip");
+        HttpResponse<String> compressed =
+                request("PUT", "/v1/snapshot-rate", RATE, "Content-Type", JSON, "Content-Encoding", "gzip");
         assertThat(compressed.statusCode()).isEqualTo(415);
         assertThat(compressed.body()).contains("Content-Encoding", "gzip");
         assertThat(request("PUT", "/v1/snapshot-rate", RATE, "Content-Type", JSON, "Content-Encoding", "identity")
@@ -123,8 +125,8 @@ class NodeHttpTest extends SidecarPair {
     void shouldHideParserDetailsWhenJsonIsInvalid() throws Exception {
         start(optionsOfA());
 
-        HttpResponse<String> response =
-                request("PUT", "/v1/snapshot-rate", "{\"urls\":]".getBytes(StandardCharsets.UTF_8), "Content-Type", JSON);
+        HttpResponse<String> response = request(
+                "PUT", "/v1/snapshot-rate", "{\"urls\":]".getBytes(StandardCharsets.UTF_8), "Content-Type", JSON);
 
         assertThat(response.statusCode()).isEqualTo(400);
         assertThat(response.body())
@@ -155,7 +157,9 @@ class NodeHttpTest extends SidecarPair {
     void shouldRejectNonCanonicalIds() throws Exception {
         start(optionsOfA());
         for (String id : List.of("0", "0b", "B", "00000000000000000b", "-1")) {
-            assertThat(request("GET", "/v1/tap?from=" + id, new byte[0]).statusCode()).as(id).isEqualTo(400);
+            assertThat(request("GET", "/v1/tap?from=" + id, new byte[0]).statusCode())
+                    .as(id)
+                    .isEqualTo(400);
         }
     }
 }

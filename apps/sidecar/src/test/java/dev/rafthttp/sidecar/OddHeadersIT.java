@@ -1,6 +1,7 @@
 package dev.rafthttp.sidecar;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.rafthttp.admin.fixture.OddHeaders;
 import dev.rafthttp.sidecar.fixture.SidecarPair;
 import org.junit.jupiter.api.BeforeEach;
@@ -16,13 +17,7 @@ class OddHeadersIT extends SidecarPair {
 
     @ParameterizedTest
     @ValueSource(
-            strings = {
-                "GET /v1/session",
-                "GET /v1/events",
-                "GET /v1/tap",
-                "GET /v1/status",
-                "PUT /v1/snapshot-rate"
-            })
+            strings = {"GET /v1/session", "GET /v1/events", "GET /v1/tap", "GET /v1/status", "PUT /v1/snapshot-rate"})
     void shouldNotReturn5xxWhenNodeSendsMalformedHeader(String request) throws Exception {
         assertThat(OddHeaders.findServerErrors(nodeA, request)).isEmpty();
     }

@@ -3,6 +3,7 @@ package dev.rafthttp.sidecar;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+
 import com.google.gson.JsonElement;
 import dev.rafthttp.Checksums;
 import dev.rafthttp.MemberId;
@@ -47,11 +48,15 @@ class PeersIT extends SidecarPair {
     }
 
     private String amend(Member... members) throws IOException {
-        return sender().apply(Membership.newBuilder().addAllMembers(List.of(members)).build());
+        return sender().apply(
+                        Membership.newBuilder().addAllMembers(List.of(members)).build());
     }
 
     private List<String> peers() throws Exception {
-        return status(nodeA).getAsJsonArray("peers").asList().stream().map(peer -> peer.getAsJsonObject().get("id").getAsString()).sorted().toList();
+        return status(nodeA).getAsJsonArray("peers").asList().stream()
+                .map(peer -> peer.getAsJsonObject().get("id").getAsString())
+                .sorted()
+                .toList();
     }
 
     @Test
@@ -60,7 +65,8 @@ class PeersIT extends SidecarPair {
 
         assertThat(amend(voter(C, nowhere))).isEmpty();
         assertThat(peers()).containsExactly("b", "c");
-        assertThat(amend(TestNode.member(Sidecars.B, Member.Status.STATUS_FORGOTTEN))).isEmpty();
+        assertThat(amend(TestNode.member(Sidecars.B, Member.Status.STATUS_FORGOTTEN)))
+                .isEmpty();
         assertThat(peers()).isEmpty();
         assertThat(sender().setMembers(voter(Sidecars.A), voter(D, nowhere))).isEmpty();
         assertThat(peers()).containsExactly("d");
@@ -70,9 +76,13 @@ class PeersIT extends SidecarPair {
     void shouldKeepMembershipBetweenSessionsButNotAfterRestart() throws Exception {
         Sidecar first = start(optionsOfA());
         Hello hello = TestNode.hello(Sidecars.A, Sidecars.CLUSTER).toBuilder()
-                .setMembership(Membership.newBuilder().setComplete(true).addMembers(voter(C, nowhere))).build();
+                .setMembership(Membership.newBuilder().setComplete(true).addMembers(voter(C, nowhere)))
+                .build();
         try (TestNode node = TestNode.attach(NodeSocket.Address.of(nodeA), hello)) {
-            assertThat(node.next(ToNode.FrameCase.MEMBERSHIP_RESULT).getMembershipResult().getError()).isEmpty();
+            assertThat(node.next(ToNode.FrameCase.MEMBERSHIP_RESULT)
+                            .getMembershipResult()
+                            .getError())
+                    .isEmpty();
         }
 
         attach(optionsOfA()).close();
@@ -83,11 +93,20 @@ class PeersIT extends SidecarPair {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "127.0.0.1:9", "ftp://host:9", "http://host:9/path", "http://host:99999", "http://user:secret@host:9"})
+    @ValueSource(
+            strings = {
+                "",
+                "127.0.0.1:9",
+                "ftp://host:9",
+                "http://host:9/path",
+                "http://host:99999",
+                "http://user:secret@host:9"
+            })
     void shouldApplyOtherEntriesWhenUrlIsInvalid(String url) throws Exception {
         a();
 
-        String error = sender().setMembers(voter(Sidecars.B).toBuilder().addUrls(url).build(), voter(C, nowhere));
+        String error =
+                sender().setMembers(voter(Sidecars.B).toBuilder().addUrls(url).build(), voter(C, nowhere));
 
         assertThat(error).startsWith("invalid membership: member b: ").doesNotContain("secret");
         assertThat(peers()).containsExactly("b", "c");
@@ -98,10 +117,19 @@ class PeersIT extends SidecarPair {
     void shouldReportEachInvalidEntry() throws Exception {
         a();
 
-        String error = amend(Member.getDefaultInstance(), voter(C), voter(D, nowhere), removed(D),
+        String error = amend(
+                Member.getDefaultInstance(),
+                voter(C),
+                voter(D, nowhere),
+                removed(D),
                 voter(Sidecars.B, peerB).toBuilder().setStatusValue(9).build());
 
-        assertThat(error).contains("0 is not a member ID", "member c: a peer needs", "member d: it is listed more", "unknown status 9");
+        assertThat(error)
+                .contains(
+                        "0 is not a member ID",
+                        "member c: a peer needs",
+                        "member d: it is listed more",
+                        "unknown status 9");
         assertThat(peers()).containsExactly("b");
     }
 
@@ -109,7 +137,9 @@ class PeersIT extends SidecarPair {
     void shouldKeepMembershipWhenThereAreTooManyPeers() throws Exception {
         a();
 
-        String error = sender().setMembers(LongStream.range(0, 257).mapToObj(id -> voter(new MemberId(0x100 + id), nowhere)).toArray(Member[]::new));
+        String error = sender().setMembers(LongStream.range(0, 257)
+                .mapToObj(id -> voter(new MemberId(0x100 + id), nowhere))
+                .toArray(Member[]::new));
 
         assertThat(error).contains("257 (limit 256)");
         assertThat(peers()).containsExactly("b");
@@ -117,7 +147,9 @@ class PeersIT extends SidecarPair {
 
     @Test
     void shouldRejectEtcdDialectWhenChecksumsAreOn() throws Exception {
-        a(optionsOfA().withTransport(TransportSettings.DEFAULT.withEncoding(new PeerEncoding(Checksums.ON, Optional.empty()))));
+        a(optionsOfA()
+                .withTransport(
+                        TransportSettings.DEFAULT.withEncoding(new PeerEncoding(Checksums.ON, Optional.empty()))));
 
         assertThat(amend(etcd(voter(C, nowhere)))).contains("--peer-checksums");
         assertThat(peers()).containsExactly("b");
@@ -190,19 +222,30 @@ class PeersIT extends SidecarPair {
         connect();
         awaitStreams(nodeB);
         Member learner = TestNode.member(D, Member.Status.STATUS_LEARNER, nowhere);
-        sender().setMembers(voter(Sidecars.B, peerB), voter(C, nowhere), learner, learner.toBuilder().setId(0xe).build());
+        sender().setMembers(
+                        voter(Sidecars.B, peerB),
+                        voter(C, nowhere),
+                        learner,
+                        learner.toBuilder().setId(0xe).build());
 
         await().atMost(AWAIT_TIMEOUT).untilAsserted(() -> {
             for (long member = 0xb; member <= 0xe; member++) {
-                send(Sidecars.message(0).toBuilder().setType(MessageType.MsgHeartbeat).setTo(member).build());
+                send(Sidecars.message(0).toBuilder()
+                        .setType(MessageType.MsgHeartbeat)
+                        .setTo(member)
+                        .build());
             }
-            receiver().send(reply(0).toBuilder().setType(MessageType.MsgHeartbeatResp).build());
+            receiver()
+                    .send(reply(0).toBuilder()
+                            .setType(MessageType.MsgHeartbeatResp)
+                            .build());
             assertThat(status(nodeA).getAsJsonObject("raft").get("quorum"))
                     .hasToString("{\"voters\":3,\"needed\":2,\"connected\":2,\"tolerates\":0,\"assumed\":false}");
         });
         assertThat(status(nodeA).get("learners")).hasToString("[\"d\",\"e\"]");
         assertThat(problems()).doesNotContain("no_quorum");
-        assertThat(get(nodeA.resolve("/metrics")).body()).containsPattern("(?m)^rafthttp_raft_tolerated_failures\\S* 0");
+        assertThat(get(nodeA.resolve("/metrics")).body())
+                .containsPattern("(?m)^rafthttp_raft_tolerated_failures\\S* 0");
     }
 
     @Test

@@ -3,6 +3,7 @@ package dev.rafthttp.sidecar;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+
 import com.google.protobuf.ByteString;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
@@ -69,7 +70,8 @@ class SessionTest extends SidecarPair {
     @ParameterizedTest
     @ValueSource(strings = {"http", "https", "unix"})
     void shouldCarryMessagesAndSnapshotsOnlyWithToken(String scheme) throws Exception {
-        URI url = URI.create(scheme.equals("unix") ? "unix:" + directory.resolve("a.sock") : scheme + "://" + nodeA.getAuthority());
+        URI url = URI.create(
+                scheme.equals("unix") ? "unix:" + directory.resolve("a.sock") : scheme + "://" + nodeA.getAuthority());
         Optional<PeerTls> tls = Optional.empty();
         Optional<SSLContext> context = Optional.empty();
         if (scheme.equals("https")) {
@@ -79,8 +81,14 @@ class SessionTest extends SidecarPair {
         }
         TokenFile token = TokenFile.read(Files.writeString(directory.resolve("token"), "secret"));
         SidecarOptions plain = optionsOfA();
-        start(new SidecarOptions(plain.cluster(), plain.transport(), new ApiSettings(url, Optional.of(token), tls),
-                plain.snapshotDir(), plain.snapshotQuota(), plain.grace(), plain.experiment()));
+        start(new SidecarOptions(
+                plain.cluster(),
+                plain.transport(),
+                new ApiSettings(url, Optional.of(token), tls),
+                plain.snapshotDir(),
+                plain.snapshotQuota(),
+                plain.grace(),
+                plain.experiment()));
         for (Optional<String> wrong : List.of(Optional.<String>empty(), Optional.of("guess"))) {
             NodeSocket.Address address = new NodeSocket.Address(url, wrong, context);
             assertThatThrownBy(() -> NodeSocket.open(address)).hasMessageContaining("HTTP/1.1 401");
@@ -93,7 +101,9 @@ class SessionTest extends SidecarPair {
             for (int bytes : new int[] {0, 100_000, 3 << 20}) {
                 a.send(padded(1, bytes));
                 assertThat(receiver().nextMessage()).isEqualTo(padded(1, bytes));
-                Message back = reply(2).toBuilder().setContext(padded(2, bytes).getContext()).build();
+                Message back = reply(2).toBuilder()
+                        .setContext(padded(2, bytes).getContext())
+                        .build();
                 receiver().send(back);
                 assertThat(a.nextMessage()).isEqualTo(back);
             }
@@ -101,7 +111,10 @@ class SessionTest extends SidecarPair {
             NodeSocket sent = a.sendSnapshot(Envelope.of(snapshot));
             assertThat(receiver().nextSnapshot().message()).isEqualTo(snapshot);
             assertThat(TestNode.result(sent)).isEmpty();
-            Message back = snapshot.toBuilder().setFrom(Sidecars.B.value()).setTo(Sidecars.A.value()).build();
+            Message back = snapshot.toBuilder()
+                    .setFrom(Sidecars.B.value())
+                    .setTo(Sidecars.A.value())
+                    .build();
             NodeSocket received = receiver().sendSnapshot(Envelope.of(back));
             assertThat(a.nextSnapshot().message()).isEqualTo(back);
             assertThat(TestNode.result(received)).isEmpty();
@@ -128,12 +141,15 @@ class SessionTest extends SidecarPair {
     void shouldAttachWhenHelloFollowsRequestInSameWrite() throws Exception {
         start(optionsOfA());
         ByteArrayOutputStream all = new ByteArrayOutputStream();
-        all.writeBytes("GET /v1/session HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: rafthttp-session\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+        all.writeBytes(
+                "GET /v1/session HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: rafthttp-session\r\n\r\n"
+                        .getBytes(StandardCharsets.US_ASCII));
         FromNode.newBuilder().setHello(HELLO).build().writeDelimitedTo(all);
         try (Socket socket = new Socket(nodeA.getHost(), nodeA.getPort())) {
             all.writeTo(socket.getOutputStream());
 
-            await().atMost(AWAIT_TIMEOUT).until(() -> get(nodeA.resolve("/readyz")).statusCode() == 200);
+            await().atMost(AWAIT_TIMEOUT)
+                    .until(() -> get(nodeA.resolve("/readyz")).statusCode() == 200);
         }
     }
 
@@ -144,7 +160,8 @@ class SessionTest extends SidecarPair {
         send(1, 1000);
 
         for (long index = 1; index <= 1000; index++) {
-            assertThat(receiver().nextEnvelope()).isEqualTo(new Envelope(Sidecars.A, Envelope.NO_GROUP, Sidecars.message(index)));
+            assertThat(receiver().nextEnvelope())
+                    .isEqualTo(new Envelope(Sidecars.A, Envelope.NO_GROUP, Sidecars.message(index)));
         }
     }
 
@@ -154,7 +171,9 @@ class SessionTest extends SidecarPair {
         a();
         NodeSocket other = open();
 
-        other.write(FromNode.newBuilder().setHello(Hello.newBuilder().setMember(member).setCluster(cluster)).build());
+        other.write(FromNode.newBuilder()
+                .setHello(Hello.newBuilder().setMember(member).setCluster(cluster))
+                .build());
 
         Goodbye goodbye = other.read().getGoodbye();
         assertThat(goodbye.getReason()).isEqualTo(Goodbye.Reason.REASON_WRONG_MEMBER);
@@ -234,7 +253,10 @@ class SessionTest extends SidecarPair {
     @Test
     void shouldSendLeaderTransferOnBehalfOfTransferee() throws Exception {
         connect();
-        Message transfer = Sidecars.message(0).toBuilder().setType(MessageType.MsgTransferLeader).setFrom(Sidecars.B.value()).build();
+        Message transfer = Sidecars.message(0).toBuilder()
+                .setType(MessageType.MsgTransferLeader)
+                .setFrom(Sidecars.B.value())
+                .build();
 
         send(transfer);
 

@@ -1,6 +1,7 @@
 package dev.rafthttp.sidecar;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.gson.JsonObject;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.sidecar.fixture.SidecarPair;
@@ -71,6 +72,7 @@ class SidecarFaultsTest extends SidecarPair {
         aWithExperiments();
         faults("PUT", "{\"rules\":[{\"action\":\"drop\"}]}");
 
-        assertThat(TestNode.result(sender().sendSnapshot(Envelope.of(Sidecars.snapshot(10))))).contains("fault injection");
+        assertThat(TestNode.result(sender().sendSnapshot(Envelope.of(Sidecars.snapshot(10)))))
+                .contains("fault injection");
     }
 }

@@ -2,6 +2,7 @@ package dev.rafthttp.sidecar;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+
 import com.google.protobuf.ByteString;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
@@ -62,7 +63,9 @@ class SidecarGroupsIT extends SidecarPair {
     }
 
     private void awaitReceived(long count) {
-        await().atMost(AWAIT_TIMEOUT).pollInterval(Duration.ofMillis(5)).until(() -> firstPeerOf(nodeB).get("received").getAsLong() >= count);
+        await().atMost(AWAIT_TIMEOUT)
+                .pollInterval(Duration.ofMillis(5))
+                .until(() -> firstPeerOf(nodeB).get("received").getAsLong() >= count);
     }
 
     private static byte[] utf8(String text) {
@@ -117,7 +120,6 @@ class SidecarGroupsIT extends SidecarPair {
                         .doesNotContain("group=\""));
     }
 
-
     @ParameterizedTest
     @ValueSource(longs = {7, -1})
     void shouldDeliverMessageWithGroupAndSendingMember(long group) throws Exception {
@@ -128,7 +130,9 @@ class SidecarGroupsIT extends SidecarPair {
 
     @Test
     void shouldBufferTenThousandHeartbeatsWhenNodeIsStalled() throws Exception {
-        sendAll(LongStream.rangeClosed(1, 10_000).mapToObj(group -> inGroup(group, HEARTBEAT)).toArray(Envelope[]::new));
+        sendAll(LongStream.rangeClosed(1, 10_000)
+                .mapToObj(group -> inGroup(group, HEARTBEAT))
+                .toArray(Envelope[]::new));
 
         awaitReceived(10_000);
         Set<Long> groups = new HashSet<>();
@@ -143,7 +147,9 @@ class SidecarGroupsIT extends SidecarPair {
     @Test
     void shouldDropOnlyMessagesOfFloodingGroup() throws Exception {
         Message append = HEARTBEAT.toBuilder().setType(MessageType.MsgApp).build();
-        Message large = append.toBuilder().setContext(ByteString.copyFrom(new byte[1 << 20])).build();
+        Message large = append.toBuilder()
+                .setContext(ByteString.copyFrom(new byte[1 << 20]))
+                .build();
         long sent = 0;
         // Node b is not reading, so these messages eventually exceed the inbox limit for the group.
         while (!firstPeerOf(nodeB).toString().contains("backlog_full")) {

@@ -2,6 +2,7 @@ package dev.rafthttp.sidecar;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.DropReason;
@@ -36,9 +37,7 @@ class SidecarIT extends SidecarPair {
                 .setContext(ByteString.copyFrom(new byte[2 * maxMessage]))
                 .build();
         a();
-        b(Sidecars.with(
-                optionsOfB(),
-                builder -> builder.maxMessageBytes(maxMessage)));
+        b(Sidecars.with(optionsOfB(), builder -> builder.maxMessageBytes(maxMessage)));
         awaitStreams();
         TestNode in = receiver();
 
@@ -111,13 +110,7 @@ class SidecarIT extends SidecarPair {
         int left = 102 - directory.toString().length() - "//a.sock".length();
         Path socket = Files.createDirectory(directory.resolve("x".repeat(left))).resolve("a.sock");
         start(Sidecars.options(
-                Sidecars.A,
-                peerA,
-                Sidecars.B,
-                peerB,
-                URI.create("unix:" + socket),
-                directory,
-                Optional.empty()));
+                Sidecars.A, peerA, Sidecars.B, peerB, URI.create("unix:" + socket), directory, Optional.empty()));
 
         assertThat(socket.toString()).hasSize(102);
         try (SocketChannel channel = SocketChannel.open(UnixDomainSocketAddress.of(socket))) {
@@ -130,13 +123,7 @@ class SidecarIT extends SidecarPair {
         Path socket = directory.resolve("node.sock");
         MemberId member = Sidecars.A;
         Sidecar sidecar = start(Sidecars.options(
-                member,
-                peerA,
-                Sidecars.B,
-                peerB,
-                URI.create("unix:" + socket),
-                directory,
-                Optional.empty()));
+                member, peerA, Sidecars.B, peerB, URI.create("unix:" + socket), directory, Optional.empty()));
 
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(socket)))
                 .isEqualTo("rw-------");

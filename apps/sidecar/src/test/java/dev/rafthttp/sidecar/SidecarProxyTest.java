@@ -1,6 +1,7 @@
 package dev.rafthttp.sidecar;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.gson.JsonObject;
 import dev.rafthttp.sidecar.fixture.SidecarPair;
 import dev.rafthttp.sidecar.fixture.Sidecars;
@@ -14,9 +15,7 @@ class SidecarProxyTest extends SidecarPair {
         running.add(proxy);
         proxy.blockStreams();
         b();
-        a(Sidecars.withForwardProxy(
-                optionsOfA(),
-                proxy.url()));
+        a(Sidecars.withForwardProxy(optionsOfA(), proxy.url()));
         awaitStreams();
         sendUntilReceived(1);
 

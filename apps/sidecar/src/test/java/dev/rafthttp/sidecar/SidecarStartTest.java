@@ -2,6 +2,7 @@ package dev.rafthttp.sidecar;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
 import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.sidecar.fixture.SidecarPair;
 import dev.rafthttp.sidecar.fixture.Sidecars;
@@ -20,8 +21,7 @@ class SidecarStartTest extends SidecarPair {
      * sidecar.
      */
     private SidecarOptions second(URI own, URI other, URI node, String name) {
-        return Sidecars.options(
-                Sidecars.A, own, Sidecars.B, other, node, directory.resolve(name), Optional.empty());
+        return Sidecars.options(Sidecars.A, own, Sidecars.B, other, node, directory.resolve(name), Optional.empty());
     }
 
     @Test
@@ -107,7 +107,8 @@ class SidecarStartTest extends SidecarPair {
 
     @Test
     void shouldDeleteSpoolOfCrashedProcess() throws IOException {
-        Path spool = Files.createFile(Files.createDirectory(optionsOfA().snapshotDir()).resolve("spool-1.tmp"));
+        Path spool = Files.createFile(
+                Files.createDirectory(optionsOfA().snapshotDir()).resolve("spool-1.tmp"));
 
         a();
 
@@ -117,7 +118,9 @@ class SidecarStartTest extends SidecarPair {
     @Test
     void shouldReleaseDirectoryWhenCleanupFails() throws IOException {
         Path obstacle = Files.createDirectories(optionsOfA().snapshotDir().resolve("spool-1.tmp/obstacle"));
-        assertThatExceptionOfType(CannotRunException.class).isThrownBy(this::a).withMessageContaining("cannot clean up");
+        assertThatExceptionOfType(CannotRunException.class)
+                .isThrownBy(this::a)
+                .withMessageContaining("cannot clean up");
 
         Files.delete(obstacle);
 

@@ -2,6 +2,7 @@ package dev.rafthttp.sidecar;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+
 import com.google.gson.JsonObject;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.internal.tls.TlsContexts;
@@ -57,16 +58,13 @@ class SidecarTlsIT extends SidecarPair {
 
     private void startA() throws IOException {
         a(Sidecars.withTls(
-                Sidecars.options(
-                        Sidecars.A, secureA, Sidecars.B, secureB, nodeA, directory, Optional.empty()),
+                Sidecars.options(Sidecars.A, secureA, Sidecars.B, secureB, nodeA, directory, Optional.empty()),
                 filesA));
     }
 
     private void startB(PeerTls files) throws IOException {
         b(Sidecars.withTls(
-                Sidecars.options(
-                        Sidecars.B, secureB, Sidecars.A, secureA, nodeB, directory, Optional.empty()),
-                files));
+                Sidecars.options(Sidecars.B, secureB, Sidecars.A, secureA, nodeB, directory, Optional.empty()), files));
     }
 
     private JsonObject peerOfA() throws Exception {
@@ -98,12 +96,10 @@ class SidecarTlsIT extends SidecarPair {
     void shouldDialWithTlsWhenListenerIsPlaintext() throws Exception {
         PeerTls ofB = ca.mutual(directory, "b", "127.0.0.1");
         a(Sidecars.withTls(
-                Sidecars.options(
-                        Sidecars.A, peerA, Sidecars.B, secureB, nodeA, directory, Optional.empty()),
+                Sidecars.options(Sidecars.A, peerA, Sidecars.B, secureB, nodeA, directory, Optional.empty()),
                 PeerTls.trustOnly(ofB.trustedCaFile().orElseThrow())));
         b(Sidecars.withTls(
-                Sidecars.options(
-                        Sidecars.B, secureB, Sidecars.A, peerA, nodeB, directory, Optional.empty()),
+                Sidecars.options(Sidecars.B, secureB, Sidecars.A, peerA, nodeB, directory, Optional.empty()),
                 PeerTls.of(ofB.certFile(), ofB.keyFile())));
 
         awaitStreams(nodeA);
@@ -116,7 +112,9 @@ class SidecarTlsIT extends SidecarPair {
         startA();
         startB(ca.mutual(directory, "b", "127.0.0.1"));
 
-        assertThat(sender().setMembers(TestNode.member(Sidecars.B, Member.Status.STATUS_VOTER, URI.create("https://127.0.0.1:9"), secureB))).isEmpty();
+        assertThat(sender().setMembers(TestNode.member(
+                        Sidecars.B, Member.Status.STATUS_VOTER, URI.create("https://127.0.0.1:9"), secureB)))
+                .isEmpty();
 
         awaitStreams();
         assertThat(get(nodeA.resolve("/v1/status")).body()).contains("https://127.0.0.1:9");

@@ -3,6 +3,7 @@ package dev.rafthttp.sidecar;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
@@ -95,7 +96,10 @@ class SnapshotsIT extends SidecarPair {
     }
 
     private static JsonObject nextEvent(BufferedReader events, String containing) {
-        String line = events.lines().filter(each -> each.startsWith("data: ") && each.contains(containing)).findFirst().orElseThrow();
+        String line = events.lines()
+                .filter(each -> each.startsWith("data: ") && each.contains(containing))
+                .findFirst()
+                .orElseThrow();
         return JsonParser.parseString(line.substring("data: ".length())).getAsJsonObject();
     }
 
@@ -122,12 +126,16 @@ class SnapshotsIT extends SidecarPair {
         a(withDialect(optionsOfA(), dialect));
         library.start();
         awaitStreams();
-        await().atMost(AWAIT_TIMEOUT).until(() -> library.activeSince(Sidecars.A).isPresent());
+        await().atMost(AWAIT_TIMEOUT)
+                .until(() -> library.activeSince(Sidecars.A).isPresent());
         return library;
     }
 
     private static Message toA(Envelope snapshot) {
-        return snapshot.message().toBuilder().setFrom(Sidecars.B.value()).setTo(Sidecars.A.value()).build();
+        return snapshot.message().toBuilder()
+                .setFrom(Sidecars.B.value())
+                .setTo(Sidecars.A.value())
+                .build();
     }
 
     @ParameterizedTest
@@ -176,10 +184,13 @@ class SnapshotsIT extends SidecarPair {
 
         assertThat(result(Envelope.of(withinLimit))).isEmpty();
         assertThat(result(LARGE)).contains("limit of " + LIMIT_BYTES, "send the data separately");
-        assertThat(TestNode.result(sender().sendSnapshot(BARE, DATA.newInput()))).isEmpty();
+        assertThat(TestNode.result(sender().sendSnapshot(BARE, DATA.newInput())))
+                .isEmpty();
 
         assertThat(atLibrary).containsExactly(withinLimit, BARE.message());
-        assertThat(filesOf("b")).singleElement().satisfies(file -> assertThat(file).hasBinaryContent(DATA.toByteArray()));
+        assertThat(filesOf("b"))
+                .singleElement()
+                .satisfies(file -> assertThat(file).hasBinaryContent(DATA.toByteArray()));
         awaitNoFiles("a");
     }
 
@@ -194,7 +205,8 @@ class SnapshotsIT extends SidecarPair {
         library.send(toA(SMALL));
         sender().fetch(sender().nextOffer(), OutputStream.nullOutputStream(), "too old");
         assertThat(libraryReports.take()).isEqualTo(SnapshotStatus.FAILURE);
-        CompletionStage<Void> sent = library.sendSnapshot(Envelope.of(toA(BARE)), SnapshotSource.of(DATA.newInput(), DATA.size()));
+        CompletionStage<Void> sent =
+                library.sendSnapshot(Envelope.of(toA(BARE)), SnapshotSource.of(DATA.newInput(), DATA.size()));
 
         assertThat(fetch(sender(), sender().nextOffer())).isEqualTo(DATA);
         assertThat(sent).succeedsWithin(AWAIT_TIMEOUT);
@@ -205,7 +217,9 @@ class SnapshotsIT extends SidecarPair {
     void shouldDelayOnlyEntriesOfSameGroupWhileSnapshotIsOnOffer() throws Exception {
         RaftTransport library = startWithLibrary(Dialect.PUSH);
         Message append = reply(10).toBuilder().setType(MessageType.MsgApp).build();
-        await().atMost(AWAIT_TIMEOUT).until(() -> library.status().peers().get(0).lanes().get(Lane.MSGAPP).attached());
+        await().atMost(AWAIT_TIMEOUT)
+                .until(() ->
+                        library.status().peers().get(0).lanes().get(Lane.MSGAPP).attached());
         library.send(new Envelope(Sidecars.A, 7, toA(SMALL)));
         SnapshotOffer offer = sender().nextOffer();
 
@@ -291,7 +305,8 @@ class SnapshotsIT extends SidecarPair {
         assertThat(nextEvent(events, "\"failed\"").get("error").getAsString()).contains("canceled");
         awaitNoFiles("a");
         setSnapshotRate(0);
-        await().atMost(AWAIT_TIMEOUT).until(() -> firstPeerOf(nodeA).getAsJsonArray("snapshots").isEmpty());
+        await().atMost(AWAIT_TIMEOUT)
+                .until(() -> firstPeerOf(nodeA).getAsJsonArray("snapshots").isEmpty());
         assertThat(nodeStatus(nodeB).get("waitingMessages").getAsInt()).isZero();
         awaitNoFiles("b");
     }
@@ -300,7 +315,8 @@ class SnapshotsIT extends SidecarPair {
     void shouldDeleteSpoolWhenDataIsTruncated() throws Exception {
         a();
         try (NodeSocket transfer = sender().beginSnapshot(request(BARE))) {
-            transfer.write(FromNode.newBuilder().setChunk(DATA.substring(0, 100)).build());
+            transfer.write(
+                    FromNode.newBuilder().setChunk(DATA.substring(0, 100)).build());
             await().until(() -> !filesOf("a").isEmpty());
         }
 
@@ -313,7 +329,8 @@ class SnapshotsIT extends SidecarPair {
         a();
         BufferedReader sent = lines(nodeA.resolve("/v1/events"));
         NodeSocket transfer = startSlowUpload();
-        assertThat(nextEvent(sent, "remainingSeconds").get("phase").getAsString()).isIn("transferring", "resuming");
+        assertThat(nextEvent(sent, "remainingSeconds").get("phase").getAsString())
+                .isIn("transferring", "resuming");
 
         first.close();
         running.remove(first);
@@ -325,7 +342,8 @@ class SnapshotsIT extends SidecarPair {
 
         assertThat(receiver().nextSnapshot().message()).isEqualTo(LARGE.message());
         assertThat(TestNode.result(transfer)).isEmpty();
-        assertThat(nextEvent(sent, "finished").getAsJsonObject("retries").keySet()).isNotEmpty();
+        assertThat(nextEvent(sent, "finished").getAsJsonObject("retries").keySet())
+                .isNotEmpty();
         awaitNoFiles("a", "b");
     }
 
@@ -336,7 +354,8 @@ class SnapshotsIT extends SidecarPair {
         a(Sidecars.withQuota(optionsOfA(), atSender ? LIMIT_BYTES : Storage.NO_QUOTA));
 
         assertThat(result(LARGE)).contains(cause);
-        assertThat(TestNode.result(sender().sendSnapshot(BARE, DATA.newInput()))).contains(cause);
+        assertThat(TestNode.result(sender().sendSnapshot(BARE, DATA.newInput())))
+                .contains(cause);
 
         assertThat(problems()).contains("snapshot_failing", "to bert failed 2 times", cause);
         awaitNoFiles("a", "b");
@@ -352,10 +371,15 @@ class SnapshotsIT extends SidecarPair {
 
         assertThat(result(SMALL)).as("the peer is down").isNotEmpty();
         assertThat(result(Envelope.of(Sidecars.message(1)))).contains("MsgAppResp, not MsgSnap");
-        assertThat(result(Envelope.of(SMALL.message().toBuilder().setTo(0x77).build()))).contains("unknown peer 77");
-        assertThat(TestNode.result(sender().sendSnapshot(request(BARE).setSize(5), DATA.substring(0, 4).newInput()))).contains("4 bytes, but 5");
-        assertThat(TestNode.result(sender().beginSnapshot(request(SMALL).setInline(true)))).contains("still contains");
-        assertThat(TestNode.result(sender().beginSnapshot(request(BARE).setSize(-1)))).contains("18446744073709551615 bytes");
+        assertThat(result(Envelope.of(SMALL.message().toBuilder().setTo(0x77).build())))
+                .contains("unknown peer 77");
+        assertThat(TestNode.result(sender().sendSnapshot(
+                                request(BARE).setSize(5), DATA.substring(0, 4).newInput())))
+                .contains("4 bytes, but 5");
+        assertThat(TestNode.result(sender().beginSnapshot(request(SMALL).setInline(true))))
+                .contains("still contains");
+        assertThat(TestNode.result(sender().beginSnapshot(request(BARE).setSize(-1))))
+                .contains("18446744073709551615 bytes");
         sync(sender());
         awaitNoFiles("a");
     }
@@ -364,7 +388,9 @@ class SnapshotsIT extends SidecarPair {
     void shouldAdmitOnlyFirstSnapshotOfAnotherPeerWhenLimitIsReached() throws Exception {
         connect();
         MemberId other = MemberId.parse("c");
-        sender().apply(Membership.newBuilder().addMembers(TestNode.member(other, Member.Status.STATUS_VOTER, Sidecars.freeUrl())).build());
+        sender().apply(Membership.newBuilder()
+                .addMembers(TestNode.member(other, Member.Status.STATUS_VOTER, Sidecars.freeUrl()))
+                .build());
         int limit = ApiSettings.MAX_CONNECTIONS / 2;
         Envelope toOther = new Envelope(other, 7, BARE.message());
         for (int i = 0; i < limit; i++) {

@@ -1,6 +1,7 @@
 package dev.rafthttp.sidecar;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.session.FromNode;
@@ -70,9 +71,12 @@ class StalledClientsTest extends SidecarPair {
         connect();
 
         for (int i = 0; i < CLIENTS; i++) {
-            NodeSocket transfer = sender().beginSnapshot(SendSnapshot.newBuilder().setMessage(TestNode.frame(Envelope.of(Sidecars.snapshot(0)))));
+            NodeSocket transfer = sender().beginSnapshot(
+                            SendSnapshot.newBuilder().setMessage(TestNode.frame(Envelope.of(Sidecars.snapshot(0)))));
             running.add(0, transfer);
-            transfer.write(FromNode.newBuilder().setChunk(ByteString.copyFromUtf8("some")).build());
+            transfer.write(FromNode.newBuilder()
+                    .setChunk(ByteString.copyFromUtf8("some"))
+                    .build());
         }
 
         assertServed();

@@ -2,6 +2,7 @@ package dev.rafthttp.sidecar;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Dialect;
@@ -91,7 +92,10 @@ class StalledNodeIT extends SidecarPair {
 
     private static byte[] frame(Message message) {
         byte[] encoded = message.toByteArray();
-        return ByteBuffer.allocate(Long.BYTES + encoded.length).putLong(encoded.length).put(encoded).array();
+        return ByteBuffer.allocate(Long.BYTES + encoded.length)
+                .putLong(encoded.length)
+                .put(encoded)
+                .array();
     }
 
     private static byte[] msgAppFrame(int from) {
@@ -175,7 +179,8 @@ class StalledNodeIT extends SidecarPair {
         assertThat(get(peerB.resolve("/raft/probing")).statusCode()).isEqualTo(200);
         assertThat(get(nodeB.resolve("/healthz")).statusCode()).isEqualTo(200);
         reader.send(reply(1).toBuilder().setTo(0x99).build());
-        await().atMost(AWAIT_TIMEOUT).until(() -> node().getAsJsonObject("dropped").has("unknown_peer"));
+        await().atMost(AWAIT_TIMEOUT)
+                .until(() -> node().getAsJsonObject("dropped").has("unknown_peer"));
 
         for (int i = 0; i < 1 + streams.size() * (CAPACITY + 1) + POSTS; i++) {
             reader.nextMessage();

@@ -2,6 +2,7 @@ package dev.rafthttp.sidecar;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+
 import com.google.protobuf.ByteString;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
@@ -41,19 +42,19 @@ class TapSpansTest extends SidecarPair {
         reader.start();
         TestNode received = receiver();
 
-        send(
-                Message.newBuilder()
-                        .setType(MessageType.MsgApp)
-                        .setFrom(Sidecars.A.value())
-                        .setTo(Sidecars.B.value())
-                        .addEntries(Entry.newBuilder().setTerm(1).setIndex(1).setData(ByteString.copyFromUtf8("x"))).build());
+        send(Message.newBuilder()
+                .setType(MessageType.MsgApp)
+                .setFrom(Sidecars.A.value())
+                .setTo(Sidecars.B.value())
+                .addEntries(Entry.newBuilder().setTerm(1).setIndex(1).setData(ByteString.copyFromUtf8("x")))
+                .build());
         assertThat(received.nextMessage().getEntriesCount()).isEqualTo(1);
-        received.send(
-                Message.newBuilder()
-                        .setType(MessageType.MsgAppResp)
-                        .setFrom(Sidecars.B.value())
-                        .setTo(Sidecars.A.value())
-                        .setIndex(1).build());
+        received.send(Message.newBuilder()
+                .setType(MessageType.MsgAppResp)
+                .setFrom(Sidecars.B.value())
+                .setTo(Sidecars.A.value())
+                .setIndex(1)
+                .build());
 
         await().atMost(AWAIT_TIMEOUT).until(() -> !spans.getFinishedSpanItems().isEmpty());
         SpanData span = spans.getFinishedSpanItems().get(0);

@@ -1,6 +1,7 @@
 package dev.rafthttp.sidecar;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.rafthttp.raftpb.MessageType;
@@ -39,8 +40,7 @@ class TapTest extends SidecarPair {
         BufferedReader all = lines(nodeA.resolve("/v1/tap"));
 
         send(1, 3);
-        send(
-                Sidecars.message(4).toBuilder().setType(MessageType.MsgVote).build());
+        send(Sidecars.message(4).toBuilder().setType(MessageType.MsgVote).build());
 
         assertThat(others.readLine()).contains("MsgVote").contains("index 4");
         for (int index = 1; index <= 4; index++) {

@@ -1,6 +1,7 @@
 package dev.rafthttp.sidecar;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.protobuf.UnknownFieldSet;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.fixture.SidecarPair;

@@ -53,7 +53,8 @@ public final class Attachment {
     public record Status(int waiting, int backpressured, long taken, long inDoubt, long discarded) {}
 
     /** Creates an instance without a session, and makes the transport reject its peers. */
-    public Attachment(RaftTransport transport, Peers peers, Outgoing outgoing, SessionThreads threads, LongSupplier clock) {
+    public Attachment(
+            RaftTransport transport, Peers peers, Outgoing outgoing, SessionThreads threads, LongSupplier clock) {
         this.transport = transport;
         this.peers = peers;
         this.outgoing = outgoing;

@@ -34,6 +34,7 @@ final class FrameDecoder {
     private static final Parser<FromNode> PARSER = DiscardUnknownFieldsParser.wrap(FromNode.parser());
     private static final byte[] NONE = {};
 
+    private final int maxMessageBytes;
     private final int maxPayloadBytes;
     private final Quota.Charge memory;
 
@@ -61,6 +62,7 @@ final class FrameDecoder {
 
     /** @param memory is charged for a frame until it is passed to the sink */
     FrameDecoder(int maxMessageBytes, Quota.Charge memory) {
+        this.maxMessageBytes = maxMessageBytes;
         this.maxPayloadBytes = Math.max(maxMessageBytes, MIN_LIMIT_BYTES);
         this.memory = memory;
     }
@@ -123,10 +125,9 @@ final class FrameDecoder {
         in.get(body, received, count);
         received += count;
         if (isOversized && received == wanted) {
-            skip(
-                    sink,
-                    DropReason.TOO_LARGE,
-                    "frame of " + length + " bytes exceeds the limit of " + maxPayloadBytes + " bytes");
+            boolean isMessage = WireFormat.getTagFieldNumber(body[0]) == FromNode.MESSAGE_FIELD_NUMBER;
+            int limit = isMessage ? maxMessageBytes : maxPayloadBytes;
+            skip(sink, DropReason.TOO_LARGE, "frame of " + length + " bytes exceeds the limit of " + limit + " bytes");
         }
     }
 

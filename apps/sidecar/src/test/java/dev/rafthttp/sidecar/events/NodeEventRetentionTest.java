@@ -2,6 +2,7 @@ package dev.rafthttp.sidecar.events;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.events.EventLog;
@@ -19,8 +20,10 @@ class NodeEventRetentionTest {
     private static final MemberId C = MemberId.parse("c");
 
     private final EventLog log = new EventLog();
-    private final NodeEvents events = new NodeEvents(log, MemberId.parse("a"), new MemberNames(Map.of()), (task, millis) -> {});
-    private final SnapshotEvents snapshots = new SnapshotEvents(log, new MemberNames(Map.of()), new SendFailures(() -> 0));
+    private final NodeEvents events =
+            new NodeEvents(log, MemberId.parse("a"), new MemberNames(Map.of()), (task, millis) -> {});
+    private final SnapshotEvents snapshots =
+            new SnapshotEvents(log, new MemberNames(Map.of()), new SendFailures(() -> 0));
     private final String begin = log.id(EventLog.Position.START);
 
     @Test

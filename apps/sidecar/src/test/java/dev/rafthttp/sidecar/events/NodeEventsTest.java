@@ -1,6 +1,7 @@
 package dev.rafthttp.sidecar.events;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.admin.events.EventLog;
@@ -13,7 +14,8 @@ class NodeEventsTest {
     private static final MemberId PEER = MemberId.parse("b");
 
     private final EventLog log = new EventLog();
-    private final NodeEvents events = new NodeEvents(log, MemberId.parse("a"), new MemberNames(Map.of()), (task, millis) -> {});
+    private final NodeEvents events =
+            new NodeEvents(log, MemberId.parse("a"), new MemberNames(Map.of()), (task, millis) -> {});
 
     @Test
     void shouldIncludeMeasurementsInSlowPeerEvents() {

@@ -1,6 +1,7 @@
 package dev.rafthttp.sidecar.events;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;

@@ -1,6 +1,7 @@
 package dev.rafthttp.sidecar.session;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.protobuf.ByteString;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.internal.memory.MemoryBudget;
@@ -28,7 +29,10 @@ public class FrameDecoderFuzzTest {
 
     /** Jazzer entry point. */
     public static void fuzzerTestOneInput(byte[] input) {
-        Cost.check(input, ALLOCATED_PER_BYTE, each -> assertThat(decode(RandomChunks.of(each))).isEqualTo(decode(List.of(each))));
+        Cost.check(
+                input,
+                ALLOCATED_PER_BYTE,
+                each -> assertThat(decode(RandomChunks.of(each))).isEqualTo(decode(List.of(each))));
     }
 
     @ParameterizedTest
@@ -43,7 +47,10 @@ public class FrameDecoderFuzzTest {
         RaftMessage route = RaftMessage.newBuilder().setMember(-1).setGroup(-2).build();
         FromNode ping = FromNode.newBuilder().setPing(Ping.getDefaultInstance()).build();
         ByteArrayOutputStream input = new ByteArrayOutputStream();
-        FromNode.newBuilder().setMessage(route.toBuilder().setRaftpb(ByteString.copyFrom(new byte[bytes]))).build().writeDelimitedTo(input);
+        FromNode.newBuilder()
+                .setMessage(route.toBuilder().setRaftpb(ByteString.copyFrom(new byte[bytes])))
+                .build()
+                .writeDelimitedTo(input);
         ping.writeDelimitedTo(input);
 
         assertThat(decode(List.of(input.toByteArray()))).containsExactly(List.of(route, reason), ping);

@@ -2,6 +2,7 @@ package dev.rafthttp.sidecar.session;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
@@ -99,7 +100,9 @@ class InboxTest {
             buffer.clear();
             output.onComplete(true);
             try (InputStream in = written.newInput()) {
-                for (ToNode frame = ToNode.parseDelimitedFrom(in); frame != null; frame = ToNode.parseDelimitedFrom(in)) {
+                for (ToNode frame = ToNode.parseDelimitedFrom(in);
+                        frame != null;
+                        frame = ToNode.parseDelimitedFrom(in)) {
                     taken.add(Message.parseFrom(frame.getMessage().getRaftpb()));
                 }
             } catch (IOException e) {

@@ -1,6 +1,7 @@
 package dev.rafthttp.system.clients;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.rafthttp.sidecar.fixture.SidecarPair;
 import dev.rafthttp.testkit.Checkout;
 import dev.rafthttp.testkit.Command;
