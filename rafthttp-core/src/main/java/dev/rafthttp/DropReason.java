@@ -69,10 +69,7 @@ public enum DropReason {
      * The memory budget was exhausted. Messages for stalled recipients are dropped first, followed by messages in the
      * largest queues.
      */
-    MEMORY_LIMIT("memory_limit"),
-
-    /** A sidecar received a large MsgSnap from its node, but could not write it to the snapshot directory. */
-    SPOOL_FAILED("spool_failed");
+    MEMORY_LIMIT("memory_limit");
 
     private final String label;
 

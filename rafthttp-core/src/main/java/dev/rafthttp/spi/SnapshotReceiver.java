@@ -1,7 +1,6 @@
 package dev.rafthttp.spi;
 
 import dev.rafthttp.Envelope;
-import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import java.io.IOException;
@@ -50,20 +49,4 @@ public interface SnapshotReceiver {
         long reserve = Math.min(disk.getTotalSpace() / 20, 1 << 30);
         return Math.max(0, disk.getUsableSpace() - reserve);
     }
-
-    /**
-     * Called before a snapshot is rejected for lack of space. Implementations may delete stored data, but should do so
-     * only if that frees enough space for the transfer to continue. Does nothing by default.
-     *
-     * @param neededBytes the value that {@link #freeBytes} must reach for the transfer to continue
-     */
-    default void reclaimSpace(long neededBytes) throws IOException {}
-
-    /**
-     * Called before a snapshot's data is accepted. Admits every snapshot by default.
-     *
-     * @param partialBytes the bytes that an earlier attempt left in the directory
-     * @throws IOException to reject the snapshot. The exception's message is returned to the sender
-     */
-    default void admit(MemberId sender, long partialBytes) throws IOException {}
 }

@@ -1,7 +1,6 @@
 package dev.rafthttp.internal.snapshot;
 
 import dev.rafthttp.Envelope;
-import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.spi.InlineSnapshotReceiver;
@@ -43,8 +42,7 @@ public final class StagedSnapshot {
     }
 
     /** Writes the data to the file, within the receiver's limits, and syncs it. */
-    public void write(MemberId sender, InputStream data) throws IOException {
-        directory.admit(sender, file);
+    public void write(InputStream data) throws IOException {
         byte[] buffer = new byte[BUFFER_BYTES];
         long allowance = 0;
         try (FileChannel out = StagingDirectory.open(file)) {

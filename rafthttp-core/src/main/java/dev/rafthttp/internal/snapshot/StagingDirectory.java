@@ -136,21 +136,7 @@ final class StagingDirectory {
     }
 
     /**
-     * Checks that the receiver accepts more snapshot data from the sender.
-     *
-     * @throws SnapshotRejectedException if it does not
-     */
-    void admit(MemberId sender, Path file) throws SnapshotRejectedException {
-        try {
-            receiver.admit(sender, Files.exists(file) ? Files.size(file) : 0);
-        } catch (IOException e) {
-            throw new SnapshotRejectedException(RejectionReason.INSUFFICIENT_STORAGE, String.valueOf(e.getMessage()));
-        }
-    }
-
-    /**
-     * Ensures that there is space for the given number of bytes. If necessary, deletes the oldest unused files, and
-     * asks the receiver to reclaim space if those files are not enough.
+     * Ensures that there is space for the given number of bytes. If necessary, deletes the oldest unused files.
      *
      * @return the number of bytes that may be written before the next call, at most {@link #STRIDE_BYTES}
      * @throws SnapshotRejectedException if deleting all unused files would not free enough space. No files are deleted
@@ -161,10 +147,6 @@ final class StagingDirectory {
         if (free < bytes) {
             List<Unused> files = unused();
             long reclaimable = files.stream().mapToLong(Unused::bytes).sum();
-            if (free + reclaimable < bytes) {
-                receiver.reclaimSpace(bytes - reclaimable);
-                free = receiver.freeBytes();
-            }
             boolean isEnough = free + reclaimable >= bytes;
             for (Iterator<Unused> oldest = files.iterator(); isEnough && free < bytes && oldest.hasNext(); ) {
                 deleteIfUnused(oldest.next().path);

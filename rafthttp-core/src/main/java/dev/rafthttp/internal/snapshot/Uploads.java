@@ -211,7 +211,6 @@ public final class Uploads {
                     "too many recent uploads from peer " + sender.id() + " (limit " + maxUploads
                             + ", based on the heap size)");
         }
-        directory.admit(sender.id(), directory.pathOf(sender.id(), offer));
         freeSlot(sender, own.stream().filter(InboundUpload::isActive).toList());
         // Log group snapshots at DEBUG, because a rejoining member may receive thousands of them.
         LOG.atLevel(offer.group() == Envelope.NO_GROUP ? Level.INFO : Level.DEBUG)

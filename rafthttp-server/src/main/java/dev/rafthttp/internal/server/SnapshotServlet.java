@@ -152,7 +152,7 @@ final class SnapshotServlet extends HttpServlet {
         int epoch = peer.inbox().epoch();
         StagedSnapshot staged = uploads.orElseThrow().stage();
         try {
-            write(body, snapshot.peer(), staged);
+            write(body, staged);
             // Validate the sender again, because it may have been removed or updated while the data was being read.
             guard.checkSnapshot(snapshot.message(), sender, request);
             if (peer.inbox().epoch() != epoch) {
@@ -197,9 +197,9 @@ final class SnapshotServlet extends HttpServlet {
         }
     }
 
-    private static void write(SnapshotBody body, MemberId sender, StagedSnapshot staged) throws RejectedException {
+    private static void write(SnapshotBody body, StagedSnapshot staged) throws RejectedException {
         try {
-            staged.write(sender, body);
+            staged.write(body);
         } catch (IOException e) {
             throw notSaved(e);
         }
