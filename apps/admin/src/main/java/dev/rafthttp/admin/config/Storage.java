@@ -3,7 +3,7 @@ package dev.rafthttp.admin.config;
 import java.nio.file.Path;
 
 /**
- * The storage settings of a sidecar or relay.
+ * The storage settings of a relay.
  *
  * @param stateDir the directory for changes made through the API
  * @param snapshotDir the directory for received snapshot data

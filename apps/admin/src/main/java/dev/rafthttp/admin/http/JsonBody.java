@@ -8,12 +8,18 @@ import dev.rafthttp.admin.json.StrictJson;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
+import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.BufferUtil;
 import org.eclipse.jetty.util.Callback;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Reads a small JSON object from a request body without blocking. Confined to the reading thread. */
-public final class JsonBody implements RequestBody.Sink {
+public final class JsonBody {
+    private static final Logger LOG = LoggerFactory.getLogger(JsonBody.class);
+
     private static final int MAX_BYTES = 64 << 10;
 
     private final Request request;
@@ -46,23 +52,44 @@ public final class JsonBody implements RequestBody.Sink {
             Rejections.reject(request, response, callback, Json.statusOf(e), String.valueOf(e.getMessage()));
             return;
         }
-        new RequestBody(request, new JsonBody(request, response, callback, expected, handler)).run();
+        new JsonBody(request, response, callback, expected, handler).readAvailable();
     }
 
-    @Override
-    public boolean bytes(ByteBuffer arrived) {
-        if (body.size() + arrived.remaining() > MAX_BYTES) {
+    private void readAvailable() {
+        try {
+            for (Content.Chunk chunk = request.read(); chunk != null; chunk = request.read()) {
+                if (!consume(chunk)) {
+                    return;
+                }
+            }
+            request.demand(this::readAvailable);
+        } catch (RuntimeException | Error e) {
+            // Jetty would only log the exception and leave the request open.
+            callback.failed(e);
+            LOG.error("failed to handle {} {}", request.getMethod(), request.getHttpURI(), e);
+        }
+    }
+
+    /** Releases the chunk, and returns whether to continue reading. */
+    private boolean consume(Content.Chunk chunk) {
+        if (Content.Chunk.isFailure(chunk, true)) {
+            Rejections.unreadable(request, response, callback, chunk.getFailure(), body.size());
+            return false;
+        }
+        // A transient failure, which is an idle timeout, counts as an empty chunk.
+        body.writeBytes(BufferUtil.toArray(chunk.getByteBuffer()));
+        chunk.release();
+        if (body.size() > MAX_BYTES) {
             reject(RejectedRequestException.tooLarge("request body exceeds the limit of " + MAX_BYTES + " bytes"));
             return false;
         }
-        byte[] copy = new byte[arrived.remaining()];
-        arrived.get(copy);
-        body.writeBytes(copy);
-        return true;
+        if (chunk.isLast()) {
+            end();
+        }
+        return !chunk.isLast();
     }
 
-    @Override
-    public void end() {
+    private void end() {
         try {
             handler.accept(object());
         } catch (IllegalArgumentException | CannotRunException e) {
@@ -85,10 +112,5 @@ public final class JsonBody implements RequestBody.Sink {
 
     private void reject(RuntimeException cause) {
         Rejections.reject(request, response, callback, Json.statusOf(cause), String.valueOf(cause.getMessage()));
-    }
-
-    @Override
-    public void failed(Throwable cause) {
-        Rejections.unreadable(request, response, callback, cause, body.size(), Json::errorOf);
     }
 }

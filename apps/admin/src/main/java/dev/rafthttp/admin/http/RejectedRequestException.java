@@ -21,11 +21,6 @@ public final class RejectedRequestException extends IllegalArgumentException {
         return new RejectedRequestException(HttpStatus.UNSUPPORTED_MEDIA_TYPE_415, message);
     }
 
-    /** Returns an exception with status 403, for a feature that is not enabled. */
-    public static RejectedRequestException forbidden(String message) {
-        return new RejectedRequestException(HttpStatus.FORBIDDEN_403, message);
-    }
-
     /** Returns an exception with status 409, for a request that conflicts with the current state. */
     public static RejectedRequestException conflict(String message) {
         return new RejectedRequestException(HttpStatus.CONFLICT_409, message);

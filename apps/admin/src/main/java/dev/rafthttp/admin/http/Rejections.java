@@ -3,7 +3,6 @@ package dev.rafthttp.admin.http;
 import com.google.gson.JsonObject;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Function;
 import org.eclipse.jetty.http.HttpException;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
@@ -29,19 +28,17 @@ public final class Rejections {
      */
     private static final int PORTION_BYTES = 1 << 20;
 
+    /** The cost of a chunk, in addition to its size, so that one-byte chunks also lead to a pause. */
+    private static final int CHUNK_BYTES = 256;
+
     private static final Duration PAUSE = Duration.ofMillis(10);
 
     private Rejections() {}
 
     /** Logs the error, sends it as the response, and discards the remaining body. */
-    public static void reject(Request request, Response response, Callback callback, int status, JsonObject error) {
-        log(request, status, error);
-        respond(request, response, callback, status, error);
-    }
-
-    /** Rejects a request with a plain error message. */
     public static void reject(Request request, Response response, Callback callback, int status, String error) {
-        reject(request, response, callback, status, Json.errorOf(error));
+        RejectionLog.record(request, status, error);
+        respond(request, response, callback, status, Json.errorOf(error));
     }
 
     /**
@@ -49,28 +46,16 @@ public final class Rejections {
      * callback otherwise.
      *
      * @param offset the number of body bytes read so far
-     * @param withError builds the response body from the error message
      */
-    public static void unreadable(
-            Request request,
-            Response response,
-            Callback callback,
-            Throwable cause,
-            long offset,
-            Function<String, JsonObject> withError) {
+    static void unreadable(Request request, Response response, Callback callback, Throwable cause, long offset) {
         if (!(cause instanceof HttpException)) {
             callback.failed(cause);
             return;
         }
-        JsonObject error =
-                withError.apply("malformed HTTP request body at offset " + offset + ": " + cause.getMessage());
-        log(request, HttpStatus.BAD_REQUEST_400, error);
+        String error = "malformed HTTP request body at offset " + offset + ": " + cause.getMessage();
+        RejectionLog.record(request, HttpStatus.BAD_REQUEST_400, error);
         response.getHeaders().put(HttpHeader.CONNECTION, "close");
-        Json.respond(response, callback, HttpStatus.BAD_REQUEST_400, error);
-    }
-
-    private static void log(Request request, int status, JsonObject error) {
-        RejectionLog.record(request, status, error.get("error").getAsString());
+        Json.error(response, callback, HttpStatus.BAD_REQUEST_400, error);
     }
 
     /** Sends the response and discards the remaining request body. */
@@ -92,7 +77,7 @@ public final class Rejections {
     }
 
     /** Discards the remaining request body and completes the exchange. Call after the response has been written. */
-    public static void discardBody(Request request, Callback exchange) {
+    private static void discardBody(Request request, Callback exchange) {
         Components components = request.getComponents();
         EndPoint connection = request.getConnectionMetaData().getConnection().getEndPoint();
         // On timeout, only close the connection; the thread that reads the body then completes the exchange. If the
@@ -100,7 +85,7 @@ public final class Rejections {
         Scheduler.Task timer = components.getScheduler().schedule(connection::close, LINGER);
         AtomicLong sincePause = new AtomicLong();
         Content.Sink discard = (isLast, bytes, written) -> {
-            if (sincePause.addAndGet(RequestBody.CHUNK_BYTES + bytes.remaining()) < PORTION_BYTES) {
+            if (sincePause.addAndGet(CHUNK_BYTES + bytes.remaining()) < PORTION_BYTES) {
                 written.succeeded();
             } else {
                 sincePause.set(0);

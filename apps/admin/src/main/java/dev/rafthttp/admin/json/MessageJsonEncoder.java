@@ -60,12 +60,6 @@ public final class MessageJsonEncoder {
                         + Long.toUnsignedString(envelope.peer().value()) + "\"");
     }
 
-    /** Appends a stream's content as a Base64 string. */
-    public MessageJsonEncoder base64(InputStream content) {
-        pending.addAll(List.of("\"", content, "\""));
-        return this;
-    }
-
     /**
      * Returns the next piece, or null if everything has been encoded.
      *

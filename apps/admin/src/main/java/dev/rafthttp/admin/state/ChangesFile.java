@@ -13,7 +13,6 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -21,9 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Persists membership changes made through the API, so that they survive a restart. The file contains either a delta
- * (added, updated and removed members) that overrides the command-line options, or a complete member list that replaces
- * them. Not thread-safe.
+ * Persists membership changes made through the API, so that they survive a restart. The file contains the added,
+ * updated and removed members, and overrides the command-line options. Not thread-safe.
  *
  * @param <M> the member type, whose JSON must include an {@code id}
  */
@@ -38,7 +36,7 @@ public final class ChangesFile<M> {
     private final Function<M, ?> document;
 
     /** The JSON structure of the file. */
-    private record Content(ClusterId cluster, List<Object> put, Set<MemberId> removed, Optional<Boolean> whole) {}
+    private record Content(ClusterId cluster, List<Object> put, Set<MemberId> removed) {}
 
     /**
      * @param path the file, which need not exist
@@ -61,17 +59,11 @@ public final class ChangesFile<M> {
      * @param <M> the member type
      * @param put the added or updated members
      * @param removed the removed members
-     * @param isWhole whether {@code put} is the complete member list and replaces the configured one
      */
-    public record Changes<M>(Map<MemberId, M> put, Set<MemberId> removed, boolean isWhole) {
+    public record Changes<M>(Map<MemberId, M> put, Set<MemberId> removed) {
         /** Returns an empty set of changes. */
         public static <M> Changes<M> none() {
-            return new Changes<>(new LinkedHashMap<>(), new LinkedHashSet<>(), false);
-        }
-
-        /** Returns a complete member list that replaces the configured one. */
-        public static <M> Changes<M> whole(Map<MemberId, M> members, Set<MemberId> removed) {
-            return new Changes<>(new LinkedHashMap<>(members), new LinkedHashSet<>(removed), true);
+            return new Changes<>(new LinkedHashMap<>(), new LinkedHashSet<>());
         }
 
         /** Returns a copy that adds or updates a member, clearing any earlier removal. */
@@ -98,7 +90,7 @@ public final class ChangesFile<M> {
         }
 
         private Changes<M> copy() {
-            return new Changes<>(new LinkedHashMap<>(put), new LinkedHashSet<>(removed), isWhole);
+            return new Changes<>(new LinkedHashMap<>(put), new LinkedHashSet<>(removed));
         }
     }
 
@@ -130,9 +122,7 @@ public final class ChangesFile<M> {
 
     private Changes<M> changes(JsonObject all) {
         checkCluster(ClusterId.parse(required(all, CLUSTER).getAsString()));
-        JsonElement isWhole = all.get("whole");
-        Changes<M> changes =
-                isWhole != null && isWhole.getAsBoolean() ? Changes.whole(Map.of(), Set.of()) : Changes.none();
+        Changes<M> changes = Changes.none();
         for (JsonElement element : required(all, "put").getAsJsonArray()) {
             JsonObject member = element.getAsJsonObject();
             MemberId id = MemberId.parse(required(member, "id").getAsString());
@@ -167,7 +157,6 @@ public final class ChangesFile<M> {
     public void write(Changes<M> changes) {
         List<Object> put = new ArrayList<>();
         changes.put().values().forEach(member -> put.add(document.apply(member)));
-        Optional<Boolean> whole = changes.isWhole() ? Optional.of(true) : Optional.empty();
-        file.write(new Content(cluster, put, changes.removed(), whole));
+        file.write(new Content(cluster, put, changes.removed()));
     }
 }
