@@ -94,9 +94,8 @@ class ApiClientsIT extends SidecarPair {
         Path generated = Files.createDirectories(directory.resolve("typescript"));
         Files.createSymbolicLink(generated.resolve("node_modules"), tools.resolve("node_modules"));
         Files.writeString(generated.resolve("package.json"), "{\"type\": \"module\"}");
-        Files.copy(CLIENTS.resolve("types.js"), generated.resolve("types.js"));
         Files.copy(CLIENTS.resolve("client.ts"), generated.resolve("client.ts"));
-        run(generated, Map.of(), List.of("node", "types.js", DOCUMENT.toString(), "node-side.ts"));
+        run(generated, Map.of(), List.of("node", tool("node_modules/openapi-typescript/bin/cli.js"), DOCUMENT.toString(), "--output=node-side.ts"));
         run(
                 generated,
                 Map.of(),
