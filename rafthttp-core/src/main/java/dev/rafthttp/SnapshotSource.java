@@ -66,6 +66,15 @@ public interface SnapshotSource extends Closeable {
     int read(long position, ByteBuffer target) throws IOException;
 
     /**
+     * Receives an action that cancels the transfer. Called at most once, on the thread that calls {@code sendSnapshot}.
+     * Unlike a failed read, the action also stops a transfer that is queued or has read all data.
+     *
+     * @param cancel fails the snapshot unless it has ended. Thread-safe, and does not block. The peer may still receive
+     *     a snapshot that it has already stored completely
+     */
+    default void cancelWith(Runnable cancel) {}
+
+    /**
      * Requests a notification when more data is available. Must not block.
      *
      * @param readable a non-blocking task to run once, on any thread, when a read would no longer return 0

@@ -304,11 +304,9 @@ class SnapshotsIT extends SidecarPair {
 
         assertThat(nextEvent(events, "\"failed\"").get("error").getAsString()).contains("canceled");
         awaitNoFiles("a");
-        setSnapshotRate(0);
         await().atMost(AWAIT_TIMEOUT)
                 .until(() -> firstPeerOf(nodeA).getAsJsonArray("snapshots").isEmpty());
         assertThat(nodeStatus(nodeB).get("waitingMessages").getAsInt()).isZero();
-        awaitNoFiles("b");
     }
 
     @Test

@@ -80,6 +80,11 @@ public final class SnapshotSender {
         if (peer.isClosed()) {
             close();
         }
+        source.cancelWith(() -> {
+            if (inFlight.contains(job)) {
+                job.end(new PeerUnreachableException("the snapshot to peer " + peer.id() + " was canceled"));
+            }
+        });
         return job.outcome.minimalCompletionStage();
     }
 

@@ -264,7 +264,7 @@ public final class OutgoingSnapshots {
             }
         }
 
-        /** Cancels the transfer. The transport stops its upload when it finds the spool closed. */
+        /** Cancels the transfer. Closing the spool stops the upload. */
         @Override
         public void onEnd(String reason) {
             complete("the transfer was canceled: " + reason);

@@ -8,12 +8,12 @@ import java.io.Closeable;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * A file in the snapshot directory that holds the data of an outgoing snapshot, so that the transport can resume its
@@ -32,6 +32,7 @@ final class Spool implements Closeable {
     private final long expectedBytes;
     private final Path path;
     private final FileChannel file;
+    private final CompletableFuture<Void> closed = new CompletableFuture<>();
     private long size;
     private long allowedSize;
 
@@ -83,7 +84,7 @@ final class Spool implements Closeable {
         return size;
     }
 
-    /** Returns the data. Closing the source does not close the spool, but closing the spool fails further reads. */
+    /** Returns the data. Closing the source does not close the spool, but closing the spool cancels the upload. */
     SnapshotSource source() {
         return new SnapshotSource() {
             @Override
@@ -93,11 +94,12 @@ final class Spool implements Closeable {
 
             @Override
             public int read(long position, ByteBuffer target) throws IOException {
-                try {
-                    return file.read(target, position);
-                } catch (ClosedChannelException e) {
-                    throw new IOException("the transfer was canceled", e);
-                }
+                return file.read(target, position);
+            }
+
+            @Override
+            public void cancelWith(Runnable cancel) {
+                closed.thenRun(cancel);
             }
 
             @Override
@@ -123,6 +125,7 @@ final class Spool implements Closeable {
 
     @Override
     public void close() throws IOException {
+        closed.complete(null);
         try (file) {
             Files.deleteIfExists(path);
         }

@@ -95,7 +95,14 @@ class ApiClientsIT extends SidecarPair {
         Files.createSymbolicLink(generated.resolve("node_modules"), tools.resolve("node_modules"));
         Files.writeString(generated.resolve("package.json"), "{\"type\": \"module\"}");
         Files.copy(CLIENTS.resolve("client.ts"), generated.resolve("client.ts"));
-        run(generated, Map.of(), List.of("node", tool("node_modules/openapi-typescript/bin/cli.js"), DOCUMENT.toString(), "--output=node-side.ts"));
+        run(
+                generated,
+                Map.of(),
+                List.of(
+                        "node",
+                        tool("node_modules/openapi-typescript/bin/cli.js"),
+                        DOCUMENT.toString(),
+                        "--output=node-side.ts"));
         run(
                 generated,
                 Map.of(),
