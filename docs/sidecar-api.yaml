@@ -8,7 +8,7 @@ info:
     IDs are hexadecimal without leading zeros, except in JSON messages. Those follow protobuf's JSON mapping of
     `raftpb.Message`, in which all 64-bit numbers are decimal strings.
 
-    Every path that supports GET also supports HEAD.
+    Every path that supports GET, except `/v1/session`, also supports HEAD.
 servers:
   - url: http://127.0.0.1:2381
   - url: https://127.0.0.1:2381

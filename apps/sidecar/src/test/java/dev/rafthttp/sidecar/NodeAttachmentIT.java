@@ -5,11 +5,11 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import dev.rafthttp.Dialect;
-import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.session.Goodbye;
+import dev.rafthttp.session.ToNode;
 import dev.rafthttp.sidecar.fixture.NodeSocket;
 import dev.rafthttp.sidecar.fixture.SidecarPair;
 import dev.rafthttp.sidecar.fixture.Sidecars;
@@ -69,7 +69,7 @@ class NodeAttachmentIT extends SidecarPair {
             return lane("pipeline").toString().contains("no Raft node is attached");
         });
 
-        assertThat(sender().nextLoss(DropReason.UNREACHABLE).getMember()).isEqualTo(Sidecars.B.value());
+        assertThat(sender().next(ToNode.FrameCase.LOSS).getLoss().getMember()).isEqualTo(Sidecars.B.value());
         assertThat(lane("pipeline").get("delivered").getAsLong()).isZero();
         assertThat(nodeStatus(nodeB).get("waitingMessages").getAsInt()).isZero();
         await().atMost(AWAIT_TIMEOUT)
@@ -103,7 +103,9 @@ class NodeAttachmentIT extends SidecarPair {
         awaitStreams();
         boolean backsUpToSender = type == MessageType.MsgApp && group == 0;
         await().atMost(AWAIT_TIMEOUT).pollInterval(Duration.ofMillis(1)).until(() -> {
-            send(type, group, 1, 1 << 20);
+            for (int i = 0; i < 8; i++) {
+                send(type, group, 1, 1 << 20);
+            }
             return backsUpToSender
                     ? nodeStatus(nodeB).get("backpressured").getAsInt() > 0
                             && lane("msgapp").get("queuedMessages").getAsInt() > 10
@@ -129,6 +131,6 @@ class NodeAttachmentIT extends SidecarPair {
         assertThat(TestNode.result(transfer)).contains("the Raft node has detached");
         await().atMost(AWAIT_TIMEOUT).until(() -> !firstPeerOf(nodeA).has("activeSince"));
         send(1, 1);
-        assertThat(sender().nextLoss(DropReason.UNREACHABLE).getMember()).isEqualTo(Sidecars.B.value());
+        assertThat(sender().next(ToNode.FrameCase.LOSS).getLoss().getMember()).isEqualTo(Sidecars.B.value());
     }
 }

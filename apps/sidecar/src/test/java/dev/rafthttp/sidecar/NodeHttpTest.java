@@ -38,7 +38,7 @@ class NodeHttpTest extends SidecarPair {
     void shouldReturn405WithAllowHeaderForUnsupportedMethod() throws Exception {
         start(optionsOfA());
         Map<String, String> paths = Map.of(
-                "/v1/session", "GET, HEAD",
+                "/v1/session", "GET",
                 "/v1/events", "GET, HEAD",
                 "/v1/tap", "GET, HEAD",
                 "/v1/snapshot-rate", "GET, HEAD, PUT",

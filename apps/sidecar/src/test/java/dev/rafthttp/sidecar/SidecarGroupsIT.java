@@ -23,6 +23,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -153,8 +154,9 @@ class SidecarGroupsIT extends SidecarPair {
         long sent = 0;
         // Node b is not reading, so these messages eventually exceed the inbox limit for the group.
         while (!firstPeerOf(nodeB).toString().contains("backlog_full")) {
-            sendAll(inGroup(7, large));
-            awaitReceived(++sent);
+            sendAll(Collections.nCopies(8, inGroup(7, large)).toArray(Envelope[]::new));
+            sent += 8;
+            awaitReceived(sent);
         }
 
         Loss loss = sender().nextLoss(DropReason.BACKLOG_FULL);

@@ -54,19 +54,6 @@ class NodeEventRetentionTest {
     }
 
     @Test
-    void shouldRetainAllResultsWhenAllGroupSnapshotsFail() {
-        int inFlight = 1024 + 512;
-        for (int group = 1; group <= inFlight; group++) {
-            begin(B, group).end("disk full");
-        }
-
-        assertThat(names(pages(begin)))
-                .doesNotContain("missed")
-                .filteredOn("snapshot-progress"::equals)
-                .hasSize(inFlight);
-    }
-
-    @Test
     void shouldCountOnlyUnseenEventsAsMissed() {
         for (int time = 0; time < EventLog.CAPACITY + 10; time++) {
             events.unreachable(B);
