@@ -187,7 +187,7 @@ class RelayDashboardIT {
             send(Relays.B, Relays.A, MessageType.MsgAppResp, 7, 1_500);
             send(Relays.C, Relays.A, MessageType.MsgAppResp, 7, 300);
         };
-        repeatUntil("#headline", "^member-c is behind by 1200 entries [(].* s[)]$", lagging);
+        repeatUntil("#headline", "^Member member-c is behind by 1200 entries [(].* s[)]$", lagging);
         repeatUntil("#raft", "(?s)Leadermember-a.*Term7.*Commit index1,500.*Quorum3 of 3tolerates 1 failure", lagging);
         repeatUntil("#drawing .leader", "^member-a · leader$", lagging);
         repeatUntil("#followers [data-key=c]", "behind3001,200", lagging);

@@ -108,7 +108,7 @@ public final class Diagnosis {
     public void missingPeer(MemberId member) {
         add(
                 Kind.MISSING_PEER,
-                name(member) + " acknowledges entries but is not a peer; the node's peer list is probably out of date");
+                "Member " + name(member) + " acknowledges entries but is not a peer; the node's peer list is probably out of date");
     }
 
     /** Records repeated snapshot failures for a peer. */
@@ -189,12 +189,12 @@ public final class Diagnosis {
     private void checkMembers(RaftStatus raft) {
         for (MemberId member : raft.unreachable()) {
             if (unavailable.add(member)) {
-                add(Kind.UNREACHABLE, name(member) + " is unreachable");
+                add(Kind.UNREACHABLE, "Member " + name(member) + " is unreachable");
             }
         }
         for (RaftStatus.Follower follower : raft.followers()) {
             if (raft.leader().isPresent() && !follower.responding() && !unavailable.contains(follower.member())) {
-                add(Kind.UNRESPONSIVE, name(follower.member()) + " is not responding");
+                add(Kind.UNRESPONSIVE, "Member " + name(follower.member()) + " is not responding");
             }
         }
     }
@@ -212,7 +212,7 @@ public final class Diagnosis {
                 .max(Comparator.comparingDouble(RaftStatus.Lag::lagSeconds))
                 .ifPresent(lag -> add(
                         Kind.LAG,
-                        name(lag.member()) + " is behind by " + lag.lagEntries() + " entries ("
+                        "Member " + name(lag.member()) + " is behind by " + lag.lagEntries() + " entries ("
                                 + seconds(lag.lagSeconds()) + ")"
                                 + (lag.group().equals("0") ? "" : " in group " + lag.group())));
     }

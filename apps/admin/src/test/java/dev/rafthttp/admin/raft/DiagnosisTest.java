@@ -80,8 +80,8 @@ class DiagnosisTest extends ObserverFixture {
                 .containsExactly(
                         "No leader for 12 s",
                         "No quorum: 1 of 3 voters connected",
-                        "b is unreachable",
-                        "c is unreachable",
+                        "Member b is unreachable",
+                        "Member c is unreachable",
                         "No Raft node is attached to this sidecar");
     }
 
@@ -92,7 +92,7 @@ class DiagnosisTest extends ObserverFixture {
         pass(6_000);
         commit(0, A, 2, 10, B);
 
-        assertThat(problems()).containsExactly("c is not responding", "c is behind by 5 entries (6.0 s)");
+        assertThat(problems()).containsExactly("Member c is not responding", "Member c is behind by 5 entries (6.0 s)");
     }
 
     @Test
@@ -144,7 +144,7 @@ class DiagnosisTest extends ObserverFixture {
         assertThat(observer.status().leader()).contains(A);
         assertThat(observer.status().term()).contains(7L);
         assertThat(problems())
-                .startsWith("No quorum: 1 of 3 voters connected", "b is not responding", "c is not responding");
+                .startsWith("No quorum: 1 of 3 voters connected", "Member b is not responding", "Member c is not responding");
     }
 
     @Test

@@ -21,7 +21,7 @@ class StatusReportTest {
     @Test
     void shouldShowLeaderAndLagWhenFollowerIsPaused() {
         StatusReport report =
-                report("{message: 'c is not responding'}, {message: 'c is behind by 360 entries (12 s)'}", """
+                report("{message: 'Member c is not responding'}, {message: 'Member c is behind by 360 entries (12 s)'}", """
                 state: led, leader: '1', term: 6, commit: 900, commitsPerSecond: 30.2, unreachable: [],
                 quorum: {voters: 3, needed: 2, connected: 2, tolerates: 0},
                 followers: [{member: '2', responding: true, match: 900, lagEntries: 0, lagSeconds: 0},
@@ -30,8 +30,8 @@ class StatusReportTest {
                 """);
 
         assertThat(report.text()).isEqualTo("""
-                c is not responding
-                c is behind by 360 entries (12 s)
+                Member c is not responding
+                Member c is behind by 360 entries (12 s)
 
                 cluster   cafe, seen by the relay in front of all members
                 leader    a
