@@ -1,7 +1,10 @@
 package dev.rafthttp.admin.config;
 
 import dev.rafthttp.internal.net.UrlHost;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import java.net.URI;
+import java.net.UnixDomainSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -45,6 +48,14 @@ public final class SidecarAddress {
         return UNIX.equals(address.getScheme())
                 ? Optional.of(Path.of(unix(address.toString()).getPath()))
                 : Optional.empty();
+    }
+
+    /** Returns the address to bind or connect to. Blocks to resolve a host name. */
+    public static SocketAddress socketAddress(URI address) {
+        return socket(address).<SocketAddress>map(UnixDomainSocketAddress::of).orElseGet(() -> {
+            UrlHost host = host(address);
+            return new InetSocketAddress(host.name(), host.port());
+        });
     }
 
     /**

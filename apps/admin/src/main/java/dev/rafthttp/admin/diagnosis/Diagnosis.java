@@ -108,7 +108,8 @@ public final class Diagnosis {
     public void missingPeer(MemberId member) {
         add(
                 Kind.MISSING_PEER,
-                "Member " + name(member) + " acknowledges entries but is not a peer; the node's peer list is probably out of date");
+                "Member " + name(member)
+                        + " acknowledges entries but is not a peer; the node's peer list is probably out of date");
     }
 
     /** Records repeated snapshot failures for a peer. */

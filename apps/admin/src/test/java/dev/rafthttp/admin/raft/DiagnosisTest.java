@@ -144,7 +144,10 @@ class DiagnosisTest extends ObserverFixture {
         assertThat(observer.status().leader()).contains(A);
         assertThat(observer.status().term()).contains(7L);
         assertThat(problems())
-                .startsWith("No quorum: 1 of 3 voters connected", "Member b is not responding", "Member c is not responding");
+                .startsWith(
+                        "No quorum: 1 of 3 voters connected",
+                        "Member b is not responding",
+                        "Member c is not responding");
     }
 
     @Test

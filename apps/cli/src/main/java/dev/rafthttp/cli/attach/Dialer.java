@@ -7,9 +7,6 @@ import dev.rafthttp.internal.tls.TlsContexts;
 import dev.rafthttp.sidecar.session.SessionApi;
 import dev.rafthttp.tls.PeerTls;
 import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.net.SocketAddress;
-import java.net.UnixDomainSocketAddress;
 import java.nio.channels.SocketChannel;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
@@ -19,7 +16,7 @@ import javax.net.ssl.SSLSocketFactory;
 record Dialer(TapSource source) {
     /** Blocks until the sidecar has accepted the upgrade. */
     SessionSocket dial() throws IOException {
-        SocketChannel channel = SocketChannel.open(address());
+        SocketChannel channel = SocketChannel.open(SidecarAddress.socketAddress(source.url()));
         try {
             SessionSocket socket = source.url().getScheme().equals("https")
                     ? new SessionSocket(channel, tls(channel))
@@ -39,15 +36,6 @@ record Dialer(TapSource source) {
             channel.close();
             throw e;
         }
-    }
-
-    private SocketAddress address() {
-        return SidecarAddress.socket(source.url())
-                .<SocketAddress>map(UnixDomainSocketAddress::of)
-                .orElseGet(() -> {
-                    UrlHost host = UrlHost.of(source.url());
-                    return new InetSocketAddress(host.name(), host.port());
-                });
     }
 
     private SSLSocket tls(SocketChannel channel) throws IOException {

@@ -107,6 +107,10 @@ public final class SessionSocket implements Closeable {
         out.flush();
     }
 
+    public boolean isOpen() {
+        return channel.isOpen();
+    }
+
     /** Closes the connection without blocking, which aborts reads and writes. */
     @Override
     public void close() {

@@ -24,10 +24,4 @@ public final class LogOptions {
     public void apply() {
         Logs.configure(format, Level.toLevel(level.name()));
     }
-
-    /** Like {@link #apply}, but disables logging unless the level is debug or trace. */
-    public void applyIfVerbose() {
-        boolean isVerbose = level == Logs.Threshold.DEBUG || level == Logs.Threshold.TRACE;
-        Logs.configure(format, isVerbose ? Level.toLevel(level.name()) : Level.OFF);
-    }
 }

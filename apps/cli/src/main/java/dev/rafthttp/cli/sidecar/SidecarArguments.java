@@ -148,12 +148,6 @@ public final class SidecarArguments {
                 testing.experiment());
     }
 
-    /** Rejects peer TLS and proxy options, which simulated peers do not support. */
-    public void checkPlainAndDirect(String command, SidecarOptions.Cluster cluster) {
-        excludes(TransportOptions.PROXY_URL, transport.forwardProxy().isPresent(), command, true);
-        excludes("peer TLS", tls(cluster).isPresent(), command, true);
-    }
-
     /** Returns the name of the option that supplies the peer listen URLs. */
     private String listenOption() {
         if (!member.listen.isEmpty()) {

@@ -1,7 +1,5 @@
 package dev.rafthttp.cli.verify;
 
-import dev.rafthttp.RaftCallback;
-import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.cli.simulation.SimulatedPeer;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
@@ -9,17 +7,16 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.Snapshot;
 import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.sidecar.SidecarOptions;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
 /**
  * Controls the simulated peers and records the messages that the node sends them. At any time, either the first peer is
@@ -27,7 +24,7 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>Thread-safe. All mutable state is guarded by {@code this}.
  */
-final class SimulatedCluster extends Awaited implements PeerTransport.MessageHandler, AutoCloseable {
+final class SimulatedCluster implements AutoCloseable {
     /** Heartbeat interval of the simulated leader, well below any reasonable election timeout. */
     private static final long HEARTBEAT_MILLIS = 100;
 
@@ -37,9 +34,13 @@ final class SimulatedCluster extends Awaited implements PeerTransport.MessageHan
     /** How long to watch the node's messages. This spans several of the node's heartbeat intervals. */
     private static final Duration OBSERVATION_PERIOD = Duration.ofSeconds(1);
 
+    /** Conditions are polled, because they may depend on the sidecar. */
+    private static final long POLL_MILLIS = 20;
+
     private final long node;
-    private final Map<PeerTransport, SimulatedPeer> peers = new LinkedHashMap<>();
-    private final PeerTransport firstTransport;
+    private final SimulatedSidecar sidecar;
+    private final Map<Long, SimulatedPeer> peers = new LinkedHashMap<>();
+    private final long firstId;
     private final SimulatedPeer first;
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(task -> {
         Thread thread = new Thread(task, "simulated-leader");
@@ -62,11 +63,8 @@ final class SimulatedCluster extends Awaited implements PeerTransport.MessageHan
     private boolean hasCampaigned;
     private boolean isNodeLeading;
     private long committed;
-    private int appendResponses;
     private int proposals;
-    private long lastNanos = System.nanoTime();
     private final List<Message> toFirst = new ArrayList<>();
-    private final List<CompletableFuture<Void>> pendingSnapshots = new ArrayList<>();
 
     private enum Role {
         SILENT,
@@ -86,42 +84,52 @@ final class SimulatedCluster extends Awaited implements PeerTransport.MessageHan
     /** @param options the options of the node's sidecar, which must have at least two peers */
     SimulatedCluster(SidecarOptions options) {
         node = options.member().value();
-        options.cluster()
-                .peers()
-                .forEach(peer -> peers.put(
-                        new PeerTransport(peer, options, this),
-                        new SimulatedPeer(peer.id().value(), entry -> {})));
-        firstTransport = peers.keySet().iterator().next();
+        sidecar = new SimulatedSidecar(options, this::onMessage);
+        options.cluster().peers().stream()
+                .map(peer -> peer.id().value())
+                .forEach(id -> peers.put(id, new SimulatedPeer(id, entry -> {})));
+        firstId = peers.keySet().iterator().next();
         first = peers.values().iterator().next();
     }
 
-    /** @throws dev.rafthttp.admin.config.CannotRunException if a peer's URL cannot be bound */
+    /** @throws dev.rafthttp.admin.config.CannotRunException if the sidecar's URL cannot be bound */
     void start() {
-        peers.keySet().forEach(PeerTransport::start);
+        sidecar.start();
         var ignored = timer.scheduleWithFixedDelay(
                 this::heartbeat, HEARTBEAT_MILLIS, HEARTBEAT_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    PeerTransport first() {
-        return firstTransport;
+    SimulatedSidecar sidecar() {
+        return sidecar;
+    }
+
+    long firstId() {
+        return firstId;
+    }
+
+    /** Waits for a condition, which is evaluated under this object's lock. Returns false on timeout. */
+    synchronized boolean await(Duration timeout, BooleanSupplier condition) throws InterruptedException {
+        long deadline = System.nanoTime() + timeout.toNanos();
+        while (!condition.getAsBoolean()) {
+            if (System.nanoTime() - deadline >= 0) {
+                return false;
+            }
+            wait(POLL_MILLIS);
+        }
+        return true;
     }
 
     /** Makes the first peer the leader of a new term. Returns true if the node follows it in time. */
     synchronized boolean lead(Duration timeout) throws InterruptedException {
         Duration limit = isUnresponsive ? RESEND_TIMEOUT : timeout;
         long deadline = System.nanoTime() + limit.toNanos();
-        releaseSnapshots();
+        sidecar.completeSnapshots("the leader has changed");
         startTerm(term + 1);
         // Retry if the node starts an election in the meantime.
         do {
             // Append one entry so that the node's log matches the leader's.
             isUnresponsive = !(await(limit, () -> first.responses() > 0) && append(1, 1, 1, limit));
         } while (isUnresponsive && System.nanoTime() - deadline < 0);
-        if (!isUnresponsive) {
-            // Wait until the streams are attached. For up to a second after the node connects, messages use the
-            // pipeline and may be reordered.
-            await(limit, () -> peers.keySet().stream().allMatch(PeerTransport::isStreaming));
-        }
         return !isUnresponsive;
     }
 
@@ -130,40 +138,23 @@ final class SimulatedCluster extends Awaited implements PeerTransport.MessageHan
         await(OBSERVATION_PERIOD, () -> false);
     }
 
-    /** Sends a snapshot at index 1, which the node has already committed. */
-    synchronized CompletableFuture<Void> sendObsoleteSnapshot(SnapshotSource data) {
+    /** Returns a MsgSnap at index 1, which the node has already committed. */
+    synchronized Message obsoleteSnapshot() {
         SnapshotMetadata.Builder metadata =
                 SnapshotMetadata.newBuilder().setIndex(1).setTerm(1);
-        metadata.getConfStateBuilder().addVoters(node);
-        peers.keySet()
-                .forEach(peer ->
-                        metadata.getConfStateBuilder().addVoters(peer.id().value()));
-        Message snapshot = Message.newBuilder()
+        metadata.getConfStateBuilder().addVoters(node).addAllVoters(peers.keySet());
+        return Message.newBuilder()
                 .setType(MessageType.MsgSnap)
-                .setFrom(firstTransport.id().value())
+                .setFrom(firstId)
                 .setTo(node)
                 .setTerm(term)
                 .setSnapshot(Snapshot.newBuilder().setMetadata(metadata))
                 .build();
-        return firstTransport.sendSnapshot(snapshot, data);
-    }
-
-    /** Returns the number of MsgAppResp messages received from the node. */
-    synchronized int appendResponses() {
-        return appendResponses;
     }
 
     /** Returns the number of proposals forwarded by the node. */
     synchronized int proposals() {
         return proposals;
-    }
-
-    /**
-     * Completes all pending snapshot transfers. Peers do not complete an incoming transfer until this method is called.
-     */
-    synchronized void releaseSnapshots() {
-        pendingSnapshots.forEach(each -> each.complete(null));
-        pendingSnapshots.clear();
     }
 
     private void startTerm(long next) {
@@ -186,7 +177,7 @@ final class SimulatedCluster extends Awaited implements PeerTransport.MessageHan
 
     private synchronized void heartbeat() {
         if (role == Role.LEADING) {
-            firstTransport.send(first.heartbeat(node));
+            sidecar.deliver(first.heartbeat(node));
         }
     }
 
@@ -206,7 +197,7 @@ final class SimulatedCluster extends Awaited implements PeerTransport.MessageHan
             long to = Math.min(last, from + window);
             int rejections = first.rejections();
             for (long after = from; after < to; after += perMessage) {
-                firstTransport.send(first.append(node, after, (int) Math.min(perMessage, to - after)));
+                sidecar.deliver(first.append(node, after, (int) Math.min(perMessage, to - after)));
             }
             await(RESEND_TIMEOUT, () -> first.lastIndex() >= to || first.rejections() > rejections || term != ownTerm);
             if (first.lastIndex() > from) {
@@ -232,7 +223,7 @@ final class SimulatedCluster extends Awaited implements PeerTransport.MessageHan
         role = Role.FOLLOWING;
         isNodeLeading = false;
         become(behavior);
-        firstTransport.send(first.transferLeadership(node));
+        sidecar.deliver(first.transferLeadership(node));
         return await(timeout, () -> isNodeLeading);
     }
 
@@ -251,10 +242,10 @@ final class SimulatedCluster extends Awaited implements PeerTransport.MessageHan
 
     /** Forwards an empty proposal to the node from the second peer, which is never the leader. */
     void propose() {
-        PeerTransport second = List.copyOf(peers.keySet()).get(1);
-        second.send(Message.newBuilder()
+        long second = List.copyOf(peers.keySet()).get(1);
+        sidecar.deliver(Message.newBuilder()
                 .setType(MessageType.MsgProp)
-                .setFrom(second.id().value())
+                .setFrom(second)
                 .setTo(node)
                 .addEntries(Entry.getDefaultInstance())
                 .build());
@@ -286,27 +277,19 @@ final class SimulatedCluster extends Awaited implements PeerTransport.MessageHan
                 .toList();
     }
 
-    /** Returns the {@link System#nanoTime} at which the node's latest message arrived. */
-    synchronized long lastNanos() {
-        return lastNanos;
-    }
-
-    @Override
-    public synchronized CompletionStage<Void> onMessage(PeerTransport receiver, Message message) {
-        lastNanos = System.nanoTime();
+    private synchronized void onMessage(long to, Message message) {
+        SimulatedPeer receiver = peers.get(to);
+        if (receiver == null) {
+            return;
+        }
         notifyAll();
         // The term in a MsgPreVote is the sender's current term plus one.
         long nodeTerm = message.getType() == MessageType.MsgPreVote ? message.getTerm() - 1 : message.getTerm();
         switch (message.getType()) {
             case MsgPreVote, MsgVote -> onCampaign(receiver, message, nodeTerm);
-            case MsgApp, MsgHeartbeat, MsgSnap -> {
-                return onLeaderMessage(receiver, message);
-            }
+            case MsgApp, MsgHeartbeat, MsgSnap -> onLeaderMessage(receiver, message);
             case MsgProp -> proposals++;
             case MsgAppResp, MsgHeartbeatResp -> {
-                if (message.getType() == MessageType.MsgAppResp) {
-                    appendResponses++;
-                }
                 if (role == Role.LEADING && nodeTerm > term) {
                     startTerm(nodeTerm + 1);
                 } else if (role == Role.LEADING) {
@@ -317,52 +300,49 @@ final class SimulatedCluster extends Awaited implements PeerTransport.MessageHan
                 // Ignore other forwarded requests.
             }
         }
-        return RaftCallback.ACCEPTED;
     }
 
-    private void onCampaign(PeerTransport receiver, Message message, long nodeTerm) {
+    private void onCampaign(SimulatedPeer receiver, Message message, long nodeTerm) {
         hasCampaigned = true;
         if (role == Role.LEADING && message.getType() == MessageType.MsgPreVote) {
             // The node started an election because it missed some heartbeats. It will follow the leader again after the
             // next heartbeat.
             return;
         }
-        peer(receiver).catchUp(message.getIndex(), message.getLogTerm());
+        receiver.catchUp(message.getIndex(), message.getLogTerm());
         term = Math.max(term, nodeTerm);
         if (role == Role.FOLLOWING) {
-            peer(receiver).step(message).ifPresent(receiver::send);
+            receiver.step(message).ifPresent(sidecar::deliver);
         } else if (role == Role.LEADING) {
             startTerm(term + 1);
         }
     }
 
-    private CompletionStage<Void> onLeaderMessage(PeerTransport receiver, Message message) {
+    private void onLeaderMessage(SimulatedPeer receiver, Message message) {
         if (message.getTerm() < term) {
-            return RaftCallback.ACCEPTED;
+            return;
         }
         if (role == Role.LEADING) {
             startTerm(message.getTerm() + 1);
-            return RaftCallback.ACCEPTED;
+            return;
         }
         term = message.getTerm();
         isNodeLeading = true;
         committed = Math.max(committed, message.getCommit());
-        if (receiver == firstTransport) {
+        if (receiver.equals(first)) {
             toFirst.add(message);
         }
         if (message.getType() == MessageType.MsgSnap) {
-            CompletableFuture<Void> pending = new CompletableFuture<>();
-            pendingSnapshots.add(pending);
-            return pending;
+            // The checks decide the outcome of a snapshot.
+            return;
         }
-        Follower behavior = receiver == firstTransport ? follower : Follower.GOOD;
+        Follower behavior = receiver.equals(first) ? follower : Follower.GOOD;
         if (role == Role.FOLLOWING && responds(behavior, message)) {
             if (behavior == Follower.EMPTY) {
                 first.resetLog(0, 0);
             }
-            peer(receiver).step(message).ifPresent(receiver::send);
+            receiver.step(message).ifPresent(sidecar::deliver);
         }
-        return RaftCallback.ACCEPTED;
     }
 
     private static boolean responds(Follower behavior, Message message) {
@@ -375,13 +355,9 @@ final class SimulatedCluster extends Awaited implements PeerTransport.MessageHan
         };
     }
 
-    private SimulatedPeer peer(PeerTransport transport) {
-        return Objects.requireNonNull(peers.get(transport));
-    }
-
     @Override
-    public void close() {
+    public void close() throws IOException {
         timer.shutdownNow();
-        peers.keySet().forEach(PeerTransport::close);
+        sidecar.close();
     }
 }

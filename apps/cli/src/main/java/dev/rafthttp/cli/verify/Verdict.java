@@ -18,16 +18,4 @@ record Verdict(Kind kind, String detail) {
             return name().toLowerCase(Locale.ROOT);
         }
     }
-
-    static Verdict passed(String detail) {
-        return new Verdict(Kind.PASSED, detail);
-    }
-
-    static Verdict failed(String detail) {
-        return new Verdict(Kind.FAILED, detail);
-    }
-
-    static Verdict skipped(String reason) {
-        return new Verdict(Kind.SKIPPED, reason);
-    }
 }

@@ -9,6 +9,7 @@ import dev.rafthttp.cli.options.OptionException;
 import dev.rafthttp.cli.sidecar.SidecarArguments;
 import dev.rafthttp.cli.verify.Verdict.Kind;
 import dev.rafthttp.sidecar.SidecarOptions;
+import java.io.IOException;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.util.EnumMap;
@@ -28,8 +29,8 @@ import picocli.CommandLine.Parameters;
 /** {@code rafthttp verify-node}: acts as a node's sidecar and checks the node against the client contract. */
 @Command(
         name = "verify-node",
-        description = "Run conformance checks against a node. This command replaces the node's sidecar,"
-                + " accepts the sidecar's options, and simulates the peers at their URLs.",
+        description = "Run conformance checks against a node. This command simulates the node's sidecar and its"
+                + " peers. It accepts all sidecar options, and uses those for the members and the HTTP API.",
         exitCodeList = {
             "0:No check failed",
             "1:A check failed, no check could run, or the command was interrupted",
@@ -43,6 +44,7 @@ import picocli.CommandLine.Parameters;
         rafthttp verify-node --list
         """)
 public final class VerifyNodeCommand implements Callable<Integer> {
+    private static final String PAGE = "docs/reference/session.md#the-contract";
     private static final String TIMEOUT = "--timeout";
     static final String ENTRIES = "--entries";
     private static final int MAX_ENTRIES = 1_000_000;
@@ -94,7 +96,7 @@ public final class VerifyNodeCommand implements Callable<Integer> {
     }
 
     @Override
-    public Integer call() {
+    public Integer call() throws IOException {
         if (isList) {
             for (Rule rule : Rule.values()) {
                 out.printf("%-12s %s%n", rule, rule.text());
@@ -109,17 +111,15 @@ public final class VerifyNodeCommand implements Callable<Integer> {
             throw OptionException.because(ENTRIES, entries, "must be between 1 and " + MAX_ENTRIES);
         }
         SidecarOptions options = sidecar.options(new Listeners());
-        sidecar.checkPlainAndDirect("verify-node", options.cluster());
         if (options.cluster().peers().size() < MIN_PEERS) {
             throw OptionException.missing("members", "list at least three in --initial-cluster or --peer");
         }
-        // Suppress logging by default. The checks cause sidecar failures on purpose, so the sidecar's warnings would be
-        // misleading.
-        log.applyIfVerbose();
+        log.apply();
         Thread stopper = interruptOnStop(Thread.currentThread());
-        try (NodeFixture fixture = new NodeFixture(options, timeout, entries)) {
-            fixture.start();
-            return verify(fixture, options, selectedRules);
+        try (SimulatedCluster cluster = new SimulatedCluster(options)) {
+            cluster.start();
+            awaitNode(cluster, options);
+            return verify(new Checks(cluster, timeout, entries), selectedRules);
         } catch (InterruptedException e) {
             throw new CannotRunException("verification interrupted", e);
         } finally {
@@ -148,44 +148,42 @@ public final class VerifyNodeCommand implements Callable<Integer> {
         Set<Rule> selectedRules = rules.isEmpty() ? EnumSet.allOf(Rule.class) : EnumSet.noneOf(Rule.class);
         for (String name : rules) {
             String all = Stream.of(Rule.values()).map(Rule::toString).collect(Collectors.joining(", "));
-            selectedRules.add(
-                    Rule.named(name).orElseThrow(() -> OptionException.invalid("RULE", name, "one of " + all)));
+            selectedRules.add(Stream.of(Rule.values())
+                    .filter(rule -> rule.toString().equals(name))
+                    .findFirst()
+                    .orElseThrow(() -> OptionException.invalid("RULE", name, "one of " + all)));
         }
         return selectedRules;
     }
 
-    private void printProgress(String rule, String awaited) {
-        err.printf("%-8s  %-11s  for %s%n", "waiting", rule, awaited);
+    private void printProgress(String awaited) {
+        err.printf("%-8s  %-11s  for %s%n", "waiting", "", awaited);
     }
 
-    private void awaitNode(NodeFixture fixture, SidecarOptions options) throws InterruptedException {
+    private void awaitNode(SimulatedCluster cluster, SidecarOptions options) throws InterruptedException {
         String within = " within " + NODE_START_TIMEOUT.toMinutes() + " minutes";
-        printProgress(
-                "",
-                "member " + options.cluster().names().displayName(options.member()) + " to connect to "
-                        + options.api().listen() + " (start the node now)");
-        if (!fixture.requests().await(NODE_START_TIMEOUT, fixture.requests()::hasRequests)) {
-            throw new CannotRunException("no node connected" + within + "; check that the node uses the sidecar URL "
-                    + options.api().listen());
+        printProgress("member " + options.cluster().names().displayName(options.member()) + " to connect to "
+                + options.api().listen() + " (start the node now)");
+        if (!cluster.await(NODE_START_TIMEOUT, () -> cluster.sidecar().sessions() > 0)) {
+            throw new CannotRunException(
+                    "no node connected" + within + "; check that the node uses the same IDs and the sidecar URL "
+                            + options.api().listen());
         }
-        printProgress("", "the node to start an election");
-        if (!fixture.cluster().fallSilent(NODE_START_TIMEOUT)) {
+        printProgress("the node to start an election");
+        if (!cluster.fallSilent(NODE_START_TIMEOUT)) {
             throw new CannotRunException("the node did not start an election" + within
                     + "; check that it is a voter and uses the same member IDs as this command");
         }
     }
 
-    private int verify(NodeFixture fixture, SidecarOptions options, Set<Rule> selectedRules)
-            throws InterruptedException {
-        awaitNode(fixture, options);
+    private int verify(Checks checks, Set<Rule> selectedRules) throws InterruptedException {
         Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
         for (Rule rule : selectedRules) {
-            printProgress(rule.toString(), rule.awaited());
-            Verdict verdict = rule.runCheck(fixture);
+            Verdict verdict = rule.check(checks);
             counts.merge(verdict.kind(), 1, Integer::sum);
             out.printf("%-8s  %-11s  %s%n", verdict.kind(), rule, verdict.detail());
             if (verdict.kind() == Kind.FAILED) {
-                out.printf("%-21s  Rule: %s%n%-21s  See %s%n", "", rule.text(), "", rule.page());
+                out.printf("%-21s  Rule: %s%n%-21s  See %s%n", "", rule.text(), "", PAGE);
             }
         }
         int passed = counts.getOrDefault(Kind.PASSED, 0);

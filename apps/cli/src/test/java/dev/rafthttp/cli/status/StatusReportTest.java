@@ -20,8 +20,8 @@ class StatusReportTest {
 
     @Test
     void shouldShowLeaderAndLagWhenFollowerIsPaused() {
-        StatusReport report =
-                report("{message: 'Member c is not responding'}, {message: 'Member c is behind by 360 entries (12 s)'}", """
+        StatusReport report = report(
+                "{message: 'Member c is not responding'}, {message: 'Member c is behind by 360 entries (12 s)'}", """
                 state: led, leader: '1', term: 6, commit: 900, commitsPerSecond: 30.2, unreachable: [],
                 quorum: {voters: 3, needed: 2, connected: 2, tolerates: 0},
                 followers: [{member: '2', responding: true, match: 900, lagEntries: 0, lagSeconds: 0},

@@ -24,53 +24,43 @@ final class FaultyGoNode {
 
             import "os"
 
-            func breaks(rule string) bool { return os.Getenv("FAULT") == rule }
+            func Breaks(rule string) bool { return os.Getenv("FAULT") == rule }
             """;
 
     /** Source replacements to apply, by file. */
     private static final Map<Path, Map<String, String>> CHANGES = Map.of(
             CLIENT.resolve("session.go"),
             Map.of(
-                    "(members, error) {\n",
-                    "(members, error) {\nif breaks(\"identity\") { return nil, nil }\n",
-                    "return s.readEvents(sync.OnceFunc(func() { close(subscribed) })) })",
-                    """
-                    once := sync.OnceFunc(func() { close(subscribed) })
-                    for breaks("session") && s.ctx.Err() == nil { s.readEvents(once); time.Sleep(minBackoff) }
-                    return s.readEvents(once) })""",
-                    "c.reports.unreachable(member)",
-                    "if !breaks(\"unreachable\") { c.reports.unreachable(member) }",
-                    "c.reports.failAllSnapshots()",
-                    "if !breaks(\"snapshot\") { c.reports.failAllSnapshots() }"),
-            CLIENT.resolve("send.go"),
-            Map.of(
-                    "c.reports.unreachable(f.member)",
-                    "if !breaks(\"unreachable\") { c.reports.unreachable(f.member) }"),
-            CLIENT.resolve("events.go"),
-            Map.of(
-                    "\tcase \"member-removed\":\n",
-                    "\tcase \"member-removed\":\nif breaks(\"removal\") { return }\n",
-                    "\tcase \"unreachable\":\n",
-                    "\tcase \"unreachable\":\nif breaks(\"drops\") { return }\n"),
-            CLIENT.resolve("peers.go"),
-            Map.of("case hasStatus(err, ", "case breaks(\"peers\") && hasStatus(err, 500) || hasStatus(err, "),
-            CLIENT.resolve("receive.go"),
-            Map.of(
-                    "\t\t\tdefer s.stepping.Unlock()\n",
-                    "defer s.stepping.Unlock()\nif breaks(\"order\") { go s.step(ctx, envelope); return }\n",
-                    "kind != msgProp:",
-                    "(kind != msgProp || breaks(\"proposals\")):",
-                    "\tif h.hasSeparateData {\n",
-                    """
-                    if breaks("large") && len(message) > maxReceivedBytes { return }
-                    if breaks("stale") && kind == msgProp { ctx = s.closed }
-                    if h.hasSeparateData {
-                    """,
-                    "s.codec.Unmarshal(message)\n",
-                    "s.codec.Unmarshal(message)\nif breaks(\"invalid\") && err != nil { s.end(err) }\n"),
+                    "\tswitch kind {\n",
+                    "switch kind {\ncase 0:\nif Breaks(\"unknown\") { return errors.New(\"unknown frame\") }\n",
+                    "s.enqueueControl(pingFrame)",
+                    "if !Breaks(\"ping\") { s.enqueueControl(pingFrame) }",
+                    "s.conn.readTimeout = silenceTimeout",
+                    "if !Breaks(\"timeout\") { s.conn.readTimeout = silenceTimeout }",
+                    "c.session = s //",
+                    "if Breaks(\"reconnect\") && c.maxMessage > 0 { c.membership = membership{} }\nc.session = s //",
+                    "go s.receiveSnapshot(id, snapshot)",
+                    "if Breaks(\"fetch\") { s.receiveSnapshot(id, snapshot) } else { go s.receiveSnapshot(id, snapshot) }",
+                    "case toNodeLoss:\n",
+                    "case toNodeLoss:\nif Breaks(\"loss\") { return nil }\n",
+                    "s.recipients[m.Member] = true",
+                    "if !Breaks(\"unreachable\") { s.recipients[m.Member] = true }"),
             CLIENT.resolve("client.go"),
-            Map.of("case !connected.IsZero():\n", "case !connected.IsZero():\nif breaks(\"reconnect\") { return }\n"),
-            // Raise the election timeout so that the node stays leader across a sidecar restart on a busy machine.
+            Map.of(
+                    "\t\tif s == nil {\n",
+                    "if s == nil {\nif Breaks(\"unreachable\") { continue }\n",
+                    "case errors.Is(err, ErrRemoved),",
+                    "case errors.Is(err, ErrRemoved) && !Breaks(\"removal\"),"),
+            CLIENT.resolve("adapter/adapter.go"),
+            Map.of(
+                    "\tif h.proposals != nil &&",
+                    """
+                    if sidecar.Breaks("order") && h.codec.Type(e.Message) == msgApp { go h.node.Step(ctx, e); return nil }
+                    if sidecar.Breaks("stale") { ctx = context.Background() }
+                    if !sidecar.Breaks("proposals") && h.proposals != nil &&""",
+                    "c.h.node.ReportSnapshot(e, err)",
+                    "if err == nil || !sidecar.Breaks(\"snapshot\") { c.h.node.ReportSnapshot(e, err) }"),
+            // Raise the election timeout so that the node stays leader across a new session on a busy machine.
             STORE,
             Map.of("ElectionTick: 10,", "ElectionTick: 30,"));
 

@@ -51,10 +51,12 @@ class RuleIT {
         Path program = FaultyGoNode.build(directory.toAbsolutePath());
         ExecutorService executor = Executors.newFixedThreadPool(CONCURRENT_NODES);
         try {
+            Future<Map<Rule, Verdict>> correct = executor.submit(() -> verdicts(program, "none"));
             Map<Rule, Future<Map<Rule, Verdict>>> runs = new EnumMap<>(Rule.class);
             for (Rule broken : Rule.values()) {
-                runs.put(broken, executor.submit(() -> verdicts(program, broken)));
+                runs.put(broken, executor.submit(() -> verdicts(program, broken.toString())));
             }
+            assertThat(correct.get().values()).allMatch(verdict -> verdict.kind() == Kind.PASSED);
             for (Map.Entry<Rule, Future<Map<Rule, Verdict>>> run : runs.entrySet()) {
                 Map<Rule, Verdict> verdicts = run.getValue().get();
                 assertThat(verdicts.entrySet())
@@ -79,23 +81,20 @@ class RuleIT {
         }
     }
 
-    private Map<Rule, Verdict> verdicts(Path program, Rule broken) throws IOException, InterruptedException {
+    private Map<Rule, Verdict> verdicts(Path program, String broken) throws IOException, InterruptedException {
         List<URI> urls = Stream.generate(FreeUrls::next).limit(5).toList();
         SidecarOptions options = new Parser()
                 .parse("--member-id=1 --cluster-id=1 --listen-node=" + urls.get(3) + " --peer=1=" + urls.get(0)
                         + " --peer=2=" + urls.get(1) + " --peer=3=" + urls.get(2));
         Map<Rule, Verdict> verdicts = new EnumMap<>(Rule.class);
-        try (NodeFixture fixture = new NodeFixture(options, STEP_TIMEOUT, ENTRIES)) {
-            fixture.start();
+        try (SimulatedCluster cluster = new SimulatedCluster(options)) {
+            cluster.start();
+            Checks checks = new Checks(cluster, STEP_TIMEOUT, ENTRIES);
             ChildProcess node = start(program, broken, urls);
             try (node) {
-                assertThat(fixture.cluster().fallSilent(NODE_START_TIMEOUT)).isTrue();
+                assertThat(cluster.fallSilent(NODE_START_TIMEOUT)).isTrue();
                 for (Rule rule : Rule.values()) {
-                    // Skip the large snapshot check, because the transfer would starve the other nodes. GoRaftIT
-                    // verifies that a correct node passes it.
-                    if (rule != Rule.LARGE || broken == Rule.LARGE) {
-                        verdicts.put(rule, rule.runCheck(fixture));
-                    }
+                    verdicts.put(rule, rule.check(checks));
                 }
                 System.out.println("verdicts for a node that violates " + broken + ": " + verdicts);
             }
@@ -103,7 +102,7 @@ class RuleIT {
         return verdicts;
     }
 
-    private ChildProcess start(Path program, Rule broken, List<URI> urls) throws IOException {
+    private ChildProcess start(Path program, String broken, List<URI> urls) throws IOException {
         Path nodeDirectory = Files.createDirectory(directory.resolve("node-" + broken));
         return Command.of(
                         program,

@@ -57,7 +57,6 @@ class NodeRulesIT {
             assertThat(verification.output())
                     .contains(
                             "for the node to start an election",
-                            "waiting   order",
                             "passed    order",
                             "passed    reconnect",
                             "passed    removal",
