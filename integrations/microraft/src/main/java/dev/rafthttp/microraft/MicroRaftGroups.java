@@ -109,7 +109,7 @@ public final class MicroRaftGroups implements AutoCloseable {
     }
 
     /**
-     * Adds a member as a peer, without blocking. Call it before adding one of that member's replicas to a group.
+     * Adds a new member as a peer, without blocking. Call it before adding one of that member's replicas to a group.
      *
      * @throws IllegalArgumentException if the endpoint has no URL
      */

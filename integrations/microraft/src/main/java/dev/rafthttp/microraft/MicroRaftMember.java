@@ -25,6 +25,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +46,7 @@ import org.jspecify.annotations.Nullable;
  * ID must not be reused.
  */
 public final class MicroRaftMember implements AutoCloseable {
+    private final AtomicBoolean isNew = new AtomicBoolean(true);
     private final PeerLink link;
     private final NodeExecutor executor;
     private final RaftNode node;
@@ -152,6 +154,9 @@ public final class MicroRaftMember implements AutoCloseable {
      * @throws IllegalStateException if the member was already started or closed
      */
     public void start() {
+        if (!isNew.getAndSet(false)) {
+            throw new IllegalStateException("member " + node.getLocalEndpoint() + " was already started or closed");
+        }
         // A transport binds first, so that a second instance of the member fails before its node writes to the store. A
         // session starts last, so that it opens with the restored membership.
         boolean hasSidecar = link instanceof SidecarLink;
@@ -172,6 +177,7 @@ public final class MicroRaftMember implements AutoCloseable {
     /** Closes the transport and waits for the node to terminate. The group membership is unchanged. */
     @Override
     public void close() {
+        isNew.set(false);
         link.close();
         // Terminating a node that was never started would leak a MicroRaft thread.
         if (node.getStatus() != RaftNodeStatus.INITIAL) {

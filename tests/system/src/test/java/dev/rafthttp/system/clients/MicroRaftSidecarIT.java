@@ -4,6 +4,7 @@ import static io.microraft.MembershipChangeMode.ADD_LEARNER;
 import static io.microraft.MembershipChangeMode.ADD_OR_PROMOTE_TO_FOLLOWER;
 import static io.microraft.MembershipChangeMode.REMOVE_MEMBER;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.ClusterId;
@@ -97,7 +98,7 @@ class MicroRaftSidecarIT extends SidecarFixture {
     }
 
     @Test
-    void shouldTransferLeadershipWhenSidecarShutsDown() {
+    void shouldTransferLeadershipWhenSidecarDrains() {
         // Only a transfer can replace the leader within the test's timeout.
         RaftConfig patient =
                 RaftConfig.newBuilder().setLeaderHeartbeatTimeoutSecs(600).build();
@@ -106,10 +107,9 @@ class MicroRaftSidecarIT extends SidecarFixture {
         lead(1);
         onLeader(leader -> leader.replicate("x"));
 
-        CompletableFuture<Void> closed = CompletableFuture.runAsync(get(sidecars, 1)::close);
+        get(sidecars, 1).drain();
 
         eventually().until(() -> isLeader(get(nodes, 2)));
-        running.add(closed::join);
     }
 
     @Test
@@ -163,6 +163,7 @@ class MicroRaftSidecarIT extends SidecarFixture {
         member.start();
         running.add(0, member);
         nodes.put(1, member.node());
+        assertThatIllegalStateException().isThrownBy(member::start);
 
         start(2, 1);
         change(2, ADD_LEARNER);
