@@ -332,6 +332,30 @@ func TestSnapshotFailsBeforeEndOfData(t *testing.T) {
 	equal(t, next(t, result), context.Canceled)
 }
 
+func TestSurplusSnapshotsWaitWithoutDelayingOtherMembers(t *testing.T) {
+	r := newRig(t)
+	r.open()
+	var transfer *script
+	for range maxTransfersPerMember {
+		r.sendSnapshot(context.Background(), stalledReader(t))
+		transfer = r.accept()
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), 200*time.Millisecond)
+	defer cancel()
+	equal(t, next(t, r.sendSnapshot(ctx, stalledReader(t))), context.DeadlineExceeded)
+	recipient := func() uint64 {
+		m, err := decodeMessage(r.accept().expect(fromNodeSendSnapshot)[2].bytes)
+		check(t, err)
+		return m.Member
+	}
+
+	r.sendSnapshot(context.Background(), stalledReader(t))
+	go r.SendSnapshot(context.Background(), Snapshot{Message: Message{Member: 3}, Data: stalledReader(t)})
+	equal(t, recipient(), 3)
+	transfer.send(toNodeResult, nil)
+	equal(t, recipient(), 2)
+}
+
 func TestTruncatedSnapshotIsAnError(t *testing.T) {
 	r := newRig(t)
 	s, _, _ := r.open()

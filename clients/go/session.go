@@ -41,11 +41,13 @@ type session struct {
 	// Guarded by client.mu.
 	urgent, bulk queue
 	recipients   map[uint64]bool
+	transfers    map[uint64]chan struct{} // a semaphore for the snapshots to each member
 }
 
 // connect opens a session and waits for the Welcome.
 func (c *Client) connect() (*session, error) {
 	s := &session{client: c, wake: make(chan struct{}, 1), recipients: map[uint64]bool{}}
+	s.transfers = map[uint64]chan struct{}{}
 	s.urgent.limit, s.bulk.limit = urgentBytes, bulkBytes
 	s.Context, s.end = context.WithCancelCause(c.ctx)
 	welcome, err := s.handshake()

@@ -9,8 +9,14 @@ import (
 	"time"
 )
 
-// The protocol allows chunks of 1 MiB. Smaller ones need less of the sidecar's heap.
-const chunkBytes = 256 << 10
+const (
+	// The protocol allows chunks of 1 MiB. Smaller ones need less of the sidecar's heap.
+	chunkBytes = 256 << 10
+
+	// Further snapshots to a member wait. A member that returns may need one in each of thousands of groups; the sidecar
+	// would reject most of those, and Raft would retry them at every heartbeat.
+	maxTransfersPerMember = 32
+)
 
 // A Snapshot is a MsgSnap and its data, which can have any size.
 type Snapshot struct {
@@ -28,8 +34,9 @@ type Snapshot struct {
 }
 
 // SendSnapshot sends a snapshot on a connection of its own, and returns nil once the recipient's node has accepted it.
-// The transfer has no timeout, but is canceled when ctx is done or the session ends. If it fails, a call of Data.Read
-// may still be in progress.
+// The transfer has no timeout, but is canceled when ctx is done or the session ends. A failure is returned without
+// waiting for Data.Read, so the caller must not reuse Data, but may close it. At most 32 transfers to a member run at
+// once; further calls wait.
 func (c *Client) SendSnapshot(ctx context.Context, snapshot Snapshot) error {
 	c.mu.Lock()
 	s := c.established()
@@ -38,6 +45,10 @@ func (c *Client) SendSnapshot(ctx context.Context, snapshot Snapshot) error {
 		return cmp.Or(c.Err(), ErrNotConnected)
 	}
 	peersUpdated := c.membership.barrier()
+	if s.transfers[snapshot.Member] == nil {
+		s.transfers[snapshot.Member] = make(chan struct{}, maxTransfersPerMember)
+	}
+	transfers := s.transfers[snapshot.Member]
 	c.mu.Unlock()
 
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -47,6 +58,12 @@ func (c *Client) SendSnapshot(ctx context.Context, snapshot Snapshot) error {
 	// The new connection could otherwise overtake the membership that adds the recipient.
 	select {
 	case <-peersUpdated:
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+	select {
+	case transfers <- struct{}{}:
+		defer func() { <-transfers }()
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}

@@ -111,7 +111,7 @@ func newLogger(config sidecar.Config) *ratelog.Logger {
 }
 
 // Send sends the messages of a Ready, including snapshots of any size, and never blocks. Losses and the result of each
-// snapshot are reported to the node. The data of a snapshot must not be modified before that.
+// snapshot are reported to the node. A snapshot must not be modified before that.
 func (c *Client[M]) Send(messages []M) {
 	batch := make([]sidecar.Message, 0, len(messages))
 	for _, m := range messages {
