@@ -54,13 +54,13 @@ class RollingUpgradeIT {
     /** Raises the snapshot timeout, because a throttled transfer on a loaded machine can exceed the default. */
     private static final String[] SIDECAR_OPTIONS = {"--peer-compression=zstd", "--peer-snapshot-timeout=5m"};
 
-    private static final int BYTES_BEFORE_UPGRADE = 1 << 20;
+    private static final int BYTES_BEFORE_UPGRADE = 8 << 20;
 
-    /** At this rate the whole snapshot takes a minute, so it is still in flight when the receiver stops. */
-    private static final int RATE_BEFORE_UPGRADE = 512 << 10;
+    /** At this rate the whole snapshot takes half a minute, so it is still in flight when the receiver stops. */
+    private static final int RATE_BEFORE_UPGRADE = 1 << 20;
 
     /** At this rate only an upload that resumes can reach {@link #BYTES_BEFORE_UPGRADE} within the timeout. */
-    private static final int RATE_AFTER_UPGRADE = 2 << 10;
+    private static final int RATE_AFTER_UPGRADE = 32 << 10;
 
     private static final int SNAPSHOT_BYTES = 32 << 20;
 
