@@ -86,7 +86,10 @@ class Node(Handler):
         await self.accepting.wait()
         if self.rejection:
             raise self.rejection
-        self.snapshots.append((snapshot.message, snapshot.inline, hashlib.sha256(await snapshot.read()).digest()))
+        digest = hashlib.sha256()
+        async for chunk in snapshot.chunks:
+            digest.update(chunk)
+        self.snapshots.append((snapshot.message, snapshot.inline, digest.digest()))
 
     def on_loss(self, loss: Loss) -> None:
         self.losses.append(loss)

@@ -2,6 +2,7 @@
 
 import asyncio
 import hashlib
+import os
 import random
 import signal
 import ssl
@@ -17,6 +18,9 @@ from rafthttp_sidecar import Message, Peer, RemovedError, SidecarError, WrongMem
 from sidecars import APP, HEARTBEAT, SNAP, TIMEOUT_SECONDS, Node, Sidecar, free_port, raft_message, until
 
 A, B, C = 1, 2, 3
+# Computed in advance, because blocking the event loop would end the sessions.
+LARGE_DATA = random.randbytes((1 << 20) + 1) * 256
+LARGE_DIGEST = hashlib.sha256(LARGE_DATA).digest()
 
 
 class SidecarsTest(unittest.IsolatedAsyncioTestCase):
@@ -65,12 +69,11 @@ class SidecarsTest(unittest.IsolatedAsyncioTestCase):
             node.events.clear()
 
     async def test_should_send_large_snapshot_unchanged(self) -> None:
-        data = random.randbytes((1 << 20) + 1) * 256
         message = raft_message(SNAP, A, B)
 
-        await self.a.client.send_snapshot(message, data, inline=True)
+        await self.a.client.send_snapshot(message, LARGE_DATA, inline=True)
 
-        self.assertEqual(self.b.snapshots, [(Message(A, message.raftpb), True, hashlib.sha256(data).digest())])
+        self.assertEqual(self.b.snapshots, [(Message(A, message.raftpb), True, LARGE_DIGEST)])
 
     async def test_should_stream_separate_snapshot_data(self) -> None:
         parts = [b"first", b"", random.randbytes(3 << 20)]
@@ -106,6 +109,7 @@ class SidecarsTest(unittest.IsolatedAsyncioTestCase):
 
         self.sidecar_a.process.send_signal(signal.SIGSTOP)
         try:
+            os.waitpid(self.sidecar_a.process.pid, os.WUNTRACED)
             change = self.a.client.forget_peer(C)
             with self.assertRaisesRegex(SidecarError, "session ended"):
                 await asyncio.wait_for(sending, TIMEOUT_SECONDS)
