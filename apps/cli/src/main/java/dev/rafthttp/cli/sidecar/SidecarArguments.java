@@ -219,6 +219,12 @@ public final class SidecarArguments {
                 .filter(each -> !each.getKey().equals(self))
                 .map(each -> new NodePeer(each.getKey(), each.getValue(), member.dialect))
                 .toList();
+        if (peers.size() > ApiSettings.MAX_PEERS) {
+            throw OptionException.because(
+                    hasIds() ? PEER : MemberOptions.INITIAL_CLUSTER,
+                    peers.get(ApiSettings.MAX_PEERS).urls().get(0),
+                    "too many peers: " + peers.size() + " (limit " + ApiSettings.MAX_PEERS + ")");
+        }
         return new SidecarOptions.Cluster(
                 id,
                 new SidecarOptions.Self(self, member.listen.isEmpty() ? advertised : member.listen, advertised),

@@ -16,6 +16,8 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -69,6 +71,17 @@ class SidecarArgumentsTest {
 
     private String error(String options) {
         return new Parser().error(expand(options));
+    }
+
+    @Test
+    void shouldRejectPeersWhenTheyExceedTheLimit() {
+        String options = IntStream.rangeClosed(1, 257)
+                .mapToObj(id -> " --peer=" + Integer.toHexString(id) + "=http://127.0.0.1:" + (20_000 + id))
+                .collect(Collectors.joining("", "--member-id=1 --cluster-id=1", ""));
+
+        assertThat(parse(options).cluster().peers()).hasSize(256);
+        assertThat(error(options + " --peer=fff=http://127.0.0.1:1"))
+                .contains("--peer \"http://127.0.0.1:1\": too many peers: 257 (limit 256)");
     }
 
     @Test
