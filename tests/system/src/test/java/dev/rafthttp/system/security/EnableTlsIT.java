@@ -42,16 +42,16 @@ class EnableTlsIT extends SidecarFixture {
     /** The options before the procedure and after each of its steps. */
     private enum Step {
         PLAIN("http", "http"),
-        DIAL_BOTH("http", "http", "https"),
-        LISTEN_TLS("https", "http", "https"),
+        DIAL_BOTH("http", "http,https"),
+        LISTEN_TLS("https", "http,https"),
         TLS_ONLY("https", "https");
 
         private final String listen;
-        private final List<String> dial;
+        private final String dial;
 
-        Step(String listen, String... dial) {
+        Step(String listen, String dial) {
             this.listen = listen;
-            this.dial = List.of(dial);
+            this.dial = dial;
         }
     }
 
@@ -148,7 +148,7 @@ class EnableTlsIT extends SidecarFixture {
                     "--listen-peer-urls=" + url(step.listen)));
             for (Member member : members) {
                 arguments.add("--peer=" + member.id + "="
-                        + step.dial.stream().map(member::url).collect(Collectors.joining(",")));
+                        + Stream.of(step.dial.split(",", -1)).map(member::url).collect(Collectors.joining(",")));
             }
             if (step != Step.PLAIN) {
                 PeerTls files = ca.mutual(directory, id + "-" + step, "127.0.0.1");
