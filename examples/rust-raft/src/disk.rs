@@ -84,8 +84,7 @@ impl Disk {
 }
 
 fn record(state: &HardState, entries: &[Entry], snapshot: Snapshot) -> Result<Vec<u8>> {
-    let mut record = Message::default();
-    record.context = state.write_to_bytes()?.into();
+    let mut record = Message { context: state.write_to_bytes()?.into(), ..Message::default() };
     record.set_entries(entries.to_vec().into());
     record.set_snapshot(snapshot);
     let bytes = record.write_to_bytes()?;

@@ -249,8 +249,7 @@ impl Store {
 }
 
 fn snapshot(index: u64, term: u64, state: &State, members: ConfState) -> Result<Snapshot> {
-    let mut snapshot = Snapshot::default();
-    snapshot.data = serde_json::to_vec(state)?.into();
+    let mut snapshot = Snapshot { data: serde_json::to_vec(state)?.into(), ..Snapshot::default() };
     (snapshot.mut_metadata().index, snapshot.mut_metadata().term) = (index, term);
     snapshot.mut_metadata().set_conf_state(members);
     Ok(snapshot)
