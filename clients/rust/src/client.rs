@@ -50,19 +50,21 @@ impl Client {
     }
 
     /// Sends a snapshot of any size, and returns when the recipient's node has accepted it. Dropping the future
-    /// cancels the transfer. There is no timeout.
+    /// cancels the transfer. There is no timeout. At most 32 transfers to a member run at once; further calls wait.
     ///
     /// # Errors
     ///
     /// Fails if there is no session, the session ends, `data` fails, or the snapshot is rejected.
     pub async fn send_snapshot(&self, snapshot: Snapshot, data: impl AsyncRead) -> Result<()> {
-        let (session, barrier) = self.shared.with(|state| match &state.session {
-            Some(session) => Ok((session.handle.clone(), state.membership_barrier())),
+        let member = snapshot.message.member;
+        let (session, transfers, barrier) = self.shared.with(|state| match &mut state.session {
+            Some(session) => Ok((session.handle.clone(), session.transfers(member), state.membership_barrier())),
             None => Err(state.stopped.clone().unwrap_or(Error::Disconnected)),
         })?;
         let transfer = async {
             // The sidecar must know the recipient first. An error may concern another member, so it is ignored.
             let _ = barrier.await;
+            let _permit = transfers.acquire().await.expect("the semaphore is never closed");
             snapshot::send(&self.shared.connector, session.id, snapshot, data).await
         };
         session.run(transfer).await

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 use std::task::{Poll, Waker};
 use std::time::Duration;
 
-use tokio::sync::{Notify, oneshot};
+use tokio::sync::{Notify, Semaphore, oneshot};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
@@ -25,6 +25,8 @@ pub(crate) const BULK_BYTES: usize = 32 << 20;
 const INBOX_BYTES: usize = 8 << 20;
 /// The size at which a write takes no more frames. An urgent message waits for at most one write.
 const BATCH_BYTES: usize = 64 << 10;
+/// Further snapshots to a member wait; see rule 8 of the session protocol.
+const MAX_TRANSFERS_PER_MEMBER: usize = 32;
 
 const NO_SESSION: &str = "no_session";
 const QUEUE_FULL: &str = "queue_full";
@@ -102,6 +104,7 @@ pub(crate) struct Session {
     urgent: Queue<Frame>,
     bulk: Queue<Frame>,
     recipients: BTreeSet<u64>,
+    transfers: BTreeMap<u64, Arc<Semaphore>>,
     last_ping: Instant,
 }
 
@@ -109,6 +112,11 @@ impl Session {
     pub(crate) fn ping(&mut self) {
         self.last_ping = Instant::now();
         self.urgent.push(Frame::Ping(Ping {}), 0);
+    }
+
+    /// Returns the semaphore that limits the snapshots to a member.
+    pub(crate) fn transfers(&mut self, member: u64) -> Arc<Semaphore> {
+        self.transfers.entry(member).or_insert_with(|| Arc::new(Semaphore::new(MAX_TRANSFERS_PER_MEMBER))).clone()
     }
 
     /// Dequeues the frames for one write, urgent ones first.
@@ -206,6 +214,7 @@ impl State {
             urgent: Queue::new(URGENT_BYTES),
             bulk: Queue::new(BULK_BYTES),
             recipients: BTreeSet::new(),
+            transfers: BTreeMap::new(),
             last_ping: hello_sent,
         });
         self.notices.push_back(Event::Connected);

@@ -9,7 +9,7 @@ use tokio::task::JoinHandle;
 use crate::fake::{Connection, In, Out, Sidecar, WELCOME, result};
 use crate::proto::goodbye::Reason;
 use crate::proto::member::Status;
-use crate::proto::{Goodbye, Membership, RaftMessage, SnapshotOffer};
+use crate::proto::{Goodbye, Membership, Ping, RaftMessage, SnapshotOffer};
 use crate::soon;
 
 async fn connect() -> (Sidecar, Connection, Client, Events) {
@@ -180,6 +180,32 @@ async fn starts_no_snapshot_before_membership_result() {
     // The session times out, so the next connection is the next session unless the upload has started.
     let _next = sidecar.session().await;
     assert!(matches!(upload.await.unwrap(), Err(Error::Disconnected)));
+}
+
+#[tokio::test]
+async fn queues_surplus_snapshots_without_delaying_other_members() {
+    let (sidecar, mut session, client, _events) = connect().await;
+    let upload = |member| {
+        let snapshot = Snapshot { message: Message { member, ..Message::default() }, ..Snapshot::default() };
+        let client = client.clone();
+        tokio::spawn(async move { client.send_snapshot(snapshot, io::empty()).await });
+    };
+    let mut accept = async || {
+        session.write(Out::Ping(Ping {})).await;
+        let (transfer, In::SendSnapshot(request)) = sidecar.accept().await else { panic!("expected a snapshot") };
+        (transfer, request.message.unwrap().member)
+    };
+    let mut transfers = Vec::new();
+    for _ in 0..32 {
+        upload(2);
+        transfers.push(accept().await.0);
+    }
+
+    upload(2);
+    upload(3);
+    assert_eq!(accept().await.1, 3);
+    transfers[0].write(Out::Result(result(""))).await;
+    assert_eq!(accept().await.1, 2);
 }
 
 #[tokio::test]
