@@ -1,6 +1,8 @@
 """Tests the rules that need a scripted sidecar."""
 
 import asyncio
+import ssl
+import subprocess
 import tempfile
 import time
 import unittest
@@ -93,7 +95,7 @@ class SessionTest(unittest.IsolatedAsyncioTestCase):
         self.writer.write(b"\x01\xff")
         hello = (await self.accept()).hello
 
-        self.assertEqual(self.node.losses, [Loss(2, (), "disconnected")])
+        self.assertEqual(self.node.losses, [Loss(2, (), "no_session")])
         members = [pb.Member(id=2, urls=["http://peer:1"]), pb.Member(id=3, status="STATUS_REMOVED")]
         self.assertEqual(hello.membership, pb.Membership(members=members, complete=True))
         self.writer.write(delimited(pb.ToNode(welcome=pb.Welcome(session=2))))
@@ -112,6 +114,48 @@ class SessionTest(unittest.IsolatedAsyncioTestCase):
         self.assertEqual((await self.accept()).send_snapshot.size, 4)
         sending.cancel()
         await self.reader.read()  # Canceling closes the connection.
+
+    async def test_should_queue_surplus_snapshots_without_delaying_other_members(self) -> None:
+        def send(member: int) -> None:
+            sending = asyncio.create_task(self.client.send_snapshot(Message(member, b""), b"", inline=True))
+            self.addCleanup(sending.cancel)
+
+        for _ in range(32):
+            send(2)
+            await self.accept()
+        transfer = self.writer
+
+        send(2)
+        send(3)
+
+        self.assertEqual((await self.accept()).send_snapshot.message.member, 3)
+        transfer.write(delimited(pb.ToNode(result=pb.Result())))
+        self.assertEqual((await self.accept()).send_snapshot.message.member, 2)
+
+    async def test_should_warn_when_session_ends(self) -> None:
+        with self.assertLogs("rafthttp_sidecar", "WARNING") as logs:
+            self.writer.write(delimited(pb.ToNode(goodbye=pb.Goodbye(detail="replaced"))))
+            await self.accept()
+
+        self.assertRegex(logs.output[0], "disconnected from the sidecar at .*: replaced")
+
+    async def test_should_connect_when_ca_file_has_intermediate_without_key_usage(self) -> None:
+        directory = self.enterContext(tempfile.TemporaryDirectory())
+        for name, options in (("root", ""), ("ca", "-CA root.pem -CAkey root.key"),
+                              ("sidecar", "-CA ca.pem -CAkey ca.key -addext subjectAltName=IP:127.0.0.1")):
+            command = (f"openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN={name} "
+                       f"-keyout {name}.key -out {name}.pem {options}")
+            subprocess.run(command.split(), cwd=directory, check=True, capture_output=True)
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(f"{directory}/sidecar.pem", f"{directory}/sidecar.key")
+        server = await asyncio.start_server(lambda *streams: self.connections.put_nowait(streams), "127.0.0.1", ssl=tls)
+        self.addCleanup(server.close)
+
+        node = Node(f"https://127.0.0.1:{server.sockets[0].getsockname()[1]}", 2, tls=f"{directory}/ca.pem")
+        self.addCleanup(node.running.cancel)
+
+        await until(lambda: not self.connections.empty())
+        self.assertEqual((await self.accept()).hello.member, 2)
 
     async def test_should_stop_when_handler_fails(self) -> None:
         with mock.patch.object(self.node, "on_message", side_effect=OSError("disk full")):

@@ -113,7 +113,7 @@ class SidecarsTest(unittest.IsolatedAsyncioTestCase):
             change = self.a.client.forget_peer(C)
             with self.assertRaisesRegex(SidecarError, "session ended"):
                 await asyncio.wait_for(sending, TIMEOUT_SECONDS)
-            await until(lambda: self.a.lost("disconnected"))
+            await until(lambda: self.a.lost("no_session"))
             await self.a.client.close()
             with self.assertRaisesRegex(SidecarError, "stopped"):
                 await change

@@ -5,7 +5,7 @@ import os
 import random
 import ssl
 import time
-from collections import deque
+from collections import defaultdict, deque
 from collections.abc import AsyncIterable, AsyncIterator, Awaitable, Iterable
 from pathlib import Path
 from typing import NoReturn, TypeVar
@@ -23,10 +23,11 @@ RECONNECT_SECONDS = 0.1, 1
 CONNECT_SECONDS = 5
 FLUSH_SECONDS = 1
 LOG_INTERVAL_SECONDS = 5
-URGENT_QUEUE_BYTES = 4 << 20  # About 100,000 heartbeats.
+URGENT_QUEUE_BYTES = 8 << 20  # About 200,000 heartbeats.
 BULK_QUEUE_BYTES = 32 << 20  # Four followers with 8 MiB in flight.
 WRITE_BYTES = 64 << 10  # The bulk data per write, which an urgent message may have to wait for.
 CHUNK_BYTES = 256 << 10
+MAX_TRANSFERS_PER_MEMBER = 32
 
 T = TypeVar("T")
 
@@ -68,6 +69,7 @@ class _Session:
         self.id = 0
         self.urgent, self.bulk = _Queue(URGENT_QUEUE_BYTES), _Queue(BULK_QUEUE_BYTES)
         self.recipients = set[int]()
+        self.transfers = defaultdict[int, asyncio.Semaphore](lambda: asyncio.Semaphore(MAX_TRANSFERS_PER_MEMBER))
         self.fetches = set[asyncio.Task[None]]()
         self.last_ping = time.monotonic()
         self.writable, self.membership_applied, self.ended = asyncio.Event(), asyncio.Event(), asyncio.Event()
@@ -118,6 +120,9 @@ class Client:
                  tls: str | os.PathLike[str] | ssl.SSLContext | None = None) -> None:
         if tls is not None and not isinstance(tls, ssl.SSLContext):
             tls = ssl.create_default_context(cafile=tls)
+            # Accept what the other clients accept. The defaults reject an intermediate CA before Python 3.13, and
+            # from then on a CA without a key usage, as made by `openssl req -x509`.
+            tls.verify_flags = ssl.VERIFY_X509_TRUSTED_FIRST | ssl.VERIFY_X509_PARTIAL_CHAIN
         self._dialer = Dialer(url, Path(token_file) if token_file else None, tls)
         self._url, self._member, self._cluster, self._handler = url, member, cluster, handler
         self._members = {peer.id: _member(peer) for peer in peers or ()}
@@ -168,7 +173,7 @@ class Client:
         """Queues any message but a MsgSnap, or calls `Handler.on_loss`. Set `bulk` for MsgApp and MsgProp."""
         session = self._session
         if not session or not self.connected:
-            return self._report(Loss(message.member, (message.group,), "disconnected"))
+            return self._report(Loss(message.member, (message.group,), "no_session"))
         queue = session.bulk if bulk else session.urgent
         frame = encode(pb.FromNode(message=_to_proto(message)))
         if queue.size and queue.size + len(frame) > queue.limit:
@@ -183,6 +188,7 @@ class Client:
 
         Set `inline` if the data was taken out of the message's snapshot.data. `size`, in bytes, lets the sidecar reject
         an iterable that does not fit before reading it. Raises SidecarError on failure. Canceling ends the transfer.
+        At most 32 transfers to a member run at once; further calls wait.
         """
         session = self._session
         if not session or not self.connected:
@@ -201,7 +207,7 @@ class Client:
 
         async def transfer() -> str:
             await session.membership_applied.wait()
-            async with self._dialer.connect() as connection:
+            async with session.transfers[message.member], self._dialer.connect() as connection:
                 return (await _race(connection.expect("result"), upload(connection))).result.error
 
         if error := await _race(transfer(), session.until_ended()):
@@ -264,6 +270,7 @@ class Client:
 
     async def _run_sessions(self) -> None:
         while not self._closing.is_set():
+            session = None
             try:
                 async with contextlib.AsyncExitStack() as cleanup:
                     session = await self._open(cleanup)
@@ -271,9 +278,13 @@ class Client:
             except (RemovedError, WrongMemberError):
                 raise
             except SidecarError as error:
-                if not self._closing.is_set():
-                    self._warn("session", f"no session with the sidecar at {self._url}: {error}; retrying")
-                    await asyncio.sleep(random.uniform(*RECONNECT_SECONDS))
+                if self._closing.is_set():
+                    return
+                if session:
+                    log.warning("disconnected from the sidecar at %s: %s; reconnecting", self._url, error)
+                else:
+                    self._warn("connect", f"cannot connect to the sidecar at {self._url}: {error}; retrying")
+                await asyncio.sleep(random.uniform(*RECONNECT_SECONDS))
 
     async def _open(self, cleanup: contextlib.AsyncExitStack) -> _Session:
         try:
@@ -292,7 +303,6 @@ class Client:
             raise SidecarError(f"no welcome within {CONNECT_SECONDS} s") from None
         session.id, self._max_message_bytes = welcome.session, welcome.max_message_bytes
         log.info("connected to the sidecar at %s", self._url)
-        self._log_limits.pop("session", None)  # Always log why a session ended.
         self._connected.set()
         self._handler.on_connect()
         return session
@@ -303,10 +313,9 @@ class Client:
         session.ended.set()
         await _cancel(session.fetches)
         if was_connected:
-            log.info("disconnected from the sidecar at %s", self._url)
             self._handler.on_disconnect()
         for member in session.recipients:
-            self._report(Loss(member, (), "disconnected"))
+            self._report(Loss(member, (), "no_session"))
 
     async def _read(self, session: _Session) -> NoReturn:
         while True:
@@ -331,6 +340,7 @@ class Client:
                     session.fetches.add(fetch)
                     fetch.add_done_callback(session.fetches.discard)
                 case "draining":
+                    log.info("the sidecar is shutting down")
                     self._handler.on_draining(frame.draining.grace_millis / 1000)
 
     async def _fetch(self, session: _Session, offer: pb.SnapshotOffer) -> None:

@@ -45,7 +45,7 @@ class Loss:
 
     member: int
     groups: tuple[int, ...]  # Empty means all groups.
-    reason: str  # One of the sidecar's drop reasons, or the client's "queue_full" or "disconnected".
+    reason: str  # One of the sidecar's drop reasons, or the client's "queue_full" or "no_session".
     detail: str = ""
 
 
