@@ -55,8 +55,8 @@ final class Reports implements Executor {
         execute(() -> event.accept(listener));
     }
 
-    void unreachable(MemberId peer) {
-        loss(new Loss(peer.value(), List.of(), DropReason.UNREACHABLE.label(), ""));
+    void noSession(MemberId peer) {
+        loss(new Loss(peer.value(), List.of(), "no_session", ""));
     }
 
     void queueFull(Envelope dropped) {

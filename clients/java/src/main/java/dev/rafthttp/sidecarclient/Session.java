@@ -95,12 +95,18 @@ final class Session {
         Future<?> deadline = context.timer.schedule(timeout, CONNECT_TIMEOUT_SECONDS, SECONDS);
         try {
             connection.open();
+            // The Hello counts as the first ping, so that a suspension during the handshake ends the session too.
+            lastTickNanos = context.clock.getAsLong();
             connection.writeAndFlush(FromNode.newBuilder().setHello(hello));
             welcome = read(connection, ToNode.FrameCase.WELCOME).getWelcome();
         } finally {
             deadline.cancel(false);
         }
-        lastTickNanos = context.clock.getAsLong();
+        long now = context.clock.getAsLong();
+        if (!isLive(now)) {
+            return;
+        }
+        lastTickNanos = now;
         Future<?> ticks = context.timer.scheduleWithFixedDelay(this::tick, 1, 1, SECONDS);
         var unused = ended.thenRun(() -> ticks.cancel(false));
         context.threads.execute(() -> run(this::write));
@@ -132,7 +138,7 @@ final class Session {
                 MessageQueues.weight(envelope.message()),
                 type != MessageType.MsgApp && type != MessageType.MsgProp)) {
             if (isClosing || hasEnded()) {
-                context.reports.unreachable(envelope.peer());
+                context.reports.noSession(envelope.peer());
             } else {
                 context.reports.queueFull(envelope);
             }
@@ -341,7 +347,7 @@ final class Session {
             proposals.discard();
             operations.forEach(this::abort);
             if (!isClosing) {
-                recipients.forEach(context.reports::unreachable);
+                recipients.forEach(context.reports::noSession);
             }
         }
     }

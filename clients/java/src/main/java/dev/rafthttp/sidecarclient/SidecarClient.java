@@ -46,8 +46,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The client keeps one session with the sidecar. If the session ends, or this process is suspended for 4 s, the
  * client discards its queues in both directions, reports the recipients as unreachable, and reconnects after 100 ms to
- * 1 s. It uses five daemon threads, and up to two more for each snapshot in flight. Returned futures complete on the
- * thread that calls the reports, so dependent actions must not block.
+ * 1 s. It uses five daemon threads, and up to two more for each snapshot in flight. At most 32 snapshots to a member
+ * are in flight; further ones wait. Returned futures complete on the thread that calls the reports, so dependent actions must not block.
  */
 public final class SidecarClient implements AutoCloseable {
     private static final Duration MIN_BACKOFF = Duration.ofMillis(100);
@@ -141,7 +141,7 @@ public final class SidecarClient implements AutoCloseable {
             if (cause instanceof RaftTransportException permanent) {
                 stop(permanent);
             } else if (hasConnected && !isStopped) {
-                LOG.warn("lost the session with the sidecar at {}: {}; reconnecting", url(), problem);
+                LOG.warn("disconnected from the sidecar at {}: {}; reconnecting", url(), problem);
             } else if (!problem.equals(lastProblem) && !isStopped) {
                 LOG.warn("cannot connect to the sidecar at {}: {}; retrying", url(), problem);
             }
@@ -220,7 +220,7 @@ public final class SidecarClient implements AutoCloseable {
         } else if (isStopped) {
             LOG.debug("dropped a message to member {}: the sidecar client has stopped", envelope.peer());
         } else if (session == null) {
-            context.reports().unreachable(envelope.peer());
+            context.reports().noSession(envelope.peer());
         } else {
             session.send(envelope);
         }

@@ -7,6 +7,7 @@ import static dev.rafthttp.session.ToNode.FrameCase.RESULT;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.internal.util.Failures;
@@ -24,9 +25,14 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,6 +45,9 @@ import org.jspecify.annotations.Nullable;
 final class Snapshots {
     private static final int CHUNK_BYTES = 64 << 10;
 
+    /** Further snapshots to a member wait, without a thread; see rule 8 of the session protocol. */
+    private static final int MAX_TRANSFERS_PER_MEMBER = 32;
+
     /** The limit for data that is put into a message. Protobuf cannot represent 2 GiB. */
     private static final long MAX_IN_MEMORY_BYTES =
             Math.min(Integer.MAX_VALUE, Runtime.getRuntime().maxMemory() / 2);
@@ -47,6 +56,9 @@ final class Snapshots {
     private final RateLimitedLogger fetchLog = new RateLimitedLogger(SidecarClient.class);
     private final Session.Context context;
     private final @Nullable SnapshotHandler handler;
+
+    /** For each member, a future per unfinished snapshot, oldest first. It completes when the transfer may start. */
+    private final Map<MemberId, Set<CompletableFuture<Void>>> turns = new HashMap<>();
 
     Snapshots(Session.Context context, @Nullable SnapshotHandler handler) {
         this.context = context;
@@ -66,11 +78,14 @@ final class Snapshots {
         CompletableFuture<Void> transfer = session == null
                 ? CompletableFuture.failedFuture(new IOException("not connected to the sidecar"))
                 : session.newOperation();
+        CompletableFuture<Void> turn = new CompletableFuture<>();
+        updateTurns(snapshot.peer(), queue -> queue.add(turn));
         CompletableFuture<Void> result = new CompletableFuture<>();
         var unused = result.whenComplete((done, failure) -> transfer.cancel(false));
         unused = transfer.whenCompleteAsync(
                 (done, failure) -> {
                     connection.close();
+                    updateTurns(snapshot.peer(), queue -> queue.remove(turn));
                     try {
                         data.close();
                     } catch (IOException | RuntimeException e) {
@@ -83,7 +98,7 @@ final class Snapshots {
         if (session != null) {
             // Otherwise, the snapshot could overtake the membership that adds its recipient.
             CompletableFuture<?> membership = session.lastMembershipResult();
-            start(transfer, () -> {
+            Session.Task exchange = () -> {
                 SendSnapshot.Builder request = SendSnapshot.newBuilder()
                         .setSession(session.welcome().getSession())
                         .setMessage(Session.encode(inline ? withData(snapshot, ByteString.EMPTY) : snapshot))
@@ -98,9 +113,16 @@ final class Snapshots {
                 start(transfer, () -> upload(data, connection, transfer));
                 String error = session.read(connection, RESULT).getResult().getError();
                 Session.complete(transfer, error.isEmpty() ? null : new IOException(error));
-            });
+            };
+            unused = turn.thenRun(() -> start(transfer, exchange));
         }
         return result;
+    }
+
+    private synchronized void updateTurns(MemberId member, Consumer<Set<CompletableFuture<Void>>> change) {
+        Set<CompletableFuture<Void>> queue = turns.computeIfAbsent(member, id -> new LinkedHashSet<>());
+        change.accept(queue);
+        queue.stream().limit(MAX_TRANSFERS_PER_MEMBER).forEach(turn -> turn.complete(null));
     }
 
     private void report(Envelope snapshot, @Nullable Throwable failure) {
@@ -202,6 +224,9 @@ final class Snapshots {
     }
 
     private void start(CompletableFuture<Void> transfer, Session.Task task) {
+        if (transfer.isDone()) {
+            return;
+        }
         context.threads().execute(() -> {
             try {
                 task.run();

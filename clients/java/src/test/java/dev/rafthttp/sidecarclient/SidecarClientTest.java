@@ -29,6 +29,7 @@ import dev.rafthttp.session.FromNode;
 import dev.rafthttp.session.Goodbye;
 import dev.rafthttp.session.Member;
 import dev.rafthttp.session.Membership;
+import dev.rafthttp.session.Ping;
 import dev.rafthttp.session.Result;
 import dev.rafthttp.session.SnapshotOffer;
 import dev.rafthttp.session.ToNode;
@@ -152,6 +153,7 @@ class SidecarClientTest {
         sidecar.socket.close();
 
         await().until(() -> raft.unreachable().equals(List.of(PEER, PEER)));
+        assertThat(losses).extracting(Loss::reason).containsOnly("no_session");
     }
 
     @Test
@@ -247,6 +249,17 @@ class SidecarClientTest {
     }
 
     @Test
+    void shouldEndSessionWhenProcessWasSuspendedDuringHandshake() throws Exception {
+        client.start();
+        Wire first = new Wire();
+
+        clock.addAndGet(SECONDS.toNanos(4));
+        first.welcome();
+
+        assertThat(first.in.read()).as("end of stream").isEqualTo(-1);
+    }
+
+    @Test
     void shouldStopWhenSidecarBelongsToAnotherMember() throws Exception {
         CompletableFuture<Void> pending = client.forgetPeer(PEER);
         client.start();
@@ -298,6 +311,26 @@ class SidecarClientTest {
 
         assertThat(new Wire().first.getSendSnapshot().getInline()).isTrue();
         assertThat(added).succeedsWithin(TIMEOUT);
+    }
+
+    @Test
+    void shouldQueueSurplusSnapshotsWithoutDelayingOtherMembers() throws Exception {
+        Wire sidecar = connect();
+        for (int i = 0; i < 33; i++) {
+            client.send(message(MsgSnap, i));
+        }
+        Wire transfer = new Wire();
+        for (int i = 1; i < 32; i++) {
+            sidecar.write(ToNode.newBuilder().setPing(Ping.getDefaultInstance()));
+            transfer = new Wire();
+        }
+
+        client.send(message(MsgSnap, 1).toBuilder().setTo(0xc).build());
+
+        assertThat(new Wire().first.getSendSnapshot().getMessage().getMember()).isEqualTo(0xc);
+        transfer.write(ToNode.newBuilder().setResult(Result.getDefaultInstance()));
+        assertThat(Session.decode(new Wire().first.getSendSnapshot().getMessage()))
+                .isEqualTo(Envelope.of(message(MsgSnap, 32)));
     }
 
     @ParameterizedTest
