@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"crypto/tls"
 	"encoding/binary"
 	"errors"
 	"io"
@@ -53,6 +54,9 @@ func (r *rig) Receive(ctx context.Context, m Message) error {
 	select {
 	case r.received <- string(m.Raftpb):
 	case <-ctx.Done():
+	}
+	if string(m.Raftpb) == "garbage" {
+		return errors.New("cannot decode")
 	}
 	return nil
 }
@@ -160,6 +164,15 @@ func TestMessagesKeepTheirOrder(t *testing.T) {
 	}
 }
 
+func TestSessionContinuesAfterRejectedMessage(t *testing.T) {
+	r := newRig(t)
+	s, _, _ := r.open()
+	for _, want := range []string{"garbage", "next"} {
+		s.sendMessage(want)
+		equal(t, next(t, r.received), want)
+	}
+}
+
 func TestUrgentMessageOvertakesFullBulkQueue(t *testing.T) {
 	r := newRig(t)
 	s, _, _ := r.open()
@@ -226,6 +239,17 @@ func TestSuspensionEndsSessionBeforeNextDelivery(t *testing.T) {
 		t.Fatalf("received %q", m)
 	case <-ctx.Done():
 		equal(t, context.Cause(ctx), errSuspended)
+	}
+}
+
+func TestSuspensionDuringHandshakeEndsSession(t *testing.T) {
+	r := newRig(t)
+	s := r.accept()
+	s.expect(fromNodeHello)
+	time.Sleep(silenceTimeout) // The client cannot tell this from a suspension.
+	s.Write(encodeFrame(toNodeWelcome, nil))
+	if b, err := s.r.ReadByte(); err == nil {
+		t.Fatalf("the session continued with byte %d", b)
 	}
 }
 
@@ -374,6 +398,11 @@ func TestInvalidURLIsRejected(t *testing.T) {
 		_, err := Start(Config{URL: url, Member: 1}, nil)
 		contains(t, err, "invalid URL")
 	}
+}
+
+func TestTLSNeedsHTTPS(t *testing.T) {
+	_, err := Start(Config{URL: "http://localhost:2381", Member: 1, TLS: &tls.Config{}}, nil)
+	contains(t, err, "must be https")
 }
 
 func FuzzDecode(f *testing.F) {

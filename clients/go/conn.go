@@ -37,6 +37,9 @@ type dialer struct {
 
 func newDialer(config Config) (*dialer, error) {
 	u, err := url.Parse(config.URL)
+	if err == nil && config.TLS != nil && u.Scheme != "https" {
+		return nil, fmt.Errorf("sidecar: invalid URL %q: Config.TLS is set, so the scheme must be https", config.URL)
+	}
 	if err == nil && u.Scheme == "unix" && u.Host == "" && u.Path != "" {
 		return &dialer{network: "unix", address: u.Path, host: "localhost", tokenFile: config.TokenFile}, nil
 	}

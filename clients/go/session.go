@@ -73,6 +73,9 @@ func (s *session) handshake() (welcome fields, err error) {
 	c.session = s // Later membership changes are queued behind the Hello.
 	hello := encodeHello(c.config.Member, c.config.Cluster, c.membership.restart())
 	c.mu.Unlock()
+	// The Hello counts as the first ping, so that a suspension during the handshake ends the session too.
+	now := time.Now()
+	s.lastTick.Store(&now)
 	if err := s.conn.send(hello); err != nil {
 		return welcome, err
 	}
