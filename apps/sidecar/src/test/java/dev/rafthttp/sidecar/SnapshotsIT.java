@@ -30,6 +30,7 @@ import dev.rafthttp.sidecar.fixture.SidecarPair;
 import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.sidecar.fixture.TestNode;
 import dev.rafthttp.spi.FileSnapshotStore;
+import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.BufferedReader;
 import java.io.EOFException;
@@ -182,7 +183,10 @@ class SnapshotsIT extends SidecarPair {
         startWithLibrary(dialect);
         Message withinLimit = Sidecars.snapshot(LIMIT_BYTES / 2);
 
-        assertThat(result(Envelope.of(withinLimit))).isEmpty();
+        try (LogLines log = LogLines.named("dev.rafthttp")) {
+            assertThat(result(Envelope.of(withinLimit))).isEmpty();
+            assertThat(log.warnings()).noneMatch(line -> line.contains("upload"));
+        }
         assertThat(result(LARGE)).contains("limit of " + LIMIT_BYTES, "send the data separately");
         assertThat(TestNode.result(sender().sendSnapshot(BARE, DATA.newInput())))
                 .isEmpty();

@@ -518,9 +518,13 @@ final class ClusterGuard {
     void reject(AsyncContext exchange, RejectedException rejection, Runnable then) {
         HttpServletRequest request = (HttpServletRequest) exchange.getRequest();
         RejectionReason reason = rejection.rejection();
-        // Do not log these two reasons, which are routine during startup and shutdown.
-        LogLimiter limiter =
-                reason == RejectionReason.NO_NODE || reason == RejectionReason.NOT_RUNNING ? null : logs.get(reason);
+        LogLimiter limiter = switch (reason) {
+            // Routine during startup and shutdown.
+            case NO_NODE, NOT_RUNNING -> null;
+            // Declines a snapshot upload, after which the sender falls back to a post or a message.
+            case NOT_FOUND -> null;
+            default -> logs.get(reason);
+        };
         if (limiter != null) {
             limiter.log(
                     LOG,
