@@ -105,7 +105,7 @@ class MemberEndpointsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"GET, /", "GET, /v1/status", "POST, /v1/messages", "PUT, /v1/peers/2", "GET, /healthz", "GET, /metrics"
+    @CsvSource({"GET, /", "GET, /v1/status", "POST, /v1/faults", "PUT, /v1/members/2", "GET, /healthz", "GET, /metrics"
     })
     void shouldSuggestApiPortForApiPaths(String method, String path) throws Exception {
         try (ScriptedPeer client = new ScriptedPeer(member.url())) {

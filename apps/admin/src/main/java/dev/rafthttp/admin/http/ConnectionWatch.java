@@ -11,14 +11,14 @@ import org.eclipse.jetty.util.Callback;
 
 /**
  * Detects that a client has closed its connection while the response is idle. Jetty notices a closed connection only on
- * the next write, and the messages in that write would be lost.
+ * the next write, and until then the client would count against the reader limit.
  *
  * <p>An endpoint allows only one read interest at a time, and Jetty registers its own after the exchange. The watch
  * must therefore be stopped before the exchange completes.
  *
  * <p>Thread-safe. {@link #onDisconnect} is invoked without holding the lock.
  */
-public final class ConnectionWatch implements Callback {
+final class ConnectionWatch implements Callback {
     private static final int DISCARD_BUFFER_BYTES = 1 << 10;
 
     private final EndPoint connection;
@@ -30,13 +30,13 @@ public final class ConnectionWatch implements Callback {
     private boolean stopped;
 
     /** @param onDisconnect called once when the client closes the connection; must not block */
-    public ConnectionWatch(EndPoint connection, Runnable onDisconnect) {
+    ConnectionWatch(EndPoint connection, Runnable onDisconnect) {
         this.connection = connection;
         this.onDisconnect = onDisconnect;
     }
 
     /** Starts watching, unless already stopped. The connection must not be reused for another request. */
-    public synchronized void start() {
+    synchronized void start() {
         if (!stopped) {
             started = true;
             idleMillis = connection.getIdleTimeout();
@@ -46,7 +46,7 @@ public final class ConnectionWatch implements Callback {
     }
 
     /** Stops watching and returns control of the connection to Jetty. Must be called before the exchange completes. */
-    public synchronized void stop() {
+    synchronized void stop() {
         if (stopped) {
             return;
         }

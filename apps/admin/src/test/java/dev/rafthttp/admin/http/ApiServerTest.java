@@ -43,7 +43,7 @@ class ApiServerTest {
         Socket client = new Socket(url.getHost(), url.getPort());
         client.getOutputStream()
                 .write(ascii(
-                        "POST /v1/messages HTTP/1.1\r\nHost: localhost\r\nContent-Length: " + BODY_BYTES + "\r\n\r\n"));
+                        "PUT /v1/faults HTTP/1.1\r\nHost: localhost\r\nContent-Length: " + BODY_BYTES + "\r\n\r\n"));
         assertThat(requestReceived.await(20, TimeUnit.SECONDS)).isTrue();
         return client;
     }

@@ -50,7 +50,7 @@ class WebGuardTest {
     private String respond(String... headers) throws Exception {
         try (Socket client = new Socket(url.getHost(), url.getPort())) {
             client.setSoTimeout(20_000);
-            String request = "POST /v1/peers HTTP/1.1\r\n" + String.join("\r\n", headers)
+            String request = "POST /v1/faults HTTP/1.1\r\n" + String.join("\r\n", headers)
                     + "\r\nConnection: close\r\nContent-Length: 0\r\n\r\n";
             client.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
             return new String(client.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

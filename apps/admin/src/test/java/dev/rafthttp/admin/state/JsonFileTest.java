@@ -34,19 +34,19 @@ class JsonFileTest {
         try (Recording recording = new Recording()) {
             recording.enable("jdk.FileForce").withoutThreshold();
             recording.start();
-            new JsonFile(state.resolve("peers.json")).write(new Content("b"));
+            new JsonFile(state.resolve("members.json")).write(new Content("b"));
             recording.dump(events);
         }
 
         assertThat(RecordingFile.readAllEvents(events).stream()
                         .sorted(Comparator.comparing(RecordedEvent::getStartTime))
                         .map(event -> Path.of(event.getString("path"))))
-                .containsSubsequence(directory, state.resolve("peers.json.new"), state);
+                .containsSubsequence(directory, state.resolve("members.json.new"), state);
     }
 
     @Test
     void shouldRejectOversizedFileOnReadAndWrite() throws IOException {
-        JsonFile file = new JsonFile(Files.write(directory.resolve("peers.json"), new byte[(1 << 20) + 1]));
+        JsonFile file = new JsonFile(Files.write(directory.resolve("members.json"), new byte[(1 << 20) + 1]));
 
         assertThatThrownBy(() -> file.read(json -> json)).hasMessageContaining("limit of 1048576 bytes");
         assertThatThrownBy(() -> file.write(new Content("x".repeat(1 << 20)))).hasMessageContaining("limit of 1048576");
@@ -59,7 +59,7 @@ class JsonFileTest {
         {"cluster":"1","put":[{}],"removed":[]} | "id" is missing
         """)
     void shouldReportPathAndCauseWhenFileIsInvalid(String content, String error) throws IOException {
-        Path path = Files.writeString(directory.resolve("peers.json"), content);
+        Path path = Files.writeString(directory.resolve("members.json"), content);
         ChangesFile<MemberId> file = new ChangesFile<>(path, ClusterId.parse("1"), (id, json) -> id, id -> id);
 
         assertThatThrownBy(file::read)
