@@ -16,8 +16,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
-import org.eclipse.jetty.client.BytesRequestContent;
-import org.eclipse.jetty.client.ContentResponse;
 import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.client.InputStreamResponseListener;
 import org.eclipse.jetty.client.Request;
@@ -25,7 +23,6 @@ import org.eclipse.jetty.client.Response;
 import org.eclipse.jetty.client.transport.HttpClientTransportOverHTTP;
 import org.eclipse.jetty.http.HttpCookieStore;
 import org.eclipse.jetty.http.HttpHeader;
-import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.io.ClientConnector;
 import org.eclipse.jetty.io.Transport;
@@ -47,12 +44,6 @@ public final class SidecarHttp implements AutoCloseable {
 
     /** The thread pool size, which allows for one selector thread and a few I/O threads. */
     private static final int THREADS = 8;
-
-    /**
-     * The socket buffer size. It is kept small because heartbeats cannot overtake entries that are already buffered. By
-     * default, Linux would grow the buffers to several megabytes.
-     */
-    private static final int SOCKET_BUFFER_BYTES = 128 << 10;
 
     private static final int MAX_ERROR_BYTES = 4 << 10;
 
@@ -81,10 +72,9 @@ public final class SidecarHttp implements AutoCloseable {
         QueuedThreadPool threads = new QueuedThreadPool(THREADS);
         threads.setName("sidecar-http");
         threads.setDaemon(true);
-        ClientConnector connector = new LocalConnector(trusted);
+        ClientConnector connector = new ClientConnector();
+        trusted.map(TrustedCa::newSslContextFactory).ifPresent(connector::setSslContextFactory);
         connector.setSelectors(1);
-        connector.setReceiveBufferSize(SOCKET_BUFFER_BYTES);
-        connector.setSendBufferSize(SOCKET_BUFFER_BYTES);
         connector.setExecutor(threads);
         http = new HttpClient(new HttpClientTransportOverHTTP(connector));
         http.setExecutor(threads);
@@ -103,41 +93,16 @@ public final class SidecarHttp implements AutoCloseable {
         }
     }
 
-    /** Creates a request without sending it. */
-    public Request request(HttpMethod method, String path) {
+    /** Creates a {@code GET} request without sending it. */
+    Request request(String path) {
         String scheme = "https".equalsIgnoreCase(sidecar.getScheme()) ? "https" : "http";
         // Set the host separately, because Jetty rejects URLs whose host name contains an underscore. Underscores are
         // common in container names.
         Request request =
-                address.apply(http.newRequest(scheme + "://localhost" + path)).method(method);
+                address.apply(http.newRequest(scheme + "://localhost" + path));
         token.ifPresent(supplier ->
                 request.headers(headers -> headers.put(HttpHeader.AUTHORIZATION, "Bearer " + supplier.get())));
         return request;
-    }
-
-    /**
-     * Sends a request without a body and waits up to 5 s for the complete response.
-     *
-     * @throws IOException if the request fails or times out
-     */
-    public ContentResponse send(HttpMethod method, String path) throws IOException, InterruptedException {
-        return execute(request(method, path));
-    }
-
-    /** Sends a request with a JSON body and waits up to 5 s for the complete response. */
-    public ContentResponse send(HttpMethod method, String path, String json) throws IOException, InterruptedException {
-        return execute(request(method, path)
-                .body(new BytesRequestContent("application/json", json.getBytes(StandardCharsets.UTF_8))));
-    }
-
-    private static ContentResponse execute(Request request) throws IOException, InterruptedException {
-        try {
-            return request.timeout(TIMEOUT_SECONDS, TimeUnit.SECONDS).send();
-        } catch (ExecutionException e) {
-            throw new IOException(Failures.brief(e), e);
-        } catch (TimeoutException e) {
-            throw noResponse(e);
-        }
     }
 
     /**
@@ -150,7 +115,7 @@ public final class SidecarHttp implements AutoCloseable {
      * @throws IOException if the request fails or the status is not 200
      */
     public InputStream get(String path, Map<String, String> headers) throws IOException, InterruptedException {
-        Request request = request(HttpMethod.GET, path).headers(fields -> headers.forEach(fields::put));
+        Request request = request(path).headers(fields -> headers.forEach(fields::put));
         InputStreamResponseListener listener = new InputStreamResponseListener();
         request.send(listener);
         ResponseBody response = new ResponseBody(request, listener.getInputStream());
@@ -163,40 +128,19 @@ public final class SidecarHttp implements AutoCloseable {
         }
     }
 
-    /**
-     * Sends a {@code PUT} request with a JSON body and waits up to 5 s for the response.
-     *
-     * @throws IOException if the request fails or the status is not 2xx
-     */
-    public void put(String path, String json) throws IOException, InterruptedException {
-        ContentResponse response = send(HttpMethod.PUT, path, json);
-        if (!HttpStatus.isSuccess(response.getStatus())) {
-            throw unexpectedStatus(response.getStatus(), response.getContentAsString());
-        }
-    }
-
     private static void awaitHeaders(InputStreamResponseListener response, InputStream body)
             throws IOException, InterruptedException {
         try {
             Response headers = response.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
             if (headers.getStatus() != HttpStatus.OK_200) {
-                byte[] errorBody = body.readNBytes(MAX_ERROR_BYTES);
-                throw unexpectedStatus(headers.getStatus(), new String(errorBody, StandardCharsets.UTF_8));
+                String error = new String(body.readNBytes(MAX_ERROR_BYTES), StandardCharsets.UTF_8);
+                throw new IOException("server responded with " + headers.getStatus() + ": " + error.strip());
             }
         } catch (ExecutionException e) {
             throw new IOException(Failures.brief(e), e);
         } catch (TimeoutException e) {
-            throw noResponse(e);
+            throw new IOException("no response within " + TIMEOUT_SECONDS + " s", e);
         }
-    }
-
-    private static IOException noResponse(TimeoutException cause) {
-        return new IOException("no response within " + TIMEOUT_SECONDS + " s", cause);
-    }
-
-    /** Returns an exception for an unexpected response status. */
-    public static IOException unexpectedStatus(int status, String body) {
-        return new IOException("server responded with " + status + ": " + body.strip());
     }
 
     @Override

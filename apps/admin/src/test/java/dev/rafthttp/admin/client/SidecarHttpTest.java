@@ -7,7 +7,6 @@ import dev.rafthttp.admin.config.SidecarAddress;
 import java.net.URI;
 import java.util.Optional;
 import org.eclipse.jetty.client.Request;
-import org.eclipse.jetty.http.HttpMethod;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -24,7 +23,7 @@ class SidecarHttpTest {
     })
     void shouldTargetConfiguredHostAndPort(URI sidecar, String host, int port) {
         Request request = new SidecarHttp(sidecar, Optional.empty(), Optional.empty())
-                .request(HttpMethod.GET, "/v1/tap?type=MsgApp");
+                .request("/v1/tap?type=MsgApp");
 
         assertThat(request.getScheme()).isEqualTo(sidecar.getScheme());
         assertThat(request.getHost()).isEqualTo(host);

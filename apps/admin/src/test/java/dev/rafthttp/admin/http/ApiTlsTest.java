@@ -8,7 +8,6 @@ import dev.rafthttp.admin.client.SidecarHttp;
 import dev.rafthttp.admin.client.TrustedCa;
 import dev.rafthttp.admin.config.TokenFile;
 import dev.rafthttp.fixture.TestCa;
-import dev.rafthttp.internal.tls.TlsContexts;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.tls.TlsVersion;
@@ -74,13 +73,9 @@ class ApiTlsTest {
     private String getStatus(Optional<String> token, TestCa issuer, Map<String, String> headers) throws Exception {
         try (SidecarHttp http = new SidecarHttp(url, token.map(secret -> () -> secret), Optional.of(trusted(issuer)))) {
             http.start();
-            return getStatus(http, headers);
-        }
-    }
-
-    private static String getStatus(SidecarHttp http, Map<String, String> headers) throws Exception {
-        try (InputStream responseBody = http.get("/v1/status", headers)) {
-            return new String(responseBody.readAllBytes(), StandardCharsets.UTF_8);
+            try (InputStream responseBody = http.get("/v1/status", headers)) {
+                return new String(responseBody.readAllBytes(), StandardCharsets.UTF_8);
+            }
         }
     }
 
@@ -128,26 +123,13 @@ class ApiTlsTest {
     }
 
     @Test
-    void shouldKeepServingClientAfterTokenAndCaRotation() throws Exception {
-        TokenFile token = TokenFile.read(directory.resolve("token"));
-        TestCa next = new TestCa("next");
-        try (SidecarHttp http = new SidecarHttp(url, Optional.of(token), Optional.of(trusted(ca)))) {
-            http.start();
-            // Force a new connection for each request.
-            Map<String, String> close = Map.of("Connection", "close");
-            assertThat(getStatus(http, close)).isEqualTo("hello");
+    void shouldAcceptOnlyNewTokenWhenFileChanges() throws Exception {
+        Files.writeString(directory.resolve("token"), "new");
 
-            Files.writeString(token.path(), "new");
-            next.mutual(directory, "node", "127.0.0.1");
-            Files.writeString(directory.resolve("trusted.pem"), next.pem());
-            await().atMost(Duration.ofSeconds(60))
-                    .untilAsserted(() -> assertThatThrownBy(() -> getStatus(SECRET, next, Map.of()))
-                            .hasMessageContaining("server responded with 401"));
-
-            await().atMost(Duration.ofSeconds(60))
-                    .ignoreExceptions()
-                    .untilAsserted(() -> assertThat(getStatus(http, close)).isEqualTo("hello"));
-        }
+        await().atMost(Duration.ofSeconds(60))
+                .untilAsserted(() -> assertThatThrownBy(() -> getStatus(SECRET, ca, Map.of()))
+                        .hasMessageContaining("server responded with 401"));
+        assertThat(getStatus(Optional.of("new"), ca, Map.of())).isEqualTo("hello");
     }
 
     @Test
@@ -160,7 +142,7 @@ class ApiTlsTest {
     }
 
     private SSLSocket connect() throws IOException {
-        return (SSLSocket) TlsContexts.load(PeerTls.trustOnly(trusted(ca).file()))
+        return (SSLSocket) trusted(ca).context()
                 .getSocketFactory()
                 .createSocket("127.0.0.1", url.getPort());
     }

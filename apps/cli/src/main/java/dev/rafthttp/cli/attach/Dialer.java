@@ -3,9 +3,7 @@ package dev.rafthttp.cli.attach;
 import dev.rafthttp.admin.config.SidecarAddress;
 import dev.rafthttp.cli.tap.TapSource;
 import dev.rafthttp.internal.net.UrlHost;
-import dev.rafthttp.internal.tls.TlsContexts;
 import dev.rafthttp.sidecar.session.SessionApi;
-import dev.rafthttp.tls.PeerTls;
 import java.io.IOException;
 import java.nio.channels.SocketChannel;
 import javax.net.ssl.SSLParameters;
@@ -40,7 +38,7 @@ record Dialer(TapSource source) {
 
     private SSLSocket tls(SocketChannel channel) throws IOException {
         SSLSocketFactory factory = source.trustedCa().isPresent()
-                ? TlsContexts.load(PeerTls.trustOnly(source.trustedCa().get().file()))
+                ? source.trustedCa().get().context()
                         .getSocketFactory()
                 : (SSLSocketFactory) SSLSocketFactory.getDefault();
         UrlHost host = UrlHost.of(source.url());
