@@ -98,12 +98,6 @@ public final class Command {
         return this;
     }
 
-    /** Removes a variable from the environment. */
-    public Command withoutEnv(String name) {
-        builder.environment().remove(name);
-        return this;
-    }
-
     /**
      * Redirects standard input from a file. By default, {@link #run} provides empty input and {@link #start} provides a
      * pipe.

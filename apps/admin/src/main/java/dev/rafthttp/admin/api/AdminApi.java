@@ -125,14 +125,6 @@ public final class AdminApi implements AutoCloseable {
         server.start();
     }
 
-    /**
-     * Schedules a non-blocking task. If the server has not started yet, the delay begins when it starts. The task is
-     * discarded if the server is closed.
-     */
-    public void schedule(Runnable task, long delayMillis) {
-        server.schedule(task, delayMillis);
-    }
-
     /** Marks the service as not ready and emits the {@code draining} event. */
     public void drain(Duration grace) {
         health.drain();

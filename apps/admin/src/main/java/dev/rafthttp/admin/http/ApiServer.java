@@ -17,8 +17,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -69,11 +67,6 @@ public final class ApiServer implements AutoCloseable {
     private final Optional<UnixSocketFile> socketFile;
     private final Optional<ApiTls> tls;
     private boolean isBound;
-
-    /** Tasks scheduled before the server started. This list's monitor also guards {@link #hasStarted}. */
-    private final List<Runnable> deferred = new ArrayList<>();
-
-    private boolean hasStarted;
 
     /**
      * Creates a server without binding it.
@@ -217,11 +210,6 @@ public final class ApiServer implements AutoCloseable {
         } catch (Exception e) {
             throw new IllegalStateException("failed to start the API server", e);
         }
-        synchronized (deferred) {
-            hasStarted = true;
-            deferred.forEach(Runnable::run);
-            deferred.clear();
-        }
     }
 
     /**
@@ -256,20 +244,5 @@ public final class ApiServer implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-    }
-
-    /**
-     * Schedules a non-blocking task. If the server has not started yet, the delay begins when it starts. The task is
-     * discarded if the server is closed.
-     */
-    public void schedule(Runnable task, long delayMillis) {
-        synchronized (deferred) {
-            if (!hasStarted) {
-                // Jetty's scheduler silently discards tasks until it has started.
-                deferred.add(() -> schedule(task, delayMillis));
-                return;
-            }
-        }
-        jetty.getScheduler().schedule(task, delayMillis, TimeUnit.MILLISECONDS);
     }
 }

@@ -10,7 +10,7 @@ import org.eclipse.jetty.server.Request;
 import org.jspecify.annotations.Nullable;
 
 /** Validates the {@code Content-Type} and {@code Content-Encoding} request headers. */
-public final class BodyType {
+final class BodyType {
     private BodyType() {}
 
     /**
@@ -20,7 +20,7 @@ public final class BodyType {
      * @return the media type of the body
      * @throws RejectedRequestException if the media type or encoding is unsupported
      */
-    public static String check(Request request, String... supported) {
+    static String check(Request request, String... supported) {
         String expected = String.join(" or ", supported);
         Optional<String> encoding = encoding(request);
         if (encoding.isPresent()) {
@@ -43,7 +43,7 @@ public final class BodyType {
     }
 
     /** Returns the content encoding, or empty for the identity encoding. */
-    public static Optional<String> encoding(Request request) {
+    private static Optional<String> encoding(Request request) {
         return request.getHeaders().getFields(HttpHeader.CONTENT_ENCODING).stream()
                 .map(HttpField::getValue)
                 .map(String::valueOf)

@@ -61,17 +61,6 @@ public final class JsonFields {
         return field(name, expected, any -> true).flatMap(value -> parse(name, value, expected, parser));
     }
 
-    /** Parses a required array of strings. */
-    public <T> List<T> list(String name, String expected, Function<String, T> parser) {
-        Predicate<JsonElement> isStrings = value -> value.isJsonArray()
-                && value.getAsJsonArray().asList().stream()
-                        .allMatch(each -> each.isJsonPrimitive()
-                                && each.getAsJsonPrimitive().isString());
-        return field(name, "a list of " + expected, isStrings).isPresent()
-                ? oneOrList(name, expected, parser)
-                : List.of();
-    }
-
     /** Parses a required field that is either a single value or an array. */
     public <T> List<T> oneOrList(String name, String expected, Function<String, T> parser) {
         return field(name, expected, any -> true).stream()
@@ -125,11 +114,6 @@ public final class JsonFields {
 
     public boolean has(String name) {
         return json.has(name);
-    }
-
-    /** Returns true if no errors have been recorded. */
-    public boolean isValid() {
-        return errors.isEmpty();
     }
 
     /** Throws an {@link IllegalArgumentException} that lists all recorded errors, if any. */

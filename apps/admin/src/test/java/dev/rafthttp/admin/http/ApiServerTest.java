@@ -92,16 +92,4 @@ class ApiServerTest {
             assertThat(client.isClosed()).isFalse();
         }
     }
-
-    @Test
-    void shouldRunTaskThatWasScheduledBeforeStart() throws Exception {
-        CountDownLatch ran = new CountDownLatch(1);
-        try (ApiServer server = new ApiServer(url, new Handler.Sequence(), Duration.ofMillis(100))) {
-            server.schedule(ran::countDown, 1);
-
-            server.start();
-
-            assertThat(ran.await(20, TimeUnit.SECONDS)).isTrue();
-        }
-    }
 }

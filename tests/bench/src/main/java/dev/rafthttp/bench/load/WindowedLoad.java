@@ -102,16 +102,6 @@ public final class WindowedLoad {
         failIfAny(missing(sent));
     }
 
-    /**
-     * Waits until all sent messages have arrived. Unlike {@link #awaitAll}, this method returns the number of lost
-     * messages on timeout instead of throwing. Later calls do not wait for those messages.
-     */
-    public long awaitAllButLost() {
-        long lost = missing(sent);
-        sent -= lost;
-        return lost;
-    }
-
     private void failIfAny(long lost) {
         if (lost > 0) {
             throw new IllegalStateException("lost " + lost + " of " + sent + " messages");
