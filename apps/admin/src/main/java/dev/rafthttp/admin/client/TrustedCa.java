@@ -26,9 +26,9 @@ public final class TrustedCa {
         return new TrustedCa(file, TlsContexts.load(PeerTls.trustOnly(file)));
     }
 
-    /** Returns a client context that trusts only these CAs. */
-    public SSLContext context() {
-        return context;
+    /** Rereads the file, and returns a client context that trusts only its CAs. */
+    public SSLContext reload() throws IOException {
+        return read(file).context;
     }
 
     SslContextFactory.Client newSslContextFactory() {

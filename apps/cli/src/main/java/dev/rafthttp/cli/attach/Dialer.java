@@ -38,7 +38,7 @@ record Dialer(TapSource source) {
 
     private SSLSocket tls(SocketChannel channel) throws IOException {
         SSLSocketFactory factory = source.trustedCa().isPresent()
-                ? source.trustedCa().get().context()
+                ? source.trustedCa().get().reload()
                         .getSocketFactory()
                 : (SSLSocketFactory) SSLSocketFactory.getDefault();
         UrlHost host = UrlHost.of(source.url());
