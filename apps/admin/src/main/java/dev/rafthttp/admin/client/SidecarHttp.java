@@ -98,8 +98,7 @@ public final class SidecarHttp implements AutoCloseable {
         String scheme = "https".equalsIgnoreCase(sidecar.getScheme()) ? "https" : "http";
         // Set the host separately, because Jetty rejects URLs whose host name contains an underscore. Underscores are
         // common in container names.
-        Request request =
-                address.apply(http.newRequest(scheme + "://localhost" + path));
+        Request request = address.apply(http.newRequest(scheme + "://localhost" + path));
         token.ifPresent(supplier ->
                 request.headers(headers -> headers.put(HttpHeader.AUTHORIZATION, "Bearer " + supplier.get())));
         return request;

@@ -22,8 +22,7 @@ class SidecarHttpTest {
         "https://127.0.0.1:1, 127.0.0.1, 1",
     })
     void shouldTargetConfiguredHostAndPort(URI sidecar, String host, int port) {
-        Request request = new SidecarHttp(sidecar, Optional.empty(), Optional.empty())
-                .request("/v1/tap?type=MsgApp");
+        Request request = new SidecarHttp(sidecar, Optional.empty(), Optional.empty()).request("/v1/tap?type=MsgApp");
 
         assertThat(request.getScheme()).isEqualTo(sidecar.getScheme());
         assertThat(request.getHost()).isEqualTo(host);

@@ -142,9 +142,7 @@ class ApiTlsTest {
     }
 
     private SSLSocket connect() throws IOException {
-        return (SSLSocket) trusted(ca).reload()
-                .getSocketFactory()
-                .createSocket("127.0.0.1", url.getPort());
+        return (SSLSocket) trusted(ca).reload().getSocketFactory().createSocket("127.0.0.1", url.getPort());
     }
 
     private X509Certificate serverCertificate() throws IOException {

@@ -38,8 +38,7 @@ record Dialer(TapSource source) {
 
     private SSLSocket tls(SocketChannel channel) throws IOException {
         SSLSocketFactory factory = source.trustedCa().isPresent()
-                ? source.trustedCa().get().reload()
-                        .getSocketFactory()
+                ? source.trustedCa().get().reload().getSocketFactory()
                 : (SSLSocketFactory) SSLSocketFactory.getDefault();
         UrlHost host = UrlHost.of(source.url());
         SSLSocket socket = (SSLSocket) factory.createSocket(channel.socket(), host.name(), host.port(), true);
