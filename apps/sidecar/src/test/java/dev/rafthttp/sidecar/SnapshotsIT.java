@@ -156,7 +156,7 @@ class SnapshotsIT extends SidecarPair {
 
     @ParameterizedTest
     @EnumSource
-    void shouldDeliverSeparateDataAndShowIt(Dialect dialect) throws Exception {
+    void shouldDeliverSeparateDataAndReportProgress(Dialect dialect) throws Exception {
         b(withDialect(optionsOfB(), dialect));
         a(withDialect(optionsOfA(), dialect));
         BufferedReader events = lines(nodeA.resolve("/v1/events"));

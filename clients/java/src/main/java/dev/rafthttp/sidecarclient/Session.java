@@ -68,7 +68,7 @@ final class Session {
     private volatile long lastTickNanos;
     private volatile boolean isClosing;
 
-    /** What all sessions of a client share. The timer never runs the application's code. */
+    /** The state that all sessions of a client share. The timer never runs the application's code. */
     record Context(
             Endpoint endpoint,
             MemberId member,
@@ -79,7 +79,7 @@ final class Session {
             ScheduledExecutorService timer,
             LongSupplier clock) {}
 
-    /** A task that may block, and whose failure ends something. */
+    /** A task that may block or throw. */
     interface Task {
         void run() throws Exception;
     }

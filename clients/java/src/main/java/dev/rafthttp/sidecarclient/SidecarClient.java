@@ -301,7 +301,7 @@ public final class SidecarClient implements AutoCloseable {
     }
 
     /**
-     * Returns a future that completes when the client stops for good. It completes normally after {@link #close}, and
+     * Returns a future that completes when the client stops permanently. It completes normally after {@link #close}, and
      * fails with {@link WrongSidecarException} or {@link RemovedMemberException} if the node must stop. A removal is
      * first reported through {@link RaftCallback#reportRemoved}.
      */

@@ -7,7 +7,7 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecarclient.Peer;
 import java.util.concurrent.CompletionStage;
 
-/** What the library and a sidecar have in common: groups, snapshot uploads and peers. No method blocks. */
+/** A link with groups, snapshot uploads and peers, on the library or a sidecar. No method blocks. */
 interface ManagedLink extends PeerLink {
     @Override
     default void send(Message message) {

@@ -23,7 +23,7 @@ record NodeExecutor(ScheduledExecutorService thread, Runnable terminated)
         return new NodeExecutor(thread, thread::shutdown);
     }
 
-    /** Stops a thread of its own after the tasks that are due, so that the caller can close the node's store. */
+    /** Stops a dedicated thread after its due tasks have run, so that the caller can close the node's store. */
     void awaitExit() {
         thread.shutdown();
         try {

@@ -46,7 +46,7 @@ record TransportLink(MemberId local, JettyRaftTransport transport, ChunkReceiver
 
     @Override
     public void notifyRemoved(MemberId id) {
-        // The transport asks the callback.
+        // The transport calls the callback's isIdRemoved instead.
     }
 
     @Override

@@ -1,4 +1,4 @@
-/** What the sidecar tells its operator: events, log lines and recurring failures. */
+/** Events, log lines and recurring failures, for the sidecar's operator. */
 @NullMarked
 package dev.rafthttp.sidecar.events;
 
