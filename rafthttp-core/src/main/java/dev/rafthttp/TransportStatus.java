@@ -1,6 +1,5 @@
 package dev.rafthttp;
 
-import dev.rafthttp.tls.TlsStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

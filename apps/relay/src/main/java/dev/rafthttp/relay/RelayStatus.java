@@ -17,7 +17,7 @@ import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.relay.traffic.DirectionCounts;
 import dev.rafthttp.relay.traffic.MemberPair;
 import dev.rafthttp.relay.traffic.Traffic;
-import dev.rafthttp.tls.TlsStatus;
+import dev.rafthttp.TlsStatus;
 import io.prometheus.metrics.model.registry.Collector;
 import java.util.HashMap;
 import java.util.List;

@@ -18,7 +18,7 @@ import dev.rafthttp.sidecar.events.SendFailures;
 import dev.rafthttp.sidecar.peers.MemberNames;
 import dev.rafthttp.sidecar.peers.Peers;
 import dev.rafthttp.sidecar.session.Attachment;
-import dev.rafthttp.tls.TlsStatus;
+import dev.rafthttp.TlsStatus;
 import dev.rafthttp.transport.JettyRaftTransport;
 import io.prometheus.metrics.model.registry.Collector;
 import java.util.List;

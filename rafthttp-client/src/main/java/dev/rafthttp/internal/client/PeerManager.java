@@ -28,7 +28,7 @@ import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.tls.TlsStatus;
+import dev.rafthttp.TlsStatus;
 import java.net.URI;
 import java.time.Instant;
 import java.util.LinkedHashMap;

@@ -2,9 +2,9 @@ package dev.rafthttp.internal.tls;
 
 import dev.rafthttp.internal.util.CertificateNames;
 import dev.rafthttp.tls.PeerTls;
-import dev.rafthttp.tls.TlsStatus;
-import dev.rafthttp.tls.TlsStatus.Kind;
-import dev.rafthttp.tls.TlsStatus.Problem;
+import dev.rafthttp.TlsStatus;
+import dev.rafthttp.TlsStatus.Kind;
+import dev.rafthttp.TlsStatus.Problem;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;

@@ -19,7 +19,7 @@ import dev.rafthttp.admin.metrics.Collectors;
 import dev.rafthttp.admin.metrics.MetricsApi;
 import dev.rafthttp.admin.safety.SafetyWatch;
 import dev.rafthttp.admin.tap.Tap;
-import dev.rafthttp.tls.TlsStatus;
+import dev.rafthttp.TlsStatus;
 import io.prometheus.metrics.model.registry.Collector;
 import java.time.Duration;
 import java.util.ArrayList;

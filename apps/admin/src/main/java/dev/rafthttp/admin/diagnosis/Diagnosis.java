@@ -10,7 +10,7 @@ import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.admin.raft.RaftStatus;
 import dev.rafthttp.admin.raft.RaftStatus.State;
 import dev.rafthttp.internal.util.LogText;
-import dev.rafthttp.tls.TlsStatus;
+import dev.rafthttp.TlsStatus;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -9,7 +9,7 @@ import dev.rafthttp.internal.jetty.SharedBufferPool;
 import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.util.LimitedExecutor;
 import dev.rafthttp.tls.PeerTls;
-import dev.rafthttp.tls.TlsStatus;
+import dev.rafthttp.TlsStatus;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;

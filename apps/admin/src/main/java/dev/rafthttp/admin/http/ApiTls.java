@@ -6,7 +6,7 @@ import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.internal.util.SystemScheduler;
 import dev.rafthttp.tls.PeerTls;
-import dev.rafthttp.tls.TlsStatus;
+import dev.rafthttp.TlsStatus;
 import javax.net.ssl.SSLContext;
 import org.eclipse.jetty.io.ssl.SslHandshakeListener;
 import org.eclipse.jetty.server.AbstractConnector;

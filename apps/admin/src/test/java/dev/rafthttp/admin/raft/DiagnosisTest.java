@@ -11,7 +11,7 @@ import dev.rafthttp.PeerStatus;
 import dev.rafthttp.TransportStatus;
 import dev.rafthttp.admin.diagnosis.Diagnosis;
 import dev.rafthttp.admin.diagnosis.Problem;
-import dev.rafthttp.tls.TlsStatus;
+import dev.rafthttp.TlsStatus;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

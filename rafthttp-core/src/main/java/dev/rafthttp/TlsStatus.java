@@ -1,4 +1,4 @@
-package dev.rafthttp.tls;
+package dev.rafthttp;
 
 import java.nio.file.Path;
 import java.time.Instant;
