@@ -1,10 +1,10 @@
 package dev.rafthttp.internal.tls;
 
-import dev.rafthttp.internal.util.CertificateNames;
-import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.TlsStatus;
 import dev.rafthttp.TlsStatus.Kind;
 import dev.rafthttp.TlsStatus.Problem;
+import dev.rafthttp.internal.util.CertificateNames;
+import dev.rafthttp.tls.PeerTls;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;

@@ -1,10 +1,10 @@
 package dev.rafthttp.internal.tls;
 
+import dev.rafthttp.TlsStatus;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.Scheduler;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import dev.rafthttp.tls.PeerTls;
-import dev.rafthttp.TlsStatus;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;

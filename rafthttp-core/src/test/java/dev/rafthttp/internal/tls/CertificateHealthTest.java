@@ -3,12 +3,12 @@ package dev.rafthttp.internal.tls;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.entry;
 
+import dev.rafthttp.TlsStatus;
+import dev.rafthttp.TlsStatus.Kind;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.fixture.TestCa.Issued;
 import dev.rafthttp.tls.AllowedPeers;
 import dev.rafthttp.tls.PeerTls;
-import dev.rafthttp.TlsStatus;
-import dev.rafthttp.TlsStatus.Kind;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -6,14 +6,14 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.spi.ILoggingEvent;
+import dev.rafthttp.TlsStatus.Kind;
+import dev.rafthttp.TlsStatus.Problem;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.fixture.TestCa.Issued;
 import dev.rafthttp.fixture.VirtualScheduler;
 import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.testkit.ManualExecutor;
 import dev.rafthttp.tls.PeerTls;
-import dev.rafthttp.TlsStatus.Kind;
-import dev.rafthttp.TlsStatus.Problem;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,5 +1,6 @@
 package dev.rafthttp.admin.http;
 
+import dev.rafthttp.TlsStatus;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.SidecarAddress;
 import dev.rafthttp.admin.config.TokenFile;
@@ -9,7 +10,6 @@ import dev.rafthttp.internal.jetty.SharedBufferPool;
 import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.util.LimitedExecutor;
 import dev.rafthttp.tls.PeerTls;
-import dev.rafthttp.TlsStatus;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;

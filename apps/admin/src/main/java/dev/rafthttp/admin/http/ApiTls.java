@@ -1,12 +1,12 @@
 package dev.rafthttp.admin.http;
 
+import dev.rafthttp.TlsStatus;
 import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.internal.tls.TlsUsage;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.internal.util.SystemScheduler;
 import dev.rafthttp.tls.PeerTls;
-import dev.rafthttp.TlsStatus;
 import javax.net.ssl.SSLContext;
 import org.eclipse.jetty.io.ssl.SslHandshakeListener;
 import org.eclipse.jetty.server.AbstractConnector;

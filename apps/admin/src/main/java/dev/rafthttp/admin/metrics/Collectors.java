@@ -1,7 +1,7 @@
 package dev.rafthttp.admin.metrics;
 
-import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.TlsStatus;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import io.prometheus.metrics.core.metrics.CounterWithCallback;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
 import io.prometheus.metrics.model.registry.Collector;
