@@ -17,6 +17,8 @@ import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.Storage;
+import dev.rafthttp.internal.memory.MemoryBudget;
+import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.session.FromNode;
@@ -35,14 +37,18 @@ import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.BufferedReader;
 import java.io.EOFException;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.Stream;
+import org.eclipse.jetty.util.IO;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -384,6 +390,28 @@ class SnapshotsIT extends SidecarPair {
                 .contains("18446744073709551615 bytes");
         sync(sender());
         awaitNoFiles("a");
+    }
+
+    @Test
+    void shouldRejectSnapshotWhileMessagesOfOthersFillTheirMemoryQuota() throws Exception {
+        connect();
+        int bytes = LIMIT_BYTES - 1024;
+        SendSnapshot.Builder request = request(Envelope.of(Sidecars.snapshot(bytes)));
+        List<NodeSocket> transfers = new ArrayList<>();
+        for (int i = 0; i < MemoryBudget.ofProcess().maxMessageBytes() / (LIMIT_BYTES - Quota.FREE_BYTES); i++) {
+            transfers.add(sender().beginSnapshot(request));
+            running.add(0, transfers.get(i));
+            await().pollInterval(Duration.ofMillis(5)).until(() -> filesOf("a").size() == transfers.size());
+        }
+
+        assertThat(TestNode.result(sender().beginSnapshot(request.clone().setSize(-1))))
+                .contains("memory limit exceeded", "MsgSnap messages from the node");
+
+        transfers.forEach(IO::close);
+        awaitNoFiles("a");
+        NodeSocket transfer = sender().sendSnapshot(request, InputStream.nullInputStream());
+        fetch(receiver(), receiver().nextOffer());
+        assertThat(TestNode.result(transfer)).isEmpty();
     }
 
     @Test

@@ -6,6 +6,9 @@ import dev.rafthttp.RaftTransport;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.json.RoutedMessage;
+import dev.rafthttp.internal.error.MemoryLimitException;
+import dev.rafthttp.internal.memory.MemoryBudget;
+import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LimitedExecutor;
 import dev.rafthttp.raftpb.Message;
@@ -52,6 +55,12 @@ public final class OutgoingSnapshots {
     /** Loads one snapshot at a time into memory, for peers that accept it only as one message. */
     private final Executor loader;
 
+    /** Holds each MsgSnap until its connection closes. The transport charges for it only after the data is spooled. */
+    private final Quota messages = new Quota(
+            MemoryBudget.ofProcess(),
+            "MsgSnap messages from the node",
+            MemoryBudget.ofProcess().maxMessageBytes());
+
     /** The transfers whose connection is open, oldest first. Guarded by this. */
     private final Set<Transfer> transfers = new LinkedHashSet<>();
 
@@ -77,10 +86,13 @@ public final class OutgoingSnapshots {
 
     /** Starts a transfer on the connection's reading thread. Blocks. */
     void start(SendSnapshot request, NodeConnection connection) {
+        Quota.Charge charge = messages.open();
+        connection.closed().thenRun(charge::close);
         RoutedMessage routed;
         try {
             routed = outgoing.accept(request.getMessage(), true);
-        } catch (Outgoing.InvalidMessageException e) {
+            charge.reserve(request.getMessage().getRaftpb().size());
+        } catch (Outgoing.InvalidMessageException | MemoryLimitException e) {
             events.rejected(String.valueOf(e.getMessage()));
             respond(connection, "cannot send the snapshot: " + e.getMessage());
             return;
