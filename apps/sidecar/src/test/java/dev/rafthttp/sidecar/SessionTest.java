@@ -292,6 +292,17 @@ class SessionTest extends SidecarPair {
     }
 
     @Test
+    void shouldNameExpectedFramesWhenFirstFrameIsUnknown() throws Exception {
+        a();
+        NodeSocket other = open();
+
+        other.write(HexFormat.of().parseHex("04fa01012a"));
+
+        assertThat(other.read().getGoodbye().getDetail())
+                .contains("unexpected frame of an unknown kind: expected hello");
+    }
+
+    @Test
     void shouldKeepSessionWhenOtherConnectionsSendGarbage() throws Exception {
         a();
         Random random = new Random(20261125);

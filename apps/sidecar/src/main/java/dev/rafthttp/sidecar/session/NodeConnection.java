@@ -127,10 +127,12 @@ final class NodeConnection extends AbstractConnection implements Connection.Upgr
         this.exchange = first.apply(this);
     }
 
-    /** Returns the error for a known frame that an exchange does not accept. */
+    /** Returns the error for a frame that an exchange does not accept. */
     static ProtocolException unexpected(FromNode frame, String expected) {
-        return new ProtocolException(
-                "unexpected frame " + frame.getFrameCase().name().toLowerCase(Locale.ROOT) + ": expected " + expected);
+        String kind = frame.getFrameCase() == FromNode.FrameCase.FRAME_NOT_SET
+                ? "of an unknown kind"
+                : frame.getFrameCase().name().toLowerCase(Locale.ROOT);
+        return new ProtocolException("unexpected frame " + kind + ": expected " + expected);
     }
 
     /** Hands the connection to the exchange that the first frame asked for. Call on the reading thread. */

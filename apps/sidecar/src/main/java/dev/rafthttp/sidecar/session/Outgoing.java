@@ -124,7 +124,9 @@ public final class Outgoing {
 
     /** Drops and reports a message whose frame was skipped. */
     void unreadable(RaftMessage route, DropReason reason, String error) {
-        String remedy = reason == DropReason.TOO_LARGE ? "; send smaller messages or increase the sidecar's heap" : "";
+        String remedy = reason == DropReason.TOO_LARGE
+                ? "; send smaller messages or increase --max-message-bytes, which the sidecar's heap limits"
+                : "";
         drops.dropped(routed(route, Message.getDefaultInstance()), reason, error + remedy);
     }
 
