@@ -111,7 +111,6 @@ class UserCodeIT {
         RECEIVE_SNAPSHOT(
                 test -> test.sendSnapshot(test.b, B, A),
                 "SnapshotReceiver.directory",
-                "SnapshotReceiver.admit",
                 "SnapshotReceiver.freeBytes",
                 "SnapshotReceiver.receive",
                 "PeerListener.snapshotEnded"),
