@@ -23,7 +23,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -154,9 +153,9 @@ class SidecarGroupsIT extends SidecarPair {
         long sent = 0;
         // Node b is not reading, so these messages eventually exceed the inbox limit for the group.
         while (!firstPeerOf(nodeB).toString().contains("backlog_full")) {
-            sendAll(Collections.nCopies(8, inGroup(7, large)).toArray(Envelope[]::new));
-            sent += 8;
-            awaitReceived(sent);
+            // Send one at a time: both sidecars share this JVM's memory budget, so a could otherwise drop one too.
+            sendAll(inGroup(7, large));
+            awaitReceived(++sent);
         }
 
         Loss loss = sender().nextLoss(DropReason.BACKLOG_FULL);
