@@ -69,7 +69,7 @@ class DistributionIT {
             assertThat(files)
                     .extracting(file -> file.getFileName().toString())
                     .containsExactlyInAnyOrder(
-                            "bin", "lib", "licenses", "systemd", "LICENSE", "README.md", "raft.proto");
+                            "bin", "lib", "licenses", "systemd", "LICENSE", "README.md", "raft.proto", "session.proto");
         }
         assertThat(home.resolve("bin/rafthttp")).isExecutable();
         assertThat(home.resolve("lib")).isDirectoryNotContaining("glob:**{kvstore,sqlite,microraft}*");
@@ -115,7 +115,8 @@ class DistributionIT {
         Result result = rafthttp(typo);
 
         assertThat(result.status()).isEqualTo(2);
-        assertThat(result.stderr()).contains("'" + typo + "'", "Did you mean: rafthttp " + suggestion);
+        assertThat(result.stderr())
+                .contains("unknown command \"" + typo + "\"", "Did you mean: rafthttp " + suggestion);
     }
 
     @Test
