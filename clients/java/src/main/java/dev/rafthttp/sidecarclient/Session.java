@@ -43,6 +43,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The thread that calls {@link #open} and {@link #read} delivers the messages. Another thread writes, a third
  * delivers proposals, and the timer pings. Every failure leads to {@link #end}, which releases all of them.
  */
+@SuppressWarnings("UndefinedEquals") // Futures are compared by identity.
 final class Session {
     private static final int CONNECT_TIMEOUT_SECONDS = 5;
 
@@ -291,7 +292,7 @@ final class Session {
             CompletionStage<Void> accepted = context.callback.process(envelope);
             if (envelope.group() == Envelope.NO_GROUP) {
                 await(accepted);
-            } else if (accepted != RaftCallback.ACCEPTED) {
+            } else if (!accepted.equals(RaftCallback.ACCEPTED)) {
                 // Waiting for one group would stall the others.
                 accepted.whenComplete((done, failure) -> logRejection(envelope, failure));
             }
@@ -312,7 +313,7 @@ final class Session {
 
     /** @throws CompletionException if the stage fails or the session ends first */
     void await(CompletionStage<Void> stage) {
-        if (stage != RaftCallback.ACCEPTED) {
+        if (!stage.equals(RaftCallback.ACCEPTED)) {
             CompletableFuture<Void> operation = newOperation();
             stage.whenComplete((done, failure) -> complete(operation, failure));
             operation.join();

@@ -42,6 +42,7 @@ import org.jspecify.annotations.Nullable;
  * completes the operation (the result, a failure, a cancellation or the end of the session) closes the connection, and
  * thereby releases the threads.
  */
+@SuppressWarnings("UndefinedEquals") // Futures are compared by identity.
 final class Snapshots {
     private static final int CHUNK_BYTES = 64 << 10;
 
