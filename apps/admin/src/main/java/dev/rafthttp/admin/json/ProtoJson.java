@@ -30,7 +30,11 @@ public final class ProtoJson {
 
     private ProtoJson() {}
 
-    /** @throws IllegalArgumentException if the object contains an unknown or invalid field */
+    /**
+     * Sets the fields of a builder from a JSON object.
+     *
+     * @throws IllegalArgumentException if the object contains an unknown or invalid field
+     */
     public static void merge(JsonObject json, Message.Builder target) {
         NumberLimits.check(json, target.getDescriptorForType());
         try {

@@ -93,7 +93,11 @@ public final class SessionSocket implements Closeable {
         out.flush();
     }
 
-    /** @throws EOFException if the other end has closed the connection */
+    /**
+     * Reads the next frame.
+     *
+     * @throws EOFException if the other end has closed the connection
+     */
     public <T> T read(Parser<T> parser) throws IOException {
         T frame = parser.parseDelimitedFrom(in);
         if (frame == null) {

@@ -278,7 +278,7 @@ final class SimulatedSidecar implements AutoCloseable {
 
     /** Ends each snapshot transfer from the node with a result. An empty error means success. */
     void completeSnapshots(String error) {
-        for (Connection transfer : transfers) {
+        for (Connection transfer : List.copyOf(transfers)) {
             if (transfer.first.hasSendSnapshot() && transfers.remove(transfer)) {
                 transfer.write(ToNode.newBuilder().setResult(Result.newBuilder().setError(error)));
             }

@@ -50,7 +50,7 @@ public final class Outgoing {
     /** Receives the messages that are dropped before they reach the transport. */
     @FunctionalInterface
     public interface DropListener {
-        /** @param message the message, or only its route if it could not be parsed */
+        /** Called with the message, or only with its route if it could not be parsed. */
         void dropped(RoutedMessage message, DropReason reason, String error);
     }
 
