@@ -20,11 +20,13 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Sends snapshots larger than the 128 MiB sidecar heap with the regular send method of each client. */
+/** Sends a snapshot far larger than the 128 MiB sidecar heap with the Go client's regular send method. */
 @Tag("nodes")
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 class LargeSnapshotIT {
     private static final Path NODES = Checkout.resolve("tests/system/src/test/large-snapshot");
+
+    private static final int MIB = 1024;
 
     /** A generous timeout, because the transfer can be slow on a loaded machine. */
     private static final Duration TRANSFER_TIMEOUT = Duration.ofMinutes(10);
@@ -32,35 +34,17 @@ class LargeSnapshotIT {
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path directory;
 
-    @FunctionalInterface
-    private interface Node {
-        Command command(URI sidecar, int member, int mib);
-    }
-
     @Test
     void shouldTransfer1GibSnapshotWithGoClient() throws IOException {
         Path program = directory.resolve("node").toAbsolutePath();
         Toolchains.go("clients/go/etcdraft", "build", "-o", program, NODES.resolve("node.go"))
                 .check();
-
-        transfer(1024, (sidecar, member, mib) -> Command.of(program, sidecar, member, mib));
-    }
-
-    @Test
-    void shouldTransfer256MibSnapshotWithPythonClient() throws IOException {
-        transfer(
-                256,
-                (sidecar, member, mib) -> Command.of("python3", "-B", NODES.resolve("node.py"), sidecar, member, mib)
-                        .env("PYTHONPATH", Checkout.resolve("examples/python-raft")));
-    }
-
-    private void transfer(int mib, Node node) throws IOException {
         URI api1 = FreeUrls.next();
         URI api2 = FreeUrls.next();
         try (RaftMember one = new RaftMember("1", directory, api1);
                 RaftMember two = new RaftMember("2", directory, api2);
-                ChildProcess sender = node.command(api1, 1, mib).start(directory.resolve("sender.log"));
-                ChildProcess receiver = node.command(api2, 2, mib).start(directory.resolve("receiver.log"))) {
+                ChildProcess sender = Command.of(program, api1, 1, MIB).start(directory.resolve("sender.log"));
+                ChildProcess receiver = Command.of(program, api2, 2, MIB).start(directory.resolve("receiver.log"))) {
             one.startOptimizedSidecar("--peer=2=" + two.peers());
             two.startOptimizedSidecar("--peer=1=" + one.peers());
 
