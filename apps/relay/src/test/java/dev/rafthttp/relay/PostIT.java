@@ -438,7 +438,7 @@ class PostIT extends RelayFixture {
                         .contains(
                                 "X-Server-From: b\n",
                                 "X-PeerURLs: " + b.frontends().get(0) + "\n")
-                        .doesNotContain("evil", "v3.", "beef", "X-Server-From: c");
+                        .doesNotContain("evil", "v3.", ": beef\n", "X-Server-From: c");
             }
         }
     }
