@@ -154,7 +154,7 @@ final class PeerConnections {
      */
     void closeMoved() {
         dialers.closeMoved();
-        snapshots.leaveUnlisted();
+        snapshots.abortIfUrlRemoved();
     }
 
     void close() {

@@ -111,8 +111,8 @@ public final class SnapshotSender {
      * Handles a change of the peer's URLs. Transfers to a removed URL switch to another URL, or fail if they cannot
      * resume.
      */
-    public void leaveUnlisted() {
-        inFlight.forEach(Job::leaveUnlisted);
+    public void abortIfUrlRemoved() {
+        inFlight.forEach(Job::abortIfUrlRemoved);
     }
 
     /** Tracks one snapshot from queueing to completion. */
@@ -230,7 +230,7 @@ public final class SnapshotSender {
             }
         }
 
-        void leaveUnlisted() {
+        void abortIfUrlRemoved() {
             SnapshotTransfer current;
             synchronized (this) {
                 current = transfer;

@@ -234,7 +234,7 @@ public final class MemberProxies implements AutoCloseable {
 
     private MemberProxy create(RelayMember member) {
         traffic.register(member.id());
-        Crossing crossing = new Crossing(
+        MessageForwarder messages = new MessageForwarder(
                 member.id(),
                 proxies::get,
                 removed::containsKey,
@@ -246,8 +246,8 @@ public final class MemberProxies implements AutoCloseable {
                 member,
                 topology,
                 traffic,
-                crossing,
-                uploads.filter(store -> topology.isLocal(member.id())).map(crossing::uploadsTo),
+                messages,
+                uploads.filter(store -> topology.isLocal(member.id())).map(messages::uploadsTo),
                 instance -> all().stream().anyMatch(each -> each.instance().equals(instance)),
                 couplings,
                 events,

@@ -59,7 +59,7 @@ public final class MemberProxy implements AutoCloseable {
 
     /**
      * @param member the proxied member
-     * @param crossing receives inbound messages and snapshots
+     * @param messages receives inbound messages and snapshots
      * @param uploads receives uploads from other relays; present only for the local member
      * @param isOwnInstance tests whether an instance ID belongs to one of this relay's transports
      * @param couplings controls when streams open and close
@@ -72,7 +72,7 @@ public final class MemberProxy implements AutoCloseable {
             RelayMember member,
             Topology topology,
             Traffic traffic,
-            Crossing crossing,
+            MessageForwarder messages,
             Optional<SnapshotReceiver> uploads,
             Predicate<String> isOwnInstance,
             Couplings couplings,
@@ -89,10 +89,10 @@ public final class MemberProxy implements AutoCloseable {
         JettyRaftTransport.Builder builder = builder(member, topology, grace, settings)
                 .executor(threads.pool())
                 .scheduler(threads.timer());
-        ((BuilderInternals) builder).coupler(couplings.of(member.id(), crossing));
+        ((BuilderInternals) builder).coupler(couplings.of(member.id(), messages));
         uploads.ifPresent(builder::snapshotReceiver);
         traffic.streamsOf(member.id()).forEach(builder::listener);
-        this.transport = builder.listener(events.snapshotsOf(member.id())).build(crossing);
+        this.transport = builder.listener(events.snapshotsOf(member.id())).build(messages);
         this.internals = TransportInternals.of(transport);
         ServletContextHandler servlets = new ServletContextHandler("/");
         internals.servlets().addTo(servlets);

@@ -50,8 +50,8 @@ import org.slf4j.event.Level;
  * <p>The inbound transport validates each message, and the outbound transport re-encodes it with new headers, so the
  * member receives exactly what was validated. Thread-safe.
  */
-final class Crossing implements NonBlockingCallback, PostForwarder {
-    private static final Logger LOG = LoggerFactory.getLogger(Crossing.class);
+final class MessageForwarder implements NonBlockingCallback, PostForwarder {
+    private static final Logger LOG = LoggerFactory.getLogger(MessageForwarder.class);
 
     private static final String MALFORMED = "a field has the wrong wire type";
 
@@ -62,14 +62,14 @@ final class Crossing implements NonBlockingCallback, PostForwarder {
     private final Traffic traffic;
     private final RelayEvents events;
     private final @Nullable RelayFaults faults;
-    private final RateLimitedLogger malformedLog = new RateLimitedLogger(Crossing.class);
+    private final RateLimitedLogger malformedLog = new RateLimitedLogger(MessageForwarder.class);
     private final LogLimiter snapshotLog = new LogLimiter(System::nanoTime);
 
     /**
      * @param proxies returns a member's proxy, or null if the member was just removed
      * @param verification completes when the next hop is verified to be the proxied member, and fails otherwise
      */
-    Crossing(
+    MessageForwarder(
             MemberId proxied,
             Function<MemberId, @Nullable MemberProxy> proxies,
             Predicate<MemberId> isRemoved,
@@ -226,7 +226,7 @@ final class Crossing implements NonBlockingCallback, PostForwarder {
                 if (!validate(snapshot)) {
                     throw new SnapshotRejectedException(RejectionReason.SNAPSHOT_NO_MESSAGE, MALFORMED);
                 }
-                return sendSnapshot(snapshot, SnapshotSource.of(data)).exceptionallyCompose(Crossing::uploadFailure);
+                return sendSnapshot(snapshot, SnapshotSource.of(data)).exceptionallyCompose(MessageForwarder::uploadFailure);
             }
         };
     }
