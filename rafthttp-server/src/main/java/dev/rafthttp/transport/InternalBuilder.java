@@ -2,8 +2,8 @@ package dev.rafthttp.transport;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.eventloop.EventLoop;
-import dev.rafthttp.internal.relay.StreamCoupler;
 import dev.rafthttp.internal.server.BuilderInternals;
 
 /** Extends the builder with internal settings. */
@@ -13,8 +13,8 @@ final class InternalBuilder extends JettyRaftTransport.Builder implements Builde
     }
 
     @Override
-    public void coupler(StreamCoupler coupler) {
-        this.coupler = coupler;
+    public void hooks(TransportHooks hooks) {
+        this.hooks = hooks;
     }
 
     @Override

@@ -17,11 +17,11 @@ import dev.rafthttp.internal.config.Capacities;
 import dev.rafthttp.internal.config.Timers;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.config.TransportConfig.TlsContext;
+import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.eventloop.EventLoop;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.net.PeerUrls;
-import dev.rafthttp.internal.relay.StreamCoupler;
 import dev.rafthttp.internal.snapshot.SnapshotScheduler;
 import dev.rafthttp.internal.tls.TlsFileException;
 import dev.rafthttp.internal.tls.TlsFilesException;
@@ -136,7 +136,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         private ServerVersion serverVersion = ServerVersion.DEFAULT;
         private Dialect peerDialect = Dialect.PUSH;
         private @Nullable RemotePolicy remotePolicy;
-        StreamCoupler coupler = StreamCoupler.NONE;
+        TransportHooks hooks = TransportHooks.NONE;
 
         private boolean groups;
         private boolean unknownTypes;
@@ -535,11 +535,11 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
             check(
                     !addresses.isEmpty()
                             || !ListeningTransport.needsOwnServer(access)
-                            || !coupler.equals(StreamCoupler.NONE),
+                            || !hooks.equals(TransportHooks.NONE),
                     "cannot enforce connection limits without a listen address; call listen(), or set limits on the"
                             + " application server's connectors");
             memory.checkPeerLimit(peers.size());
-            TransportRuntime runtime = new TransportRuntime(config(), callback, listeners, coupler);
+            TransportRuntime runtime = new TransportRuntime(config(), callback, listeners, hooks);
             EventLoop loop = eventLoop != null ? eventLoop : new EventLoop(runtime.threads());
             JettyRaftTransport transport =
                     new ListeningTransport(runtime, loop, addresses, Optional.ofNullable(snapshots));

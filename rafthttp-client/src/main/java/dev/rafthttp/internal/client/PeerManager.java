@@ -332,7 +332,7 @@ public class PeerManager implements RaftTransport, StreamControl {
             connections.dialers().dial(type);
         } else {
             environment
-                    .coupler()
+                    .hooks()
                     .forPeer(id)
                     .dialFailed(
                             type,

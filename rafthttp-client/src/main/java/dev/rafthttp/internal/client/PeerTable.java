@@ -4,11 +4,11 @@ import dev.rafthttp.Checksums;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.net.PeerUrls;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.PeerRegistry;
-import dev.rafthttp.internal.relay.StreamCoupler;
 import dev.rafthttp.internal.snapshot.SnapshotScheduler;
 import dev.rafthttp.internal.util.FatalErrors;
 import dev.rafthttp.internal.util.LogLimiter;
@@ -172,7 +172,7 @@ public final class PeerTable implements PeerRegistry {
         // setting applies only to the uplinks.
         if (dialect == Dialect.ETCD
                 && config.checksums() == Checksums.ON
-                && environment.coupler().equals(StreamCoupler.NONE)) {
+                && environment.hooks().equals(TransportHooks.NONE)) {
             throw new IllegalArgumentException(
                     "cannot add peer " + id + ": checksums are required, but etcd's dialect does not support them");
         }
@@ -329,7 +329,7 @@ public final class PeerTable implements PeerRegistry {
     /** Closes the outbound streams gracefully, so that peers do not log this member's shutdown as a failure. */
     void finishStreams() {
         // A relay aborts its streams instead, so that the coupled streams close immediately.
-        if (!environment.coupler().logsOutages()) {
+        if (!environment.hooks().logsOutages()) {
             CompletableFuture.allOf(peers.values().stream()
                             .map(each -> each.dialers().finish())
                             .toArray(CompletableFuture<?>[]::new))

@@ -276,7 +276,7 @@ final class PullStream implements DialedStream, InboundStream, ContentReader.Sin
         Throwable end = cause == null ? terminationCause(result) : cause;
         if (cause == null && result.isSucceeded()) {
             peer.stats().closedGracefully();
-            environment.coupler().closedGracefully(peer.id());
+            environment.hooks().closedGracefully(peer.id());
         } else if (end instanceof PeerUnreachableException && peer.inbox().isReceiving()) {
             peer.stats().dialedStreamLost(type, end);
         }

@@ -15,7 +15,7 @@ import dev.rafthttp.internal.peer.Extensions;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.protocol.RejectionReason.RequestKind;
-import dev.rafthttp.internal.relay.RejectionResponse;
+import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LogText;
 import java.net.URI;

@@ -3,10 +3,10 @@ package dev.rafthttp.internal.jetty;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.TransportStatus.Removal;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.memory.CgroupLimit;
 import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.peer.PeerEnvironment;
-import dev.rafthttp.internal.relay.StreamCoupler;
 import dev.rafthttp.internal.tls.TlsFilesException;
 import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.internal.tls.TlsUsage;
@@ -61,12 +61,12 @@ public final class TransportRuntime implements AutoCloseable {
     /**
      * Creates a runtime. Before {@link #start} is called, threads are started only to run Raft callbacks.
      *
-     * @param coupler notified of every stream; {@link StreamCoupler#NONE} except in a relay
+     * @param hooks notified of every stream; {@link TransportHooks#NONE} except in a relay
      * @throws IllegalArgumentException if the peer TLS files are invalid
      * @throws IllegalStateException if the Jetty version is unsupported
      */
     public TransportRuntime(
-            TransportConfig config, RaftCallback callback, List<TransportListener> listeners, StreamCoupler coupler) {
+            TransportConfig config, RaftCallback callback, List<TransportListener> listeners, TransportHooks hooks) {
         JettyVersion.check(Jetty.VERSION);
         this.config = config;
         String name = name();
@@ -77,8 +77,8 @@ public final class TransportRuntime implements AutoCloseable {
                 config.scheduler().map(SystemScheduler::new).orElseGet(() -> new SystemScheduler(name + "-scheduler"));
         executor = new TransportThreads(threads, name + "-late", ownThreads);
         // A relay's transports share one certificate, which does not have to identify their members.
-        tls = config.tls().map(files -> reloader(files, usage(files, coupler.equals(StreamCoupler.NONE))));
-        environment = new PeerEnvironment(config, callback, scheduler, executor, new Random(), listeners, coupler);
+        tls = config.tls().map(files -> reloader(files, usage(files, hooks.equals(TransportHooks.NONE))));
+        environment = new PeerEnvironment(config, callback, scheduler, executor, new Random(), listeners, hooks);
     }
 
     private String name() {

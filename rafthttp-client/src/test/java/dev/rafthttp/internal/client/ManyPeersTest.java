@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.jetty.TransportRuntime;
-import dev.rafthttp.internal.relay.StreamCoupler;
 import java.time.Duration;
 import java.util.List;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
@@ -20,7 +20,7 @@ class ManyPeersTest {
 
     private final RecordingCallback raft = new RecordingCallback();
     private final TransportRuntime runtime =
-            new TransportRuntime(config().build(), raft, List.of(), StreamCoupler.NONE);
+            new TransportRuntime(config().build(), raft, List.of(), TransportHooks.NONE);
     private final QueuedThreadPool pool = (QueuedThreadPool) runtime.threads();
     private final PeerManager manager = new PeerManager(runtime);
 

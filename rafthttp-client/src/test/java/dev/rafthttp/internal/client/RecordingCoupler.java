@@ -4,13 +4,13 @@ import dev.rafthttp.Direction;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.relay.StreamCoupler;
+import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.spi.PeerListener;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /** A coupler that records its calls and disables automatic dialing. Thread-safe. */
-final class RecordingCoupler implements StreamCoupler, PeerListener {
+final class RecordingCoupler implements TransportHooks, PeerListener {
     private final List<String> events = new CopyOnWriteArrayList<>();
     private final List<Throwable> causes = new CopyOnWriteArrayList<>();
     private volatile Runnable onClosed = () -> {};

@@ -2,8 +2,8 @@ package dev.rafthttp.internal.client;
 
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.jetty.TransportRuntime;
-import dev.rafthttp.internal.relay.StreamCoupler;
 import dev.rafthttp.spi.TransportListener;
 import java.util.List;
 
@@ -16,7 +16,7 @@ final class SendingTransport extends PeerManager {
     }
 
     SendingTransport(TransportConfig config, RaftCallback callback, TransportListener listener) {
-        this(new TransportRuntime(config, callback, List.of(listener), StreamCoupler.NONE));
+        this(new TransportRuntime(config, callback, List.of(listener), TransportHooks.NONE));
     }
 
     private SendingTransport(TransportRuntime runtime) {

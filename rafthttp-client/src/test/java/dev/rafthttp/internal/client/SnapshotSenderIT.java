@@ -25,12 +25,12 @@ import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.TestConfig;
+import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.error.ClusterMismatchException;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.IncompatibleVersionException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.jetty.TransportRuntime;
-import dev.rafthttp.internal.relay.StreamCoupler;
 import dev.rafthttp.raftpb.Message;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -159,7 +159,7 @@ class SnapshotSenderIT {
 
     @Test
     void shouldReportFailureWhenSendThrowsOutOfMemoryError() throws Exception {
-        StreamCoupler coupler = new StreamCoupler() {
+        TransportHooks coupler = new TransportHooks() {
             @Override
             public boolean isAutoDial(MemberId id, StreamType type) {
                 return false;

@@ -12,8 +12,8 @@ import dev.rafthttp.RaftTransport;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.jetty.TransportRuntime;
-import dev.rafthttp.internal.relay.StreamCoupler;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -61,7 +61,7 @@ final class Transports {
 
     /** Returns a new, unstarted runtime. */
     static TransportRuntime runtime(TransportConfig config) {
-        return new TransportRuntime(config, new RecordingCallback(), List.of(), StreamCoupler.NONE);
+        return new TransportRuntime(config, new RecordingCallback(), List.of(), TransportHooks.NONE);
     }
 
     static PeerStatus peer(RaftTransport transport) {

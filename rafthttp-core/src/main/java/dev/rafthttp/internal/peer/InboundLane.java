@@ -197,7 +197,7 @@ public final class InboundLane {
         }
         stats.begun(type);
         try {
-            environment.coupler().whenReadable(stats.peer(), type).thenRun(receiver::allowReading);
+            environment.hooks().whenReadable(stats.peer(), type).thenRun(receiver::allowReading);
         } catch (RuntimeException | Error e) {
             receiver.close(e);
             throw e;

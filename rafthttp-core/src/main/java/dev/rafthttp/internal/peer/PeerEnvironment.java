@@ -3,8 +3,8 @@ package dev.rafthttp.internal.peer;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.memory.MemoryBudget;
-import dev.rafthttp.internal.relay.StreamCoupler;
 import dev.rafthttp.internal.stats.Listeners;
 import dev.rafthttp.internal.stats.RaftReports;
 import dev.rafthttp.internal.util.Scheduler;
@@ -34,7 +34,7 @@ public record PeerEnvironment(
         WriteScheduler writeScheduler,
         RandomGenerator random,
         Listeners listeners,
-        StreamCoupler coupler) {
+        TransportHooks hooks) {
 
     /** Creates the environment of a new transport. */
     public PeerEnvironment(
@@ -44,7 +44,7 @@ public record PeerEnvironment(
             Executor executor,
             RandomGenerator random,
             List<TransportListener> listeners,
-            StreamCoupler coupler) {
+            TransportHooks hooks) {
         this(
                 config,
                 callback,
@@ -54,8 +54,8 @@ public record PeerEnvironment(
                 WriteScheduler.ofProcessors(executor, scheduler),
                 random,
                 new Listeners(
-                        Stream.concat(Stream.of(coupler), listeners.stream()).toList(), scheduler),
-                coupler);
+                        Stream.concat(Stream.of(hooks), listeners.stream()).toList(), scheduler),
+                hooks);
     }
 
     public MemoryBudget memory() {
@@ -64,11 +64,11 @@ public record PeerEnvironment(
 
     /** Returns the etcd version announced to peers. In a relay it may change over time. */
     public ServerVersion announcedVersion() {
-        return coupler.announcedVersion().orElse(config.serverVersion());
+        return hooks.announcedVersion().orElse(config.serverVersion());
     }
 
     /** Returns the log level for lost streams, failed dials and the resulting drops. */
     public Level outageLevel() {
-        return coupler.logsOutages() ? Level.DEBUG : Level.WARN;
+        return hooks.logsOutages() ? Level.DEBUG : Level.WARN;
     }
 }

@@ -6,7 +6,7 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.peer.Connector.Passage;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectionReason;
-import dev.rafthttp.internal.relay.RejectionResponse;
+import dev.rafthttp.internal.protocol.RejectionResponse;
 import java.net.URI;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;

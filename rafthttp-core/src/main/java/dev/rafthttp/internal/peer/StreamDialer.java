@@ -11,7 +11,7 @@ import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.peer.Dial.State;
 import dev.rafthttp.internal.protocol.RejectionReason;
-import dev.rafthttp.internal.relay.RejectionResponse;
+import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.internal.util.Backoff;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.FatalErrors;
@@ -84,7 +84,7 @@ final class StreamDialer {
         this.connector = connector;
         this.peer = peer;
         this.type = type;
-        this.mode = environment.coupler().isAutoDial(peer.id(), type) ? Mode.REDIAL : Mode.ON_REQUEST;
+        this.mode = environment.hooks().isAutoDial(peer.id(), type) ? Mode.REDIAL : Mode.ON_REQUEST;
         // In etcd's dialect, never redial faster than etcd does. Jitter can halve the delay, so double the minimum.
         long min = peer.dialect() == Dialect.PUSH
                 ? timers.redial().min().toNanos()
@@ -287,7 +287,7 @@ final class StreamDialer {
                 ? 1
                 : Math.min(2 * timeoutMultiplier, MAX_TIMEOUT_MULTIPLIER);
         if (last != State.ABORTED) {
-            environment.coupler().unreachable(peer.id(), type, cause);
+            environment.hooks().unreachable(peer.id(), type, cause);
         }
         if (cause instanceof RemovedMemberException removed) {
             environment.reports().removed(removed);

@@ -140,7 +140,7 @@ final class StreamRenewer {
         served = dialed;
         // Close the stream from this side if the reader is etcd, which never renews its streams. Also close it if this
         // member is a relay, because a renewal by the reader would close both halves of the coupled stream.
-        if (peer.duplicates().isDialedByEtcd(type) || !environment.coupler().isAutoDial(peer.id(), type)) {
+        if (peer.duplicates().isDialedByEtcd(type) || !environment.hooks().isAutoDial(peer.id(), type)) {
             LOG.info(
                     "closing the {} stream to peer {} so that the peer redials; new connections use {}",
                     type.label(),

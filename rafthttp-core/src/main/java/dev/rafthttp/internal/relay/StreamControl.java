@@ -6,7 +6,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.StreamType;
 import java.util.concurrent.CompletionStage;
 
-/** Stream-level operations for a {@link StreamCoupler}. Thread-safe; no method blocks. */
+/** Stream-level operations for a {@link TransportHooks}. Thread-safe; no method blocks. */
 public interface StreamControl {
 
     /**

@@ -4,7 +4,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.protocol.RejectionReason;
-import dev.rafthttp.internal.relay.RejectionResponse;
+import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.Scheduler;

@@ -20,8 +20,8 @@ import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.codec.FrameEncoder;
 import dev.rafthttp.internal.codec.MessageEncoder;
+import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.peer.StreamSink.WriteCompletion;
-import dev.rafthttp.internal.relay.StreamCoupler;
 import dev.rafthttp.internal.stats.Listeners;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.stats.RaftReports;
@@ -80,7 +80,7 @@ class FailureTest {
         throw (E) failure;
     }
 
-    private Peer peer(PeerListener metrics, StreamCoupler coupler, Executor executor) {
+    private Peer peer(PeerListener metrics, TransportHooks coupler, Executor executor) {
         PeerEnvironment defaults = fixture.environment();
         PeerEnvironment environment = new PeerEnvironment(
                 defaults.config(),
@@ -109,7 +109,7 @@ class FailureTest {
     }
 
     private Peer peer() {
-        return peer(fixture.metrics, StreamCoupler.NONE, fixture.executor);
+        return peer(fixture.metrics, TransportHooks.NONE, fixture.executor);
     }
 
     private void attach(Peer peer, StreamSink to, FrameEncoder encoder) {
@@ -135,13 +135,13 @@ class FailureTest {
     @ParameterizedTest
     @FieldSource("FAILURES")
     void shouldSendAndReceiveWhenMetricsListenerThrows(Throwable failure) {
-        assertSendsAndReceives(peer(throwing(PeerListener.class, failure), StreamCoupler.NONE, fixture.executor));
+        assertSendsAndReceives(peer(throwing(PeerListener.class, failure), TransportHooks.NONE, fixture.executor));
     }
 
     @ParameterizedTest
     @FieldSource("FAILURES")
     void shouldSendAndReceiveWhenCouplerListenerThrows(Throwable failure) {
-        StreamCoupler coupler = new StreamCoupler() {
+        TransportHooks coupler = new TransportHooks() {
             @Override
             public PeerListener forPeer(MemberId id) {
                 return throwing(PeerListener.class, failure);
@@ -154,8 +154,8 @@ class FailureTest {
     @ParameterizedTest
     @FieldSource("FAILURES")
     void shouldCloseStreamWhenReadabilityCheckThrows(Throwable failure) {
-        StreamCoupler broken = throwing(StreamCoupler.class, failure);
-        StreamCoupler coupler = new StreamCoupler() {
+        TransportHooks broken = throwing(TransportHooks.class, failure);
+        TransportHooks coupler = new TransportHooks() {
             @Override
             public CompletionStage<Void> whenReadable(MemberId id, StreamType type) {
                 return broken.whenReadable(id, type);
@@ -366,7 +366,7 @@ class FailureTest {
     void shouldReportSnapshotOnceWhenMetricsListenerThrows() {
         Peer peer = peer(
                 throwing(PeerListener.class, new IllegalStateException("broken")),
-                StreamCoupler.NONE,
+                TransportHooks.NONE,
                 fixture.executor);
         peer.close();
 
@@ -391,7 +391,7 @@ class FailureTest {
                 fixture.executor,
                 new Random(1),
                 List.of(fixture.metrics),
-                StreamCoupler.NONE);
+                TransportHooks.NONE);
         return new Peer(environment, PeerBench.ID, List.of(PeerBench.URL), Dialect.PUSH, false, poster);
     }
 

@@ -10,7 +10,7 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Connector.Passage;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.relay.RejectionResponse;
+import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.testkit.LogLines;
 import java.net.URI;
 import java.time.Duration;

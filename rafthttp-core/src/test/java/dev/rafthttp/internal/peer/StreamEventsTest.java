@@ -11,8 +11,8 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.ScriptedInbound;
 import dev.rafthttp.fixture.ScriptedPoster;
+import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.relay.StreamCoupler;
 import dev.rafthttp.spi.PeerListener;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -47,7 +47,7 @@ class StreamEventsTest {
                 events.add("closed: " + cause.getMessage());
             }
         };
-        StreamCoupler coupler = new StreamCoupler() {
+        TransportHooks coupler = new TransportHooks() {
             @Override
             public PeerListener forPeer(MemberId id) {
                 return listener;

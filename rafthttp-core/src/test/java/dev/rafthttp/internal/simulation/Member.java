@@ -6,13 +6,13 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.peer.DialNumber;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.RequestHistory;
 import dev.rafthttp.internal.peer.WriteScheduler;
-import dev.rafthttp.internal.relay.StreamCoupler;
 import dev.rafthttp.internal.snapshot.SnapshotScheduler;
 import dev.rafthttp.internal.snapshot.Uploads;
 import dev.rafthttp.internal.stats.Listeners;
@@ -128,7 +128,7 @@ final class Member implements RaftCallback {
                 writes,
                 world.random,
                 new Listeners(List.of(listener), host),
-                StreamCoupler.NONE);
+                TransportHooks.NONE);
     }
 
     DialNumber nextDial() {

@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.server;
 
+import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.eventloop.EventLoop;
-import dev.rafthttp.internal.relay.StreamCoupler;
 
 /**
  * Internal builder settings that the relay and the sidecar use. Every {@code JettyRaftTransport.Builder} can be cast to
@@ -9,7 +9,7 @@ import dev.rafthttp.internal.relay.StreamCoupler;
  */
 public interface BuilderInternals {
     /** Couples the transport's streams to those of another transport. */
-    void coupler(StreamCoupler coupler);
+    void hooks(TransportHooks hooks);
 
     /** Serves the listen addresses on a loop that is shared with other connectors. */
     void eventLoop(EventLoop loop);

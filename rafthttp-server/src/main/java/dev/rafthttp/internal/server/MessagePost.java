@@ -5,6 +5,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
+import dev.rafthttp.internal.config.PostForwarder;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.internal.jetty.ContentReader;
@@ -13,7 +14,6 @@ import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Messages;
 import dev.rafthttp.internal.protocol.RejectionReason;
-import dev.rafthttp.internal.relay.PostForwarder;
 import dev.rafthttp.internal.server.connector.ConnectionLimiter;
 import dev.rafthttp.internal.snapshot.UploadHeaders;
 import dev.rafthttp.internal.util.Failures;
@@ -122,7 +122,7 @@ final class MessagePost implements ContentReader.Sink {
             delivery.whenComplete((done, failure) -> {
                 if (failure == null) {
                     respondAccepted();
-                } else if (environment.coupler().forwarder().isPresent()) {
+                } else if (environment.hooks().forwarder().isPresent()) {
                     charge.close();
                     RejectedException.ofForwardedPost(failure)
                             .ifPresentOrElse(this::reject, () -> Exchanges.abort(exchange));
@@ -215,7 +215,7 @@ final class MessagePost implements ContentReader.Sink {
 
     private CompletionStage<Void> deliver(Peer peer, Envelope envelope) throws RejectedException {
         Message message = envelope.message();
-        Optional<PostForwarder> forwarder = environment.coupler().forwarder();
+        Optional<PostForwarder> forwarder = environment.hooks().forwarder();
         if (forwarder.isPresent()) {
             peer.inbox().acceptPost(message);
             try {

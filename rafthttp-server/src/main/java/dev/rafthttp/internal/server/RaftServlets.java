@@ -41,7 +41,7 @@ public final class RaftServlets {
             PeerEnvironment environment, PeerRegistry registry, Optional<Uploads> uploads, Optional<TlsReloader> tls) {
         this.guard = new ClusterGuard(environment, registry, ClientTrust.of(environment.config(), tls));
         RequestHistory<Optional<RecordedResponse>> history =
-                environment.coupler().forwarder().isPresent()
+                environment.hooks().forwarder().isPresent()
                         ? RequestHistory.forRelay(
                                 Optional.empty(), () -> registry.all().size())
                         : new RequestHistory<>(Optional.empty());

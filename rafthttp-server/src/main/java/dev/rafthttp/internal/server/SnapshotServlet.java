@@ -5,6 +5,7 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.SnapshotSource;
+import dev.rafthttp.internal.config.PostForwarder;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.jetty.MinDataRate;
 import dev.rafthttp.internal.memory.Quota;
@@ -12,7 +13,6 @@ import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.SnapshotReceipt;
 import dev.rafthttp.internal.protocol.RejectionReason;
-import dev.rafthttp.internal.relay.PostForwarder;
 import dev.rafthttp.internal.server.connector.ConnectionLimiter;
 import dev.rafthttp.internal.server.connector.SnapshotSlots;
 import dev.rafthttp.internal.snapshot.SnapshotRejectedException;
@@ -71,7 +71,7 @@ final class SnapshotServlet extends HttpServlet {
         if (failure == null) {
             ((HttpServletResponse) exchange.getResponse()).setStatus(HttpServletResponse.SC_NO_CONTENT);
             Exchanges.complete(exchange);
-        } else if (environment.coupler().forwarder().isPresent()) {
+        } else if (environment.hooks().forwarder().isPresent()) {
             RejectedException.ofForwardedPost(failure)
                     .ifPresentOrElse(
                             rejection -> new RejectedBody(environment, guard)
@@ -120,7 +120,7 @@ final class SnapshotServlet extends HttpServlet {
             throw notSaved(new IOException("checksums require a resumable upload"));
         }
         Envelope snapshot = new Envelope(peer.id(), Envelope.NO_GROUP, message);
-        Optional<PostForwarder> forwarder = environment.coupler().forwarder();
+        Optional<PostForwarder> forwarder = environment.hooks().forwarder();
         if (forwarder.isEmpty() && uploads.isEmpty()) {
             throw notSaved(new IOException("no snapshot receiver is configured"));
         }

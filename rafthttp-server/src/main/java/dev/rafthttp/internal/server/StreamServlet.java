@@ -126,7 +126,7 @@ final class StreamServlet extends HttpServlet {
 
     private void couple(Peer peer, StreamSpec spec, ServletStreamRequest request) {
         try {
-            environment.coupler().requested(peer.id(), spec.type, spec.direction, request);
+            environment.hooks().requested(peer.id(), spec.type, spec.direction, request);
         } catch (RuntimeException | Error e) {
             LOG.error("failed to relay {} stream for peer {}", spec.type.label(), peer.id(), e);
             request.reject(new PeerUnreachableException("failed to relay stream: " + Failures.brief(e), e));

@@ -12,12 +12,12 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.config.TransportHooks;
+import dev.rafthttp.internal.config.TransportHooks.StreamRequest;
 import dev.rafthttp.internal.error.ClusterMismatchException;
 import dev.rafthttp.internal.error.IncompatibleVersionException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Peer;
-import dev.rafthttp.internal.relay.StreamCoupler;
-import dev.rafthttp.internal.relay.StreamCoupler.StreamRequest;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
 import dev.rafthttp.internal.server.ScriptedPeer.Response;
 import dev.rafthttp.spi.PeerListener;
@@ -44,7 +44,7 @@ class CoupledStreamTest {
             new ReceivingMember(ReceivingMember.ID, ReceivingMember.PEER, Dialect.ETCD, coupler, builder -> builder);
 
     /** Queues stream requests for the test, and records events. */
-    private static final class Coupler implements StreamCoupler, PeerListener {
+    private static final class Coupler implements TransportHooks, PeerListener {
         private final BlockingQueue<StreamRequest> requests = new LinkedBlockingQueue<>();
         private final List<String> events = new CopyOnWriteArrayList<>();
         private volatile @Nullable Error failure;
@@ -106,7 +106,7 @@ class CoupledStreamTest {
     @Test
     void shouldDeferResponseUntilCouplerAccepts() throws Exception {
         try (ScriptedPeer reader = requestStream(StreamType.MSGAPP)) {
-            StreamCoupler.StreamRequest request = coupler.next();
+            TransportHooks.StreamRequest request = coupler.next();
             await().during(Duration.ofMillis(300)).until(() -> !reader.hasResponse());
             assertThat(peer().isAttached(StreamType.MSGAPP)).isFalse();
 
@@ -144,7 +144,7 @@ class CoupledStreamTest {
     void shouldAbortConnectionWhenAcceptRunsOutOfMemory() throws Exception {
         Error failure = new OutOfMemoryError("injected");
         try (ScriptedPeer reader = requestStream(StreamType.MSGAPP)) {
-            StreamCoupler.StreamRequest request = coupler.next();
+            TransportHooks.StreamRequest request = coupler.next();
             coupler.failure = failure;
 
             assertThatThrownBy(request::accept).isSameAs(failure);
@@ -156,7 +156,7 @@ class CoupledStreamTest {
     @Test
     void shouldIgnoreAllButFirstDecision() throws Exception {
         try (ScriptedPeer reader = requestStream(StreamType.MESSAGE)) {
-            StreamCoupler.StreamRequest request = coupler.next();
+            TransportHooks.StreamRequest request = coupler.next();
             request.accept();
             request.reject(new PeerUnreachableException("too late"));
             request.accept();
@@ -209,7 +209,7 @@ class CoupledStreamTest {
     @Test
     void shouldCloseStreamAcceptedAfterClientDisconnects() throws Exception {
         requestStream(StreamType.MESSAGE).close();
-        StreamCoupler.StreamRequest request = coupler.next();
+        TransportHooks.StreamRequest request = coupler.next();
 
         request.accept();
 

@@ -10,12 +10,12 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.fixture.GoldenStream;
 import dev.rafthttp.fixture.TestConfig;
+import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.PeerRegistry;
-import dev.rafthttp.internal.relay.StreamCoupler;
 import dev.rafthttp.internal.server.connector.ClientTrust;
 import dev.rafthttp.internal.util.Scheduler;
 import dev.rafthttp.raftpb.Message;
@@ -234,7 +234,7 @@ public class PostFuzzTest {
                 Runnable::run,
                 new Random(1),
                 List.of(),
-                StreamCoupler.NONE);
+                TransportHooks.NONE);
     }
 
     private static PeerRegistry registry() {

@@ -16,8 +16,8 @@ import dev.rafthttp.fixture.GoldenStream;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.codec.MessageEncoder;
+import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.peer.Peer;
-import dev.rafthttp.internal.relay.StreamCoupler;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
 import dev.rafthttp.internal.server.ScriptedPeer.Response;
 import dev.rafthttp.internal.server.ScriptedPeer.ResponseHeaders;
@@ -49,7 +49,7 @@ class PullStreamTest {
 
     private static ReceivingMember member(UnaryOperator<TestConfig> configured) {
         return new ReceivingMember(
-                ReceivingMember.ID, ReceivingMember.PEER, Dialect.ETCD, StreamCoupler.NONE, configured);
+                ReceivingMember.ID, ReceivingMember.PEER, Dialect.ETCD, TransportHooks.NONE, configured);
     }
 
     private void restart(UnaryOperator<TestConfig> configured) {
@@ -147,7 +147,7 @@ class PullStreamTest {
         MemberId reader = new MemberId(GoldenStream.READER);
         MemberId writer = new MemberId(GoldenStream.WRITER);
         try (ReceivingMember asEtcd =
-                        new ReceivingMember(writer, reader, Dialect.ETCD, StreamCoupler.NONE, builder -> builder);
+                        new ReceivingMember(writer, reader, Dialect.ETCD, TransportHooks.NONE, builder -> builder);
                 ScriptedPeer peer = new ScriptedPeer(asEtcd.url())) {
             peer.send(Request.pull("/raft/stream/msgapp/" + reader)
                     .with("X-Raft-To", writer.toString())

@@ -10,9 +10,9 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.eventloop.EventLoop;
 import dev.rafthttp.internal.jetty.TransportRuntime;
-import dev.rafthttp.internal.relay.StreamCoupler;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
 import dev.rafthttp.testkit.FreeUrls;
 import java.io.UncheckedIOException;
@@ -38,7 +38,7 @@ class RaftHttpServerTest {
             .build();
 
     private final TransportRuntime runtime =
-            new TransportRuntime(CONFIG, new RecordingCallback(), List.of(), StreamCoupler.NONE);
+            new TransportRuntime(CONFIG, new RecordingCallback(), List.of(), TransportHooks.NONE);
     private final QueuedThreadPool threads = (QueuedThreadPool) runtime.threads();
     private final ReceivingMember member = new ReceivingMember(builder -> builder.closeTimeout(Duration.ofSeconds(2)));
 

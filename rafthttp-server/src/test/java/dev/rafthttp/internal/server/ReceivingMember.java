@@ -13,13 +13,13 @@ import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.Backpressure;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.eventloop.EventLoop;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.PeerRegistry;
-import dev.rafthttp.internal.relay.StreamCoupler;
 import dev.rafthttp.internal.snapshot.Uploads;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.PeerListener;
@@ -117,12 +117,12 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
     }
 
     ReceivingMember(UnaryOperator<TestConfig> configured) {
-        this(ID, PEER, Dialect.PUSH, StreamCoupler.NONE, configured);
+        this(ID, PEER, Dialect.PUSH, TransportHooks.NONE, configured);
     }
 
     /** Creates a member whose peers use the given dialect. */
     ReceivingMember(
-            MemberId id, MemberId peer, Dialect dialect, StreamCoupler coupler, UnaryOperator<TestConfig> configured) {
+            MemberId id, MemberId peer, Dialect dialect, TransportHooks coupler, UnaryOperator<TestConfig> configured) {
         this.dialect = dialect;
         // A long timeout keeps streams open on a busy machine.
         TransportConfig config = configured
@@ -141,7 +141,7 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
 
     static ReceivingMember acceptingUnknownTypes(boolean accepts) {
         return new ReceivingMember(
-                ID, PEER, Dialect.PUSH, StreamCoupler.NONE, builder -> builder.unknownTypes(accepts));
+                ID, PEER, Dialect.PUSH, TransportHooks.NONE, builder -> builder.unknownTypes(accepts));
     }
 
     RaftServlets servlets() {

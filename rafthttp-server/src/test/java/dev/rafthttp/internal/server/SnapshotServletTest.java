@@ -15,10 +15,10 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.fixture.TestReceiver;
+import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.error.ClusterMismatchException;
 import dev.rafthttp.internal.error.IncompatibleVersionException;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.relay.StreamCoupler;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
 import dev.rafthttp.internal.server.ScriptedPeer.Response;
 import dev.rafthttp.internal.server.connector.SnapshotSlots;
@@ -109,7 +109,7 @@ class SnapshotServletTest {
                 new MemberId(sent.getTo()),
                 ReceivingMember.PEER,
                 Dialect.ETCD,
-                StreamCoupler.NONE,
+                TransportHooks.NONE,
                 builder -> builder.maxMessageBytes(LIMIT));
         member.joining = true;
         member.snapshots = store;

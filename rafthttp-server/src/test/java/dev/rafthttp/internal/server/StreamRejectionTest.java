@@ -6,8 +6,8 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.relay.StreamCoupler;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
 import dev.rafthttp.internal.server.ScriptedPeer.Response;
 import java.util.Map;
@@ -249,7 +249,7 @@ class StreamRejectionTest {
 
     private static ReceivingMember etcdMember() {
         return new ReceivingMember(
-                ReceivingMember.ID, ReceivingMember.PEER, Dialect.ETCD, StreamCoupler.NONE, builder -> builder);
+                ReceivingMember.ID, ReceivingMember.PEER, Dialect.ETCD, TransportHooks.NONE, builder -> builder);
     }
 
     @Test

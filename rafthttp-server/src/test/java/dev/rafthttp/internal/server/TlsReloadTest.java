@@ -11,10 +11,10 @@ import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.eventloop.EventLoop;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.relay.StreamCoupler;
 import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.testkit.LogLines;
@@ -60,7 +60,7 @@ class TlsReloadTest {
         untrusted = other.mutual(directory, "unauthenticated client", "127.0.0.1");
         TransportConfig config = repeats.build(
                 TestConfig.of(new MemberId(1), new ClusterId(0xcafe)).tls(files));
-        runtime = new TransportRuntime(config, new RecordingCallback(), List.of(), StreamCoupler.NONE);
+        runtime = new TransportRuntime(config, new RecordingCallback(), List.of(), TransportHooks.NONE);
         server = new RaftHttpServer(
                 runtime,
                 new EventLoop(runtime.threads()),

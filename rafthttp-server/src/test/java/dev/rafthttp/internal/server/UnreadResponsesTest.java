@@ -6,8 +6,8 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.relay.StreamCoupler;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -51,7 +51,7 @@ class UnreadResponsesTest {
                 ReceivingMember.ID,
                 ReceivingMember.PEER,
                 dialect,
-                StreamCoupler.NONE,
+                TransportHooks.NONE,
                 builder -> builder.maxMessageBytes(LIMIT));
         HttpConfiguration http = new HttpConfiguration();
         http.setMaxResponseHeaderSize(2 * PADDING_BYTES);

@@ -1,9 +1,9 @@
 package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.internal.config.TransportHooks.StreamRequest;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.error.Reopening;
-import dev.rafthttp.internal.relay.StreamCoupler.StreamRequest;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.internal.util.Scheduler;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;

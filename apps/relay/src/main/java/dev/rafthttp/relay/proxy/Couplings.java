@@ -6,11 +6,11 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.config.PostForwarder;
+import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.error.ClusterMismatchException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.relay.PostForwarder;
 import dev.rafthttp.internal.relay.StreamControl;
-import dev.rafthttp.internal.relay.StreamCoupler;
 import dev.rafthttp.internal.util.Scheduler;
 import dev.rafthttp.spi.PeerListener;
 import java.time.Duration;
@@ -92,7 +92,7 @@ final class Couplings {
     }
 
     /** Returns the coupler for a member's proxy. */
-    StreamCoupler of(MemberId proxied, PostForwarder forwarder) {
+    TransportHooks of(MemberId proxied, PostForwarder forwarder) {
         return new ProxyCoupler(proxied, forwarder);
     }
 
@@ -209,7 +209,7 @@ final class Couplings {
         return new PeerUnreachableException("no proxy for member " + member);
     }
 
-    private final class ProxyCoupler implements StreamCoupler {
+    private final class ProxyCoupler implements TransportHooks {
         private final MemberId proxied;
         private final PostForwarder forwarder;
 

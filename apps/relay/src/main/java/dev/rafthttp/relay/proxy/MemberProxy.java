@@ -89,7 +89,7 @@ public final class MemberProxy implements AutoCloseable {
         JettyRaftTransport.Builder builder = builder(member, topology, grace, settings)
                 .executor(threads.pool())
                 .scheduler(threads.timer());
-        ((BuilderInternals) builder).coupler(couplings.of(member.id(), messages));
+        ((BuilderInternals) builder).hooks(couplings.of(member.id(), messages));
         uploads.ifPresent(builder::snapshotReceiver);
         traffic.streamsOf(member.id()).forEach(builder::listener);
         this.transport = builder.listener(events.snapshotsOf(member.id())).build(messages);

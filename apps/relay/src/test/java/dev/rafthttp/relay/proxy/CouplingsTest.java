@@ -12,12 +12,12 @@ import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.fixture.VirtualScheduler;
+import dev.rafthttp.internal.config.PostForwarder;
+import dev.rafthttp.internal.config.TransportHooks;
+import dev.rafthttp.internal.config.TransportHooks.StreamRequest;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.error.Reopening;
-import dev.rafthttp.internal.relay.PostForwarder;
 import dev.rafthttp.internal.relay.StreamControl;
-import dev.rafthttp.internal.relay.StreamCoupler;
-import dev.rafthttp.internal.relay.StreamCoupler.StreamRequest;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.spi.PeerListener;
 import java.net.URI;
@@ -61,7 +61,7 @@ class CouplingsTest {
             scheduler,
             new RelayEvents(new EventLog(), BESIDE_A, (task, millis) -> {}),
             new Couplings.TargetListener() {});
-    private final StreamCoupler ofA = couplings.of(Relays.A, NO_POSTS);
+    private final TransportHooks ofA = couplings.of(Relays.A, NO_POSTS);
     private final StreamRequest rejected = new StreamRequest() {
         @Override
         public void accept() {
@@ -109,25 +109,25 @@ class CouplingsTest {
     private enum LateEvent {
         REFUSED {
             @Override
-            void fire(StreamCoupler coupler) {
+            void fire(TransportHooks coupler) {
                 coupler.forPeer(Relays.B).dialFailed(StreamType.MESSAGE, REMOVED);
             }
         },
         CLOSED {
             @Override
-            void fire(StreamCoupler coupler) {
+            void fire(TransportHooks coupler) {
                 coupler.forPeer(Relays.B).streamClosed(StreamType.MESSAGE, Direction.OUTBOUND, REMOVED);
             }
         },
         OPENED {
             @Override
-            void fire(StreamCoupler coupler) {
+            void fire(TransportHooks coupler) {
                 coupler.forPeer(Relays.B).streamOpened(StreamType.MESSAGE, Direction.OUTBOUND);
                 coupler.forPeer(Relays.B).streamClosed(StreamType.MESSAGE, Direction.OUTBOUND, REMOVED);
             }
         };
 
-        abstract void fire(StreamCoupler coupler);
+        abstract void fire(TransportHooks coupler);
     }
 
     @ParameterizedTest
@@ -146,8 +146,8 @@ class CouplingsTest {
 
     @Test
     void shouldNotReadUplinkUntilLocalStreamIsOpen() {
-        StreamCoupler ofB = couplings.of(Relays.B, NO_POSTS);
-        StreamCoupler.StreamRequest request = new StreamCoupler.StreamRequest() {
+        TransportHooks ofB = couplings.of(Relays.B, NO_POSTS);
+        TransportHooks.StreamRequest request = new TransportHooks.StreamRequest() {
             @Override
             public void accept() {}
 

@@ -1,4 +1,4 @@
-package dev.rafthttp.internal.relay;
+package dev.rafthttp.internal.config;
 
 import dev.rafthttp.Direction;
 import dev.rafthttp.MemberId;
@@ -17,12 +17,12 @@ import java.util.concurrent.CompletionStage;
  *
  * <p>Methods are called concurrently from any thread and must not block.
  */
-public interface StreamCoupler extends TransportListener {
+public interface TransportHooks extends TransportListener {
     /**
      * The default coupler, used when the transport is not part of a relay. Every stream is dialed and accepted as soon
      * as possible.
      */
-    StreamCoupler NONE = new StreamCoupler() {};
+    TransportHooks NONE = new TransportHooks() {};
 
     /**
      * A peer's request to open a stream. It may be accepted or rejected on any thread, and only the first response has

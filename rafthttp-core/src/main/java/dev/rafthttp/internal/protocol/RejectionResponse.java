@@ -1,7 +1,5 @@
-package dev.rafthttp.internal.relay;
+package dev.rafthttp.internal.protocol;
 
-import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.protocol.RejectionReason;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
