@@ -5,9 +5,9 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.client.connector.AnyHostClient;
+import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.IncompatibleVersionException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.error.Reopening;
 import dev.rafthttp.internal.jetty.ContentReader;
 import dev.rafthttp.internal.peer.DialedStream;
 import dev.rafthttp.internal.peer.Extensions;
@@ -290,7 +290,7 @@ final class PullStream implements DialedStream, InboundStream, ContentReader.Sin
 
     private Throwable terminationCause(Result result) {
         if (listener.hasSuccessor()) {
-            return new Reopening();
+            return new GracefulClose();
         }
         Throwable failure = result.getFailure();
         return failure == null

@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.internal.error.CorruptFrameException;
-import dev.rafthttp.internal.error.Reopening;
+import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.util.Mailbox;
@@ -92,7 +92,7 @@ public final class BatchReceiver {
         respond();
         long end = batch.offset() + batch.body().remaining();
         boolean isLast = batch.position() == Batch.Position.LAST;
-        if (closeCause != null && !(isLast && closeCause instanceof Reopening)) {
+        if (closeCause != null && !(isLast && closeCause instanceof GracefulClose)) {
             responder.reject(RejectionReason.UNKNOWN_STREAM, "stream closed: " + closeCause.getMessage());
         } else if (batch.offset() > offset || (paused && (end > offset || isLast)) || (isLast && end != offset)) {
             responder.reject(
@@ -140,7 +140,7 @@ public final class BatchReceiver {
     private void end() {
         try {
             receiver.end();
-            closeCause = new Reopening();
+            closeCause = new GracefulClose();
             receiver.close(closeCause);
         } catch (CorruptFrameException e) {
             fail(e);

@@ -7,8 +7,8 @@ import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.codec.FrameEncoder;
 import dev.rafthttp.internal.codec.GroupEncoder;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.error.Reopening;
 import dev.rafthttp.internal.queue.MessageQueue;
 import dev.rafthttp.internal.queue.QueuedMessage;
 import dev.rafthttp.internal.stats.BatchCounter;
@@ -518,7 +518,7 @@ public final class OutboundStream {
      * request body.
      */
     public void responseEnded(Throwable otherwise) {
-        post(() -> listener.ended(state == State.BODY_ENDED ? new Reopening() : otherwise));
+        post(() -> listener.ended(state == State.BODY_ENDED ? new GracefulClose() : otherwise));
     }
 
     /** Closes the stream. Unacknowledged messages are counted as in doubt. Idempotent. */
@@ -528,7 +528,7 @@ public final class OutboundStream {
 
     /** Finalizes the counters and releases the sink. Called once. */
     void end(Throwable cause) {
-        boolean isFinished = state == State.BODY_ENDED && cause instanceof Reopening;
+        boolean isFinished = state == State.BODY_ENDED && cause instanceof GracefulClose;
         state = State.ENDED;
         piece = null;
         batch.discard();

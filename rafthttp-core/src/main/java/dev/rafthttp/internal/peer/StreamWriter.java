@@ -6,8 +6,8 @@ import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.codec.FrameEncoder;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.error.Reopening;
 import dev.rafthttp.internal.queue.MessageQueue;
 import dev.rafthttp.internal.queue.QueuedMessage;
 import dev.rafthttp.internal.stats.PeerStats;
@@ -201,7 +201,7 @@ final class StreamWriter {
                 // Further messages wait for the next stream, as they do during a dial.
                 phase = Phase.CONNECTING;
                 if (stream.endBody()) {
-                    end(stream, new Reopening(), Phase.CONNECTING);
+                    end(stream, new GracefulClose(), Phase.CONNECTING);
                 }
                 return false;
             }
@@ -307,7 +307,7 @@ final class StreamWriter {
 
     private void onStreamEnded(Throwable cause) {
         if (current != null) {
-            boolean isRenewal = cause instanceof Reopening;
+            boolean isRenewal = cause instanceof GracefulClose;
             end(current, cause, isRenewal ? Phase.CONNECTING : unattached);
             if (!isRenewal) {
                 // Drop the queued messages. The peer's Raft node may restart before the next stream opens, and must not

@@ -18,8 +18,8 @@ import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.error.FrameTooLargeException;
+import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.error.Reopening;
 import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.Failures;
@@ -490,7 +490,7 @@ public class PeerStats {
     public void ended(StreamType type, Throwable cause) {
         if (dialect == Dialect.ETCD) {
             activity.detached();
-        } else if (cause instanceof Reopening) {
+        } else if (cause instanceof GracefulClose) {
             closedGracefully();
         }
         listeners.dispatch(each -> each.streamClosed(type, Direction.INBOUND, cause));

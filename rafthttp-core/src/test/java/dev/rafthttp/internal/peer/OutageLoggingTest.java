@@ -7,8 +7,8 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.ScriptedSink;
 import dev.rafthttp.internal.error.ClusterMismatchException;
+import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.error.Reopening;
 import dev.rafthttp.testkit.LogLines;
 import java.time.Duration;
 import java.util.List;
@@ -49,7 +49,7 @@ class OutageLoggingTest {
     }
 
     private void closeInboundGracefully() {
-        bench.accept(StreamType.MESSAGE).close(new Reopening());
+        bench.accept(StreamType.MESSAGE).close(new GracefulClose());
     }
 
     @Test

@@ -10,8 +10,8 @@ import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.error.Reopening;
 import dev.rafthttp.internal.peer.Dialers;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
@@ -203,10 +203,10 @@ final class Link implements PeerListener {
     @Override
     public void streamClosed(StreamType type, Direction direction, Throwable cause) {
         openStreams -= direction == Direction.OUTBOUND ? 1 : 0;
-        if (!(cause instanceof Reopening)) {
+        if (!(cause instanceof GracefulClose)) {
             lostStreams++;
         }
-        checker.saw((cause instanceof Reopening ? "renewed " : "lost ") + direction + " " + peer.dialect());
+        checker.saw((cause instanceof GracefulClose ? "renewed " : "lost ") + direction + " " + peer.dialect());
         owner.interleave();
     }
 

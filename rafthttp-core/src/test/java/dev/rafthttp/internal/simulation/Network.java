@@ -5,8 +5,8 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.error.FrameTooLargeException;
+import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.error.Reopening;
 import dev.rafthttp.internal.peer.AckWriter;
 import dev.rafthttp.internal.peer.AcknowledgementReader;
 import dev.rafthttp.internal.peer.Batch;
@@ -349,7 +349,7 @@ final class Network {
                 if (accepted == null) {
                     listener.rejected(new PeerUnreachableException("not accepted: " + cause));
                 } else {
-                    accepted.accept(listener.hasSuccessor() ? new Reopening() : cause);
+                    accepted.accept(listener.hasSuccessor() ? new GracefulClose() : cause);
                     listener.lost();
                 }
             });
@@ -416,10 +416,10 @@ final class Network {
             far.onClose(receiver::close);
             receive(far, receiver, () -> {
                 released[0] = true;
-                receiver.close(new Reopening());
+                receiver.close(new GracefulClose());
                 acks.finish(() -> {
                     far.end();
-                    far.close(new Reopening());
+                    far.close(new GracefulClose());
                 });
             });
             acks.start();

@@ -2,8 +2,8 @@ package dev.rafthttp.internal.server;
 
 import dev.rafthttp.internal.error.CorruptFrameException;
 import dev.rafthttp.internal.error.FrameTooLargeException;
+import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.error.Reopening;
 import dev.rafthttp.internal.jetty.ContentReader;
 import dev.rafthttp.internal.peer.AckWriter;
 import dev.rafthttp.internal.peer.PeerEnvironment;
@@ -95,7 +95,7 @@ final class InboundPushStream implements ContentReader.Sink {
         }
         connection.release();
         // A normal end of the request body means that the peer is reopening the stream or shutting down.
-        finish(new Reopening());
+        finish(new GracefulClose());
     }
 
     @Override

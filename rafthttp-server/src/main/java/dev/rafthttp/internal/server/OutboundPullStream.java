@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.server;
 
+import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.error.Reopening;
 import dev.rafthttp.internal.peer.StreamSink;
 import dev.rafthttp.internal.peer.StreamSink.WriteCompletion;
 import jakarta.servlet.AsyncContext;
@@ -65,7 +65,7 @@ final class OutboundPullStream implements StreamSink, Callback {
         write(true, BufferUtil.EMPTY_BUFFER, new WriteCompletion() {
             @Override
             public void succeeded() {
-                close(new Reopening());
+                close(new GracefulClose());
             }
 
             @Override

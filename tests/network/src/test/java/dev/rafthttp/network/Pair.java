@@ -15,7 +15,7 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.SnapshotProgress.RetryReason;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.error.Reopening;
+import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -114,7 +114,7 @@ final class Pair implements AutoCloseable {
                 .listener(peer -> new PeerListener() {
                     @Override
                     public void streamClosed(StreamType type, Direction direction, Throwable cause) {
-                        if (direction == Direction.OUTBOUND && !(cause instanceof Reopening)) {
+                        if (direction == Direction.OUTBOUND && !(cause instanceof GracefulClose)) {
                             cuts.incrementAndGet();
                         }
                     }

@@ -5,7 +5,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.error.Reopening;
+import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.spi.PeerListener;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -192,7 +192,7 @@ final class Links {
         @Override
         public void streamClosed(StreamType type, Direction direction, Throwable cause) {
             synchronized (Links.this) {
-                if (!hasFailedDial && !(cause instanceof Reopening)) {
+                if (!hasFailedDial && !(cause instanceof GracefulClose)) {
                     failure = cause.getMessage();
                 }
                 if (direction == Direction.INBOUND) {

@@ -2,8 +2,8 @@ package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.config.TransportHooks.StreamRequest;
+import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.error.Reopening;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.internal.util.Scheduler;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * <p>In etcd's dialect the reader dials, so the source opens only while a reader is waiting or the sink is open. A
  * waiting reader is accepted once the source is open.
  *
- * <p>A stream that closes with {@link Reopening} does not close the other stream, so each stream can switch
+ * <p>A stream that closes with {@link GracefulClose} does not close the other stream, so each stream can switch
  * certificates without losing messages (ADR 6).
  *
  * <p>Thread-safe. All state changes run on a {@link Mailbox}.
@@ -132,7 +132,7 @@ final class Coupling {
     /** Called when the sink closes or cannot be dialed. */
     void onSinkClosed(Throwable cause) {
         post(() -> {
-            if (cause instanceof Reopening && isAttached()) {
+            if (cause instanceof GracefulClose && isAttached()) {
                 sink = Sink.REOPENING;
             } else if (sink != Sink.CLOSED) {
                 // If the sink were already CLOSED, the event would refer to an earlier sink and would have to be
@@ -192,7 +192,7 @@ final class Coupling {
 
     void onSourceClosed(Throwable cause) {
         post(() -> {
-            if (cause instanceof Reopening && isAttached()) {
+            if (cause instanceof GracefulClose && isAttached()) {
                 source = Source.REOPENING;
             } else {
                 sourceLost(asFailure(cause));
@@ -320,9 +320,9 @@ final class Coupling {
         }
     }
 
-    /** Converts a {@link Reopening} into a failure, so that the other stream does not wait for a replacement. */
+    /** Converts a {@link GracefulClose} into a failure, so that the other stream does not wait for a replacement. */
     private Throwable asFailure(Throwable cause) {
-        return cause instanceof Reopening ? notReopened() : cause;
+        return cause instanceof GracefulClose ? notReopened() : cause;
     }
 
     private PeerUnreachableException notReopened() {

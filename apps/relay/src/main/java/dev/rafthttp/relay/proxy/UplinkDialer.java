@@ -1,6 +1,6 @@
 package dev.rafthttp.relay.proxy;
 
-import dev.rafthttp.internal.error.Reopening;
+import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.util.Backoff;
 import dev.rafthttp.internal.util.Scheduler;
 import java.time.Duration;
@@ -37,7 +37,7 @@ final class UplinkDialer {
     }
 
     void redial(Throwable cause) {
-        if (cause instanceof Reopening) {
+        if (cause instanceof GracefulClose) {
             dial();
         } else {
             scheduler.schedule(this::dial, nextDelayNanos());

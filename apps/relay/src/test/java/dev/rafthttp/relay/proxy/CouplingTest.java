@@ -8,8 +8,8 @@ import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.VirtualScheduler;
 import dev.rafthttp.internal.config.TransportHooks.StreamRequest;
+import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.error.Reopening;
 import dev.rafthttp.relay.fixture.Relays;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -424,8 +424,8 @@ class CouplingTest {
         coupling.onSourceOffered(request("first"), NOT_NEEDED);
         attached(coupling);
 
-        coupling.onSourceClosed(new Reopening());
-        coupling.onSinkClosed(new Reopening());
+        coupling.onSourceClosed(new GracefulClose());
+        coupling.onSinkClosed(new GracefulClose());
         coupling.onSourceOffered(request("a"), NOT_NEEDED);
         coupling.onSinkRequested(request("b"));
         coupling.onSinkOpened();
@@ -439,7 +439,7 @@ class CouplingTest {
     @Test
     void shouldCloseSourceWhenSinkFailsToReopen() {
         Coupling coupling = attached(withDialedSource());
-        coupling.onSinkClosed(new Reopening());
+        coupling.onSinkClosed(new GracefulClose());
         assertDone();
 
         coupling.onSinkClosed(REFUSED);
@@ -451,7 +451,7 @@ class CouplingTest {
     @Test
     void shouldCloseBothStreamsWhenSinkReopenTimesOut() {
         Coupling coupling = attached(withDialedSource());
-        coupling.onSinkClosed(new Reopening());
+        coupling.onSinkClosed(new GracefulClose());
 
         scheduler.advance(TIMEOUT);
 
@@ -462,7 +462,7 @@ class CouplingTest {
     @Test
     void shouldRedialWhenSourceDoesNotReopenInTime() {
         Coupling coupling = attached(withDialedSource());
-        coupling.onSourceClosed(new Reopening());
+        coupling.onSourceClosed(new GracefulClose());
 
         scheduler.advance(TIMEOUT);
         coupling.onSinkRequested(request("b"));
@@ -473,7 +473,7 @@ class CouplingTest {
     @Test
     void shouldRedialWhenReaderReconnectsDuringSourceReopen() {
         Coupling coupling = attached(withDialedSource());
-        coupling.onSourceClosed(new Reopening());
+        coupling.onSourceClosed(new GracefulClose());
 
         coupling.onSinkRequested(request("b"));
 
@@ -481,12 +481,12 @@ class CouplingTest {
     }
 
     @Test
-    void shouldResetTimeoutForEachReopening() {
+    void shouldResetTimeoutForEachGracefulClose() {
         Coupling coupling = attached(withDialedSource());
-        coupling.onSourceClosed(new Reopening());
+        coupling.onSourceClosed(new GracefulClose());
         scheduler.advance(TIMEOUT.minusSeconds(1));
         coupling.onSourceOpened();
-        coupling.onSourceClosed(new Reopening());
+        coupling.onSourceClosed(new GracefulClose());
 
         scheduler.advance(TIMEOUT.minusSeconds(1));
         assertDone();

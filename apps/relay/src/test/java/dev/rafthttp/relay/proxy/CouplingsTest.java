@@ -15,8 +15,8 @@ import dev.rafthttp.fixture.VirtualScheduler;
 import dev.rafthttp.internal.config.PostForwarder;
 import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.config.TransportHooks.StreamRequest;
+import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.error.Reopening;
 import dev.rafthttp.internal.relay.StreamControl;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.spi.PeerListener;
@@ -192,7 +192,7 @@ class CouplingsTest {
         couplings.addPeer(Relays.A, Relays.B);
         dials.clear();
 
-        ofA.forPeer(Relays.B).streamClosed(StreamType.MESSAGE, Direction.OUTBOUND, new Reopening());
+        ofA.forPeer(Relays.B).streamClosed(StreamType.MESSAGE, Direction.OUTBOUND, new GracefulClose());
 
         assertThat(dials).containsExactly("a to b MESSAGE");
     }
