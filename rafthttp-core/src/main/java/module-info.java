@@ -36,9 +36,6 @@ module dev.rafthttp.core {
     exports dev.rafthttp.internal.protocol to
             dev.rafthttp.client,
             dev.rafthttp.server;
-    exports dev.rafthttp.internal.relay to
-            dev.rafthttp.client,
-            dev.rafthttp.server;
     exports dev.rafthttp.internal.snapshot to
             dev.rafthttp.client,
             dev.rafthttp.server;

@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
 
 /**
  * Carries Raft messages between the local member and its peers; etcd's {@code rafthttp.Transporter}.
@@ -63,20 +62,6 @@ public interface RaftTransport extends AutoCloseable {
     void sendAll(List<Envelope> envelopes);
 
     /**
-     * Queues a message like {@link #send(Envelope)}, but may delay the write until {@link #flush}. Use this method
-     * instead of {@link #sendAll} if you need the result of each message.
-     *
-     * @return false if the message was dropped. A queued message may still be dropped later
-     */
-    boolean enqueue(Envelope envelope);
-
-    /**
-     * Starts writing the messages in the lane where {@code envelope} was queued. This call is cheap if the lane has
-     * already been flushed.
-     */
-    void flush(Envelope envelope);
-
-    /**
      * Sends a MsgSnap and streams its data on dedicated connections; etcd's {@code SendSnapshot}. Does not block. Each
      * group sends one snapshot at a time to a peer, subject to the {@linkplain #setSnapshotRate rate limit}, and queues
      * the others. The peer receives the message in {@link RaftCallback#processSnapshot}.
@@ -89,7 +74,7 @@ public interface RaftTransport extends AutoCloseable {
      *
      * <ul>
      *   <li>the peer is initially unreachable, rejects the snapshot, or makes no progress within the snapshot timeout;
-     *   <li>the peer is unknown, paused or removed;
+     *   <li>the peer is unknown or removed;
      *   <li>8 snapshots of the group, or 4,096 in total, are already pending for the peer;
      *   <li>the data cannot be read, or the transport is closed.
      * </ul>
@@ -101,17 +86,6 @@ public interface RaftTransport extends AutoCloseable {
      * @throws IllegalArgumentException if the message is not a MsgSnap, in which case {@code data} is not closed
      */
     CompletionStage<Void> sendSnapshot(Envelope snapshot, SnapshotSource data);
-
-    /**
-     * Uploads a MsgSnap whose {@code snapshot.data} field is too large for memory. Behaves like {@link #sendSnapshot},
-     * but the peer needs an {@link dev.rafthttp.spi.InlineSnapshotReceiver}.
-     *
-     * @param snapshot the message without its data
-     * @param data the contents of the {@code snapshot.data} field
-     * @return completes with false if the peer does not support inline snapshots, in which case nothing was sent,
-     *     counted or reported
-     */
-    CompletionStage<Boolean> sendInlineSnapshot(Envelope snapshot, SnapshotSource data);
 
     /**
      * Limits the combined rate of all outbound snapshots. Applies immediately, including to transfers in progress.
@@ -140,12 +114,6 @@ public interface RaftTransport extends AutoCloseable {
      * @throws IllegalArgumentException if {@link #addPeer} would reject an entry. The peers are then unchanged
      */
     void setPeers(Map<MemberId, List<URI>> members);
-
-    /**
-     * Replaces the set of peers like {@link #setPeers(Map)}, but uses {@code dialects} to choose each member's dialect.
-     * A peer whose dialect changes is removed and added again.
-     */
-    void setPeers(Map<MemberId, List<URI>> members, Function<MemberId, Dialect> dialects);
 
     /**
      * Adds a peer with the builder's dialect and starts dialing it. Does nothing if the peer exists, even with
@@ -191,9 +159,6 @@ public interface RaftTransport extends AutoCloseable {
      */
     void addRemote(MemberId id, List<URI> urls);
 
-    /** Returns whether a member is currently a remote. */
-    boolean isRemote(MemberId id);
-
     /** Returns the time when a peer became active, or empty if the peer is inactive or unknown. */
     Optional<Instant> activeSince(MemberId id);
 
@@ -202,47 +167,6 @@ public interface RaftTransport extends AutoCloseable {
 
     /** Returns the current status of the transport and its peers. */
     TransportStatus status();
-
-    /**
-     * Simulates a partition by dropping all messages to and from a peer until {@link #resume}. Streams stay open.
-     *
-     * @throws IllegalArgumentException if the peer is unknown
-     */
-    void pause(MemberId id);
-
-    /**
-     * Resumes a {@linkplain #pause paused} peer.
-     *
-     * @throws IllegalArgumentException if the peer is unknown
-     */
-    void resume(MemberId id);
-
-    /**
-     * Makes this member appear down to its peers, for example while its Raft node restarts. Closes all inbound streams,
-     * discards received messages that have not been passed to Raft, and fails incoming snapshots. Peers get status 503
-     * until {@link #startReceiving}. Sending is not affected.
-     *
-     * <p>Must not be called concurrently with {@link #startReceiving}.
-     */
-    void stopReceiving();
-
-    /** Accepts messages again after {@link #stopReceiving}. */
-    void startReceiving();
-
-    /**
-     * Reports that the application dropped a group's message after accepting it in {@link RaftCallback#process}. The
-     * drop is counted as {@link DropReason#BACKLOG_FULL}. The sending member is notified, and reports the drop to its
-     * own replica of the group.
-     */
-    void reportBacklogFull(Envelope received);
-
-    /**
-     * Closes a stream as if the network had failed, or aborts the dial if the stream is not open yet. Unacknowledged
-     * messages are counted as in doubt, and the stream is dialed again. Does nothing if there is no such stream.
-     *
-     * @param cause the reason, which is logged and passed to listeners
-     */
-    void closeStream(MemberId peer, StreamType type, Direction direction, Throwable cause);
 
     /**
      * Closes all streams and releases all threads, sockets and buffers within the close timeout. Queued messages are

@@ -4,10 +4,10 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.eventloop.EventLoop;
-import dev.rafthttp.internal.server.BuilderInternals;
+import dev.rafthttp.internal.server.TransportInternals;
 
 /** Extends the builder with internal settings. */
-final class InternalBuilder extends JettyRaftTransport.Builder implements BuilderInternals {
+final class InternalBuilder extends JettyRaftTransport.Builder implements TransportInternals.Builder {
     InternalBuilder(MemberId member, ClusterId cluster) {
         super(member, cluster);
     }

@@ -14,6 +14,7 @@ import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.transport.JettyRaftTransport;
@@ -175,8 +176,8 @@ class RepeatedRequestsIT {
         };
         sender.send(TestMember.message(MessageType.MsgProp, 1, 2, 1));
         await().until(() -> lane(Lane.PIPELINE).inDoubt() == 1);
-        receiver.stopReceiving();
-        receiver.startReceiving();
+        TransportInternals.of(receiver).stopReceiving();
+        TransportInternals.of(receiver).startReceiving();
 
         replayAll();
 

@@ -4,7 +4,7 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.sidecar.session.Incoming;
 import dev.rafthttp.spi.FileSnapshotStore;
-import dev.rafthttp.spi.InlineSnapshotReceiver;
+import dev.rafthttp.spi.SnapshotReceiver;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
@@ -17,17 +17,14 @@ import java.util.function.Supplier;
  * has accepted or rejected it. Thread-safe.
  *
  * @param store provides the directory and its quota
+ * @param inline whether each file holds the {@code snapshot.data} field of its message
  */
-record IncomingSnapshots(FileSnapshotStore store, Supplier<Incoming> node) implements InlineSnapshotReceiver {
-    @Override
-    public CompletionStage<Void> receiveInline(Envelope snapshot, Path data) throws IOException {
-        return node.get().offer(snapshot, SnapshotSource.of(FileChannel.open(data)), true);
-    }
-
+record IncomingSnapshots(FileSnapshotStore store, Supplier<Incoming> node, boolean inline)
+        implements SnapshotReceiver {
     @Override
     public CompletionStage<Void> receive(Envelope snapshot, Path data, Function<Envelope, CompletionStage<Void>> raft)
             throws IOException {
-        return node.get().offer(snapshot, SnapshotSource.of(FileChannel.open(data)), false);
+        return node.get().offer(snapshot, SnapshotSource.of(FileChannel.open(data)), inline);
     }
 
     @Override

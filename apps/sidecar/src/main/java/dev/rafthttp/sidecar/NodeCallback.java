@@ -7,9 +7,9 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.PeerStatus.LinkStatus;
+import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.internal.config.NonBlockingCallback;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.session.Goodbye;
 import dev.rafthttp.sidecar.events.NodeEvents;
@@ -28,7 +28,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 
 /** The transport's callback and listener. Passes messages and reports to the node's session. Thread-safe. */
-final class NodeCallback implements NonBlockingCallback, TransportListener {
+final class NodeCallback implements RaftCallback, TransportListener {
     private static final Drop OUTAGE = new Drop(DropReason.UNREACHABLE, "");
 
     private final NodeEvents events;

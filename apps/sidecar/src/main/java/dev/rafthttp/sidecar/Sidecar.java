@@ -8,8 +8,9 @@ import dev.rafthttp.admin.config.Service;
 import dev.rafthttp.admin.http.CannotListenException;
 import dev.rafthttp.admin.http.ServiceThreads;
 import dev.rafthttp.admin.state.Directories;
+import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.net.UrlHost;
-import dev.rafthttp.internal.server.BuilderInternals;
+import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.session.Goodbye;
 import dev.rafthttp.sidecar.events.NodeEvents;
 import dev.rafthttp.sidecar.events.SendFailures;
@@ -23,12 +24,14 @@ import dev.rafthttp.sidecar.session.OutgoingSnapshots;
 import dev.rafthttp.sidecar.session.SessionApi;
 import dev.rafthttp.sidecar.session.SessionThreads;
 import dev.rafthttp.spi.FileSnapshotStore;
+import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.eclipse.jetty.util.component.LifeCycle;
@@ -90,24 +93,25 @@ public final class Sidecar implements Service {
                     .listener(instruments.raft().linksOf(member))
                     .listener(progress)
                     .build(callback);
+            TransportInternals internals = TransportInternals.of(transport);
             Peers peers = new Peers(
-                    transport,
+                    internals,
                     member,
                     cluster.peers(),
                     cluster.dialect(),
                     options.transport().encoding().checksums(),
                     instruments.raft()::voters);
             Outgoing outgoing =
-                    new Outgoing(member, peers, transport, instruments, maxMessageBytes, (message, reason, error) -> {
+                    new Outgoing(member, peers, internals, instruments, maxMessageBytes, (message, reason, error) -> {
                         events.unsent(message, reason, error);
                         node().attachment().reportLoss(message.to(), message.group(), reason, error);
                     });
-            Attachment attachment = new Attachment(transport, peers, outgoing, sessionThreads, clock);
+            Attachment attachment = new Attachment(internals, peers, outgoing, sessionThreads, clock);
             node = new NodeCallback.Node(
                     peers,
                     attachment,
-                    new Incoming(member, instruments, transport, attachment, peers),
-                    new OutgoingSnapshots(transport, outgoing, store, progress, sessionThreads));
+                    new Incoming(member, instruments, internals, attachment, peers),
+                    new OutgoingSnapshots(internals, outgoing, store, progress, sessionThreads));
         } catch (RuntimeException e) {
             directories.close();
             throw e instanceof UncheckedIOException ? new CannotRunException(String.valueOf(e.getMessage()), e) : e;
@@ -120,6 +124,19 @@ public final class Sidecar implements Service {
                 new SessionApi(
                         member, cluster.id(), node.attachment(), node.snapshots(), maxMessageBytes, sessionThreads),
                 threads);
+    }
+
+    private record Hooks(SnapshotReceiver inline) implements TransportHooks {
+        @Override
+        public Optional<SnapshotReceiver> inlineSnapshots() {
+            return Optional.of(inline);
+        }
+
+        /** {@link NodeCallback} never blocks. */
+        @Override
+        public Executor reportExecutor(Executor standard) {
+            return Runnable::run;
+        }
     }
 
     private NodeCallback.Node node() {
@@ -136,8 +153,9 @@ public final class Sidecar implements Service {
                 .groups(true)
                 .executor(threads.pool())
                 .closeTimeout(options.grace())
-                .snapshotReceiver(new IncomingSnapshots(store, () -> node().incoming()));
-        ((BuilderInternals) builder).eventLoop(threads.loop());
+                .snapshotReceiver(new IncomingSnapshots(store, () -> node().incoming(), false));
+        ((TransportInternals.Builder) builder).eventLoop(threads.loop());
+        ((TransportInternals.Builder) builder).hooks(new Hooks(new IncomingSnapshots(store, () -> node().incoming(), true)));
         for (URI url : cluster.self().listen()) {
             UrlHost host = UrlHost.of(url);
             builder.listen(host.name(), host.port());

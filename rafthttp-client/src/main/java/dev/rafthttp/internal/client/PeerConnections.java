@@ -98,7 +98,7 @@ final class PeerConnections {
         return snapshots;
     }
 
-    /** Posts a message directly, bypassing the peer's pipeline; see {@code StreamControl.post}. */
+    /** Posts a message directly, bypassing the peer's pipeline; see {@code TransportInternals.post}. */
     CompletionStage<Void> post(Message message, Runnable writing) {
         CompletableFuture<Void> result = new CompletableFuture<>();
         poster.post(peer.urls().pick(), message, new Poster.Outcome() {

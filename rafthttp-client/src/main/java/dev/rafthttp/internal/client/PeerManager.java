@@ -20,7 +20,6 @@ import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
-import dev.rafthttp.internal.relay.StreamControl;
 import dev.rafthttp.internal.snapshot.SnapshotScheduler;
 import dev.rafthttp.internal.snapshot.SnapshotSender;
 import dev.rafthttp.internal.tls.TlsReloader;
@@ -45,9 +44,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The outbound half of a transport, which routes each call to the target peer. The listening transport extends this
- * class. Thread-safe.
+ * class, and exposes its additional methods as {@code TransportInternals}, which documents them. Thread-safe.
  */
-public class PeerManager implements RaftTransport, StreamControl {
+public class PeerManager implements RaftTransport {
     private static final Logger LOG = LoggerFactory.getLogger(PeerManager.class);
 
     private final TransportRuntime runtime;
@@ -116,7 +115,6 @@ public class PeerManager implements RaftTransport, StreamControl {
                 : Envelope.of(message);
     }
 
-    @Override
     public boolean enqueue(Envelope envelope) {
         PeerConnections to = peers.get(envelope.peer());
         if (to == null) {
@@ -126,7 +124,6 @@ public class PeerManager implements RaftTransport, StreamControl {
         return to.peerFor(envelope).enqueue(envelope);
     }
 
-    @Override
     public void flush(Envelope envelope) {
         PeerConnections to = peers.get(envelope.peer());
         if (to != null) {
@@ -144,7 +141,6 @@ public class PeerManager implements RaftTransport, StreamControl {
         }
     }
 
-    @Override
     public CompletionStage<Void> sendWithBackpressure(Envelope envelope) {
         PeerConnections to = peers.get(envelope.peer());
         if (to != null) {
@@ -159,7 +155,6 @@ public class PeerManager implements RaftTransport, StreamControl {
         return sendSnapshot(snapshot, data, false).thenAccept(sent -> {});
     }
 
-    @Override
     public CompletionStage<Boolean> sendInlineSnapshot(Envelope snapshot, SnapshotSource data) {
         return sendSnapshot(snapshot, data, true);
     }
@@ -213,7 +208,6 @@ public class PeerManager implements RaftTransport, StreamControl {
         setPeers(members, id -> peers.find(id).map(Peer::dialect).orElse(config.peerDialect()));
     }
 
-    @Override
     public void setPeers(Map<MemberId, List<URI>> members, Function<MemberId, Dialect> dialects) {
         peers.set(members, dialects);
     }
@@ -255,12 +249,10 @@ public class PeerManager implements RaftTransport, StreamControl {
                 .count();
     }
 
-    @Override
     public void pause(MemberId id) {
         peers.require(id).setPaused(true);
     }
 
-    @Override
     public void resume(MemberId id) {
         peers.require(id).setPaused(false);
     }
@@ -293,22 +285,18 @@ public class PeerManager implements RaftTransport, StreamControl {
         return threads;
     }
 
-    @Override
     public void stopReceiving() {
         peers.stopReceiving();
     }
 
-    @Override
     public void startReceiving() {
         peers.startReceiving();
     }
 
-    @Override
     public boolean isRemote(MemberId member) {
         return peers.find(member).filter(Peer::isRemote).isPresent();
     }
 
-    @Override
     public void reportBacklogFull(Envelope received) {
         PeerConnections from = peers.get(received.peer());
         if (from != null) {
@@ -316,7 +304,6 @@ public class PeerManager implements RaftTransport, StreamControl {
         }
     }
 
-    @Override
     public CompletionStage<Void> post(Envelope envelope, Runnable writing) {
         PeerConnections connections = peers.get(envelope.peer());
         return connections == null
@@ -325,7 +312,6 @@ public class PeerManager implements RaftTransport, StreamControl {
                 : connections.post(envelope.message(), writing);
     }
 
-    @Override
     public void dial(MemberId id, StreamType type) {
         PeerConnections connections = peers.get(id);
         if (connections != null && !connections.peer().isRemote() && peers.isRunning()) {
@@ -341,7 +327,6 @@ public class PeerManager implements RaftTransport, StreamControl {
         }
     }
 
-    @Override
     public void closeStream(MemberId id, StreamType type, Direction direction, Throwable cause) {
         PeerConnections connections = peers.get(id);
         if (connections == null) {

@@ -61,7 +61,6 @@ public final class TransportRuntime implements AutoCloseable {
     /**
      * Creates a runtime. Before {@link #start} is called, threads are started only to run Raft callbacks.
      *
-     * @param hooks notified of every stream; {@link TransportHooks#NONE} except in a relay
      * @throws IllegalArgumentException if the peer TLS files are invalid
      * @throws IllegalStateException if the Jetty version is unsupported
      */
@@ -76,8 +75,7 @@ public final class TransportRuntime implements AutoCloseable {
         scheduler =
                 config.scheduler().map(SystemScheduler::new).orElseGet(() -> new SystemScheduler(name + "-scheduler"));
         executor = new TransportThreads(threads, name + "-late", ownThreads);
-        // A relay's transports share one certificate, which does not have to identify their members.
-        tls = config.tls().map(files -> reloader(files, usage(files, hooks.equals(TransportHooks.NONE))));
+        tls = config.tls().map(files -> reloader(files, usage(files, hooks)));
         environment = new PeerEnvironment(config, callback, scheduler, executor, new Random(), listeners, hooks);
     }
 
@@ -110,7 +108,7 @@ public final class TransportRuntime implements AutoCloseable {
     }
 
     /** Describes the checks that peers with the same settings apply to this member's certificates. */
-    private TlsUsage usage(PeerTls files, boolean identifiesMember) {
+    private TlsUsage usage(PeerTls files, TransportHooks hooks) {
         if (config.isListenerPlain()) {
             return TlsUsage.CLIENT;
         }
@@ -125,13 +123,13 @@ public final class TransportRuntime implements AutoCloseable {
                         ? Optional.empty()
                         : Optional.of("is not valid for the advertised host " + String.join(" or ", hosts)
                                 + "; reissue it with that subject alternative name"),
-                client -> urls.isEmpty() || !files.clientCertAuth() || !identifiesMember
+                hooks.clientCertificateCheck(client -> urls.isEmpty() || !files.clientCertAuth()
                         ? Optional.empty()
                         : binding.rejectionReason(client, config.memberId(), urls)
                                 .map(reason -> "does not identify member " + config.memberId()
                                         + "; reissue it with the name "
                                         + binding.describeExpectedNames(config.memberId(), urls)
-                                        + ", or bind members by another name"));
+                                        + ", or bind members by another name")));
     }
 
     public PeerEnvironment environment() {

@@ -5,23 +5,23 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.tls.CertificateCheck;
 import dev.rafthttp.spi.PeerListener;
+import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.spi.TransportListener;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 
 /**
- * A listener that also controls when streams are dialed and accepted. A relay connects two other members by joining an
- * inbound and an outbound stream, which must open and close together.
+ * Behaviors of a transport that an application may replace through {@code TransportInternals.Builder}. Each hook is
+ * independent of the others, and its default is what a Raft node needs.
  *
  * <p>Methods are called concurrently from any thread and must not block.
  */
 public interface TransportHooks extends TransportListener {
-    /**
-     * The default coupler, used when the transport is not part of a relay. Every stream is dialed and accepted as soon
-     * as possible.
-     */
+    /** Keeps every default. */
     TransportHooks NONE = new TransportHooks() {};
 
     /**
@@ -40,8 +40,8 @@ public interface TransportHooks extends TransportListener {
     }
 
     /**
-     * Returns whether the transport dials and redials the stream automatically. If false, it dials only when {@link
-     * StreamControl#dial} is called.
+     * Returns whether the transport dials and redials the stream automatically. If false, it dials only when {@code
+     * TransportInternals.dial} is called.
      */
     default boolean isAutoDial(MemberId peer, StreamType type) {
         return true;
@@ -100,5 +100,34 @@ public interface TransportHooks extends TransportListener {
      */
     default CompletionStage<Void> whenReadable(MemberId peer, StreamType type) {
         return CompletableFuture.completedFuture(null);
+    }
+
+    /**
+     * Returns whether {@code RaftCallback.process} charges a message to the memory budget while its stage is
+     * incomplete. By default, the message remains charged to its stream.
+     */
+    default boolean chargesPendingMessages() {
+        return false;
+    }
+
+    /**
+     * Returns the executor for the callback's {@code report} methods. If they are thread-safe, never block and never
+     * call the transport, they may run directly, so that reports never accumulate in a queue.
+     */
+    default Executor reportExecutor(Executor standard) {
+        return standard;
+    }
+
+    /** Returns the check of the names in the transport's own client certificate. By default, they name its member. */
+    default CertificateCheck clientCertificateCheck(CertificateCheck standard) {
+        return standard;
+    }
+
+    /**
+     * Returns the receiver for files that hold the {@code snapshot.data} field of their message. It must use the same
+     * directory as the transport's snapshot receiver. By default, such uploads are declined.
+     */
+    default Optional<SnapshotReceiver> inlineSnapshots() {
+        return Optional.empty();
     }
 }

@@ -1,7 +1,6 @@
 package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.relay.StreamControl;
 import dev.rafthttp.internal.util.Mailbox;
 import java.time.Duration;
 import java.util.List;
@@ -28,7 +27,7 @@ public final class Dialers {
         mailbox.execute(() -> lanes.forEach(StreamDialer::start));
     }
 
-    /** Implements {@link StreamControl#dial}. Never invokes the coupler on the calling thread. */
+    /** Implements {@code TransportInternals.dial}. Never invokes the coupler on the calling thread. */
     public void dial(StreamType type) {
         mailbox.executeLater(lanes.get(type.ordinal())::dial);
     }

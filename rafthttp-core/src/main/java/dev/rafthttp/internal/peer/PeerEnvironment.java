@@ -48,7 +48,7 @@ public record PeerEnvironment(
         this(
                 config,
                 callback,
-                new RaftReports(callback, executor, scheduler),
+                new RaftReports(callback, executor, scheduler, hooks),
                 scheduler,
                 executor,
                 WriteScheduler.ofProcessors(executor, scheduler),
@@ -62,7 +62,7 @@ public record PeerEnvironment(
         return config.memory();
     }
 
-    /** Returns the etcd version announced to peers. In a relay it may change over time. */
+    /** Returns the etcd version announced to peers, which may change over time. */
     public ServerVersion announcedVersion() {
         return hooks.announcedVersion().orElse(config.serverVersion());
     }

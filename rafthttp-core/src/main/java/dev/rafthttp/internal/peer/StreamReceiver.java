@@ -6,7 +6,6 @@ import dev.rafthttp.internal.codec.FrameDecoder;
 import dev.rafthttp.internal.codec.FrameLimits;
 import dev.rafthttp.internal.codec.MessageDecoder;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.error.CorruptFrameException;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.MemoryLimitException;
@@ -93,10 +92,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     private final long timeoutNanos;
     private final DecoderMemory.Reservation memory;
 
-    /**
-     * Whether a message remains charged to this stream while it waits for Raft. False in a relay, where the message is
-     * charged to the next hop's queue instead.
-     */
+    /** Whether a message remains charged to this stream while it waits for Raft. */
     private final boolean retainsMessages;
 
     private final AtomicReference<@Nullable Throwable> closeCause = new AtomicReference<>();
@@ -152,7 +148,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         this.clock = environment.scheduler();
         this.timeoutNanos = timeoutNanos;
         this.memory = environment.memory().streams(lane.type()).open(stream::resume);
-        this.retainsMessages = environment.hooks().equals(TransportHooks.NONE);
+        this.retainsMessages = !environment.hooks().chargesPendingMessages();
         this.received = new BatchCounter(lane.type().lane(), stats::received);
         this.lastInputNanos = clock.nanoTime();
         this.heartbeatMark = new Mark(0, lastInputNanos);

@@ -1,9 +1,8 @@
 package dev.rafthttp.internal.snapshot;
 
 import dev.rafthttp.Envelope;
-import dev.rafthttp.RaftCallback;
+import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.util.Failures;
-import dev.rafthttp.spi.InlineSnapshotReceiver;
 import dev.rafthttp.spi.SnapshotReceiver;
 import java.io.IOException;
 import java.io.InputStream;
@@ -27,13 +26,13 @@ public final class StagedSnapshot {
 
     private final StagingDirectory directory;
     private final SnapshotReceiver receiver;
-    private final RaftCallback raft;
+    private final PeerEnvironment environment;
     private final Path file;
 
-    StagedSnapshot(StagingDirectory directory, SnapshotReceiver receiver, RaftCallback raft) {
+    StagedSnapshot(StagingDirectory directory, SnapshotReceiver receiver, PeerEnvironment environment) {
         this.directory = directory;
         this.receiver = receiver;
-        this.raft = raft;
+        this.environment = environment;
         file = directory.newTemporary();
     }
 
@@ -64,11 +63,10 @@ public final class StagedSnapshot {
     /** Passes the complete file to the receiver. Never throws. Call {@link #discard} when the stage completes. */
     public CompletionStage<Void> deliver(Envelope snapshot, boolean inline) {
         try {
-            if (inline) {
-                return ((InlineSnapshotReceiver) receiver).receiveInline(snapshot, file);
-            }
+            SnapshotReceiver target =
+                    inline ? environment.hooks().inlineSnapshots().orElseThrow() : receiver;
             return Objects.requireNonNull(
-                    receiver.receive(snapshot, file, this::process), "SnapshotReceiver.receive returned null");
+                    target.receive(snapshot, file, this::process), "SnapshotReceiver.receive returned null");
         } catch (IOException e) {
             return CompletableFuture.failedStage(SnapshotRejectedException.notSaved(e));
         } catch (RuntimeException | Error e) {
@@ -78,7 +76,7 @@ public final class StagedSnapshot {
 
     private CompletionStage<Void> process(Envelope snapshot) {
         try {
-            return raft.processSnapshot(snapshot);
+            return environment.callback().processSnapshot(snapshot);
         } catch (Exception | Error e) {
             return CompletableFuture.failedStage(e);
         }

@@ -13,7 +13,6 @@ import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LimitedExecutor;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
-import dev.rafthttp.spi.InlineSnapshotReceiver;
 import dev.rafthttp.spi.SnapshotReceiver;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -79,7 +78,7 @@ public final class Uploads {
 
     /** Returns a new temporary file for snapshot data. */
     public StagedSnapshot stage() {
-        return new StagedSnapshot(directory, receiver, environment.callback());
+        return new StagedSnapshot(directory, receiver, environment);
     }
 
     /** Cleans up the directory now and periodically. Call once, before the first request. */
@@ -177,7 +176,7 @@ public final class Uploads {
                     RejectionReason.INVALID_UPLOAD,
                     "cannot accept snapshot" + LogText.ofGroup(offer.group()) + ": groups are disabled");
         }
-        if (offer.inline() && !(receiver instanceof InlineSnapshotReceiver)) {
+        if (offer.inline() && environment.hooks().inlineSnapshots().isEmpty()) {
             throw new SnapshotRejectedException(
                     RejectionReason.NOT_FOUND, "this member does not accept inline snapshot uploads");
         }

@@ -8,7 +8,7 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.TransportStatus.Removal;
-import dev.rafthttp.internal.config.NonBlockingCallback;
+import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.FatalErrors;
@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Invokes the Raft node's {@code report} callbacks. They run on the executor, because the thread that detected the
- * event may be inside {@code send}; only a {@link NonBlockingCallback} is invoked directly. Exceptions from Raft are
+ * event may be inside {@code send} (but see {@link TransportHooks#reportExecutor}). Exceptions from Raft are
  * logged, and JVM errors are also passed to the uncaught exception handler ({@link FatalErrors}). Thread-safe.
  *
  * <p>On the executor, callbacks about a peer's state run one at a time. This preserves their order, and prevents
@@ -52,11 +52,10 @@ public final class RaftReports {
     private record Drop(MemberId peer, long group, DropReason reason) {}
 
     /** @param executor runs the callbacks. Must not reject tasks */
-    public RaftReports(RaftCallback raft, Executor executor, Clock clock) {
+    public RaftReports(RaftCallback raft, Executor executor, Clock clock, TransportHooks hooks) {
         this.raft = raft;
-        boolean isDirect = raft instanceof NonBlockingCallback;
-        this.executor = isDirect ? Runnable::run : executor;
-        this.serial = isDirect ? Runnable::run : new LimitedExecutor(executor, 1);
+        this.executor = hooks.reportExecutor(executor);
+        this.serial = hooks.reportExecutor(new LimitedExecutor(executor, 1));
         this.clock = clock;
     }
 

@@ -100,7 +100,7 @@ class FailureTest {
         Thread self = Thread.currentThread();
         self.setUncaughtExceptionHandler((thread, thrown) -> uncaught.add(thrown));
         try {
-            new RaftReports(throwing(RaftCallback.class, failure), Runnable::run, fixture.scheduler)
+            new RaftReports(throwing(RaftCallback.class, failure), Runnable::run, fixture.scheduler, TransportHooks.NONE)
                     .unreachable(PeerBench.ID);
         } finally {
             self.setUncaughtExceptionHandler(null);

@@ -20,6 +20,7 @@ import dev.rafthttp.internal.codec.FrameDecoder;
 import dev.rafthttp.internal.codec.FrameLimits;
 import dev.rafthttp.internal.codec.MessageDecoder;
 import dev.rafthttp.internal.codec.MessageEncoder;
+import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.StreamSink.WriteCompletion;
 import dev.rafthttp.internal.queue.QueuedMessage;
@@ -228,7 +229,7 @@ class StreamWriterStressIT {
                     new MemberId(2),
                     Dialect.PUSH,
                     new Listeners(List.of(), scheduler),
-                    new RaftReports(new RecordingCallback(), Runnable::run, scheduler),
+                    new RaftReports(new RecordingCallback(), Runnable::run, scheduler, TransportHooks.NONE),
                     scheduler,
                     Level.WARN);
             for (int[] last : lastWritten) {

@@ -97,7 +97,7 @@ final class Member implements RaftCallback {
         this.instance = "started at " + world.now();
         this.host = world.new Host();
         this.received = config.memory();
-        this.reports = new RaftReports(this, host, host);
+        this.reports = new RaftReports(this, host, host, TransportHooks.NONE);
         this.writes = new WriteScheduler(host, 1 + world.random.nextInt(3), host);
         this.snapshotScheduler = new SnapshotScheduler(config, host);
     }

@@ -5,14 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.PeerFixture;
-import dev.rafthttp.internal.config.NonBlockingCallback;
+import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.raftpb.Message;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
@@ -22,7 +24,7 @@ class RaftReportsTest {
 
     private final PeerFixture fixture = new PeerFixture();
     private final List<Runnable> tasks = new ArrayList<>();
-    private final RaftReports reports = new RaftReports(fixture.raft, tasks::add, fixture.scheduler);
+    private final RaftReports reports = new RaftReports(fixture.raft, tasks::add, fixture.scheduler, TransportHooks.NONE);
 
     @Test
     void shouldReportInOrderOnOneThreadWhenAllPeersFail() {
@@ -36,10 +38,10 @@ class RaftReportsTest {
     }
 
     @Test
-    void shouldInvokeNonBlockingCallbackOnCallingThread() {
+    void shouldReportOnCallingThreadWhenHookReplacesExecutor() {
         List<String> calls = new ArrayList<>();
         RaftReports direct = new RaftReports(
-                new NonBlockingCallback() {
+                new RaftCallback() {
                     @Override
                     public CompletionStage<Void> process(Envelope envelope) {
                         return ACCEPTED;
@@ -59,7 +61,13 @@ class RaftReportsTest {
                     public void reportRemoved(RemovedMemberException cause) {}
                 },
                 tasks::add,
-                fixture.scheduler);
+                fixture.scheduler,
+                new TransportHooks() {
+                    @Override
+                    public Executor reportExecutor(Executor standard) {
+                        return Runnable::run;
+                    }
+                });
 
         direct.snapshot(new Envelope(A, 0, Message.getDefaultInstance()), SnapshotStatus.FAILURE);
         direct.snapshot(new Envelope(A, 7, Message.getDefaultInstance()), SnapshotStatus.FAILURE);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.PeerFixture;
+import dev.rafthttp.internal.config.TransportHooks;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
@@ -15,7 +16,7 @@ class UnreachableReporterTest {
             fixture.scheduler,
             PEER,
             fixture.metrics::unreachable,
-            new RaftReports(fixture.raft, fixture.executor, fixture.scheduler));
+            new RaftReports(fixture.raft, fixture.executor, fixture.scheduler, TransportHooks.NONE));
 
     @Test
     void shouldReportOnceWhenOutageBegins() {

@@ -1,22 +1,139 @@
 package dev.rafthttp.internal.server;
 
+import dev.rafthttp.Dialect;
+import dev.rafthttp.Direction;
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
+import dev.rafthttp.SnapshotSource;
+import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.config.TransportHooks;
+import dev.rafthttp.internal.eventloop.EventLoop;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.peer.PeerRegistry;
-import dev.rafthttp.internal.relay.StreamControl;
+import dev.rafthttp.internal.protocol.RejectionResponse;
 import java.net.URI;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 
-/** Exposes the transport components that the relay mounts in its own server. */
-public interface TransportInternals extends StreamControl {
+/**
+ * The internal interface of a transport, for applications that are released together with the library (ADR 1).
+ * Thread-safe; no method blocks.
+ */
+public interface TransportInternals extends RaftTransport {
+    /** The internal settings. Every {@code JettyRaftTransport.Builder} can be cast to this type. */
+    interface Builder {
+        /** Replaces default behaviors of the transport. */
+        void hooks(TransportHooks hooks);
+
+        /** Serves the listen addresses on a loop that is shared with other connectors. */
+        void eventLoop(EventLoop loop);
+
+        /** Returns the message size limit that results from the current settings. */
+        int messageLimit();
+    }
+
     /** Returns the internals of a transport built by {@code JettyRaftTransport.Builder}. */
     static TransportInternals of(RaftTransport transport) {
         return (TransportInternals) transport;
     }
 
+    /**
+     * Queues a message like {@link #send(Envelope)}, but may delay the write until {@link #flush}. Use this method
+     * instead of {@link #sendAll} if you need the result of each message.
+     *
+     * @return false if the message was dropped. A queued message may still be dropped later
+     */
+    boolean enqueue(Envelope envelope);
+
+    /**
+     * Starts writing the messages in the lane where {@code envelope} was queued. This call is cheap if the lane has
+     * already been flushed.
+     */
+    void flush(Envelope envelope);
+
+    /**
+     * Like {@link #send(Envelope)}, but if the queue is full, an ungrouped message waits for space instead of being
+     * dropped. The message also stops waiting if the stream closes and the next dial fails.
+     *
+     * @return {@code RaftCallback.ACCEPTED} if the message was queued or dropped immediately, and otherwise a stage
+     *     that completes when the wait is over. Return this stage to the source transport to pause its reading
+     */
+    CompletionStage<Void> sendWithBackpressure(Envelope envelope);
+
+    /**
+     * Posts an ungrouped message immediately. The message bypasses queues and
+     * listeners, so the caller must limit and count these posts.
+     *
+     * @param writing called when the connection is established. If the post fails after this call, the peer may have
+     *     received the message
+     * @return a stage that completes when the peer's Raft node has accepted the message. If the peer rejects the
+     *     message, the exception's cause is the {@link RejectionResponse}
+     */
+    CompletionStage<Void> post(Envelope envelope, Runnable writing);
+
+    /**
+     * Uploads a MsgSnap whose {@code snapshot.data} field is too large for memory. Behaves like {@link #sendSnapshot},
+     * but the peer needs {@link TransportHooks#inlineSnapshots}.
+     *
+     * @param snapshot the message without its data
+     * @param data the contents of the {@code snapshot.data} field
+     * @return completes with false if the peer does not support inline snapshots, in which case nothing was sent,
+     *     counted or reported
+     */
+    CompletionStage<Boolean> sendInlineSnapshot(Envelope snapshot, SnapshotSource data);
+
+    /**
+     * Replaces the set of peers like {@link #setPeers(Map)}, but uses {@code dialects} to choose each member's dialect.
+     * A peer whose dialect changes is removed and added again.
+     */
+    void setPeers(Map<MemberId, List<URI>> members, Function<MemberId, Dialect> dialects);
+
+    /** Returns whether a member is currently a remote. */
+    boolean isRemote(MemberId id);
+
+    /**
+     * Makes this member appear down to its peers, for example while its Raft node restarts. Closes all inbound streams,
+     * discards received messages that have not been passed to Raft, and fails incoming snapshots. Peers get status 503
+     * until {@link #startReceiving}. Sending is not affected.
+     *
+     * <p>Must not be called concurrently with {@link #startReceiving}.
+     */
+    void stopReceiving();
+
+    /** Accepts messages again after {@link #stopReceiving}. */
+    void startReceiving();
+
+    /**
+     * Reports that the application dropped a group's message after accepting it in {@link RaftCallback#process}. The
+     * drop is counted as {@link DropReason#BACKLOG_FULL}. The sending member is notified, and reports the drop to its
+     * own replica of the group.
+     */
+    void reportBacklogFull(Envelope received);
+
+    /**
+     * Makes one attempt to dial a lane's stream. If a stream is already open or being dialed, the attempt starts after
+     * that stream closes. The hooks are always notified of the outcome, even if the peer is unknown.
+     */
+    void dial(MemberId peer, StreamType type);
+
+    /**
+     * Closes a stream as if the network had failed, or aborts the dial if the stream is not open yet. Unacknowledged
+     * messages are counted as in doubt, and the stream is dialed again. Does nothing if there is no such stream.
+     *
+     * @param cause the reason, which is logged and passed to listeners
+     */
+    void closeStream(MemberId peer, StreamType type, Direction direction, Throwable cause);
+
+    /** Returns the resources that the application's own server and clients may share. */
     TransportRuntime runtime();
 
+    /** Returns the servlets, for a server that enforces the connection limits itself. */
     RaftServlets servlets();
 
     /** Logs a warning at the next dial of a remote peer if such a peer cannot reach the listen URLs. */

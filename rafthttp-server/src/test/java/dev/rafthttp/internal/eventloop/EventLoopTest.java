@@ -10,7 +10,7 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.internal.server.BuilderInternals;
+import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerListener;
@@ -217,7 +217,7 @@ class EventLoopTest {
     private JettyRaftTransport.Builder member(long id) {
         JettyRaftTransport.Builder builder =
                 JettyRaftTransport.builder(new MemberId(id), new ClusterId(1)).listen("127.0.0.1", 0);
-        ((BuilderInternals) builder).eventLoop(loop);
+        ((TransportInternals.Builder) builder).eventLoop(loop);
         return builder;
     }
 }

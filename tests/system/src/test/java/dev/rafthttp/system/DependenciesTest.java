@@ -1,7 +1,7 @@
 package dev.rafthttp.system;
 
 import static com.tngtech.archunit.base.DescribedPredicate.not;
-import static com.tngtech.archunit.core.domain.JavaClass.Predicates.equivalentTo;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
@@ -9,7 +9,7 @@ import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.sli
 import static dev.rafthttp.system.ShippedModule.CLASSES;
 import static dev.rafthttp.system.ShippedModule.in;
 
-import dev.rafthttp.internal.server.BuilderInternals;
+import dev.rafthttp.internal.server.TransportInternals;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,9 +27,9 @@ class DependenciesTest {
                 .check(CLASSES);
     }
 
-    /** Applications may share utilities with the library, but must use the transport's public API. See ADR 1. */
+    /** Applications may share utilities with the library, but drive it through one internal interface. See ADR 1. */
     @Test
-    void shouldUseTransportInternalsOnlyInLibraryAndRelay() {
+    void shouldUseTransportComponentsOnlyInLibraryAndRelay() {
         noClasses()
                 .that(not(in(
                         Set.of(ShippedModule.CORE, ShippedModule.CLIENT, ShippedModule.SERVER, ShippedModule.RELAY))))
@@ -37,11 +37,10 @@ class DependenciesTest {
                 .dependOnClassesThat(resideInAnyPackage(
                                 "dev.rafthttp.internal.client..",
                                 "dev.rafthttp.internal.peer..",
-                                "dev.rafthttp.internal.relay..",
                                 "dev.rafthttp.internal.server..",
                                 "dev.rafthttp.internal.snapshot..",
                                 "dev.rafthttp.internal.stats..")
-                        .and(not(equivalentTo(BuilderInternals.class))))
+                        .and(not(belongToAnyOf(TransportInternals.class))))
                 .check(CLASSES);
     }
 

@@ -8,7 +8,7 @@ import dev.rafthttp.admin.faults.FaultInjector;
 import dev.rafthttp.admin.faults.FaultsApi;
 import dev.rafthttp.admin.faults.MessagePath;
 import dev.rafthttp.admin.json.RoutedMessage;
-import dev.rafthttp.internal.relay.StreamControl;
+import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.relay.traffic.Traffic;
 import java.io.IOException;
@@ -25,7 +25,7 @@ public final class RelayFaults {
     private final FaultInjector faults;
     private final MemberId receiver;
     private final BiFunction<Message, MemberId, CompletionStage<Void>> onward;
-    private final Function<MemberId, Optional<StreamControl>> streams;
+    private final Function<MemberId, Optional<TransportInternals>> streams;
     private final Traffic traffic;
 
     /**
@@ -36,7 +36,7 @@ public final class RelayFaults {
             FaultInjector faults,
             MemberId receiver,
             BiFunction<Message, MemberId, CompletionStage<Void>> onward,
-            Function<MemberId, Optional<StreamControl>> streams,
+            Function<MemberId, Optional<TransportInternals>> streams,
             Traffic traffic) {
         this.faults = faults;
         this.receiver = receiver;

@@ -10,7 +10,8 @@ import dev.rafthttp.internal.config.PostForwarder;
 import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.error.ClusterMismatchException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.relay.StreamControl;
+import dev.rafthttp.internal.server.TransportInternals;
+import dev.rafthttp.internal.tls.CertificateCheck;
 import dev.rafthttp.internal.util.Scheduler;
 import dev.rafthttp.spi.PeerListener;
 import java.time.Duration;
@@ -19,6 +20,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -44,7 +46,7 @@ final class Couplings {
     private static final Duration REMOVAL_NOTICE_TTL = Duration.ofSeconds(5);
 
     private final Topology topology;
-    private final Function<MemberId, Optional<StreamControl>> streams;
+    private final Function<MemberId, Optional<TransportInternals>> streams;
     private final Scheduler scheduler;
     private final RelayEvents events;
     private final TargetListener targets;
@@ -79,7 +81,7 @@ final class Couplings {
     /** @param streams returns the streams of a member's proxy, or empty if the member has no proxy */
     Couplings(
             Topology topology,
-            Function<MemberId, Optional<StreamControl>> streams,
+            Function<MemberId, Optional<TransportInternals>> streams,
             Scheduler scheduler,
             RelayEvents events,
             TargetListener targets) {
@@ -247,6 +249,24 @@ final class Couplings {
         @Override
         public void closedGracefully(MemberId peer) {
             outages.onClosedGracefully(peer);
+        }
+
+        /** A pending message is in the next hop's queue, and must not hold memory that other streams wait for. */
+        @Override
+        public boolean chargesPendingMessages() {
+            return true;
+        }
+
+        /** {@link MessageForwarder} never blocks. */
+        @Override
+        public Executor reportExecutor(Executor standard) {
+            return Runnable::run;
+        }
+
+        /** All proxies share one certificate, which does not have to identify their members. */
+        @Override
+        public CertificateCheck clientCertificateCheck(CertificateCheck standard) {
+            return certificate -> Optional.empty();
         }
 
         @Override

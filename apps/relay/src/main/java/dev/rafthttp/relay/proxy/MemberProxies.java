@@ -13,7 +13,7 @@ import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.protocol.RejectionResponse;
-import dev.rafthttp.internal.relay.StreamControl;
+import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.internal.util.SystemScheduler;
 import dev.rafthttp.relay.threads.RelayThreads;
 import dev.rafthttp.relay.traffic.Traffic;
@@ -176,7 +176,7 @@ public final class MemberProxies implements AutoCloseable {
     }
 
     /** Returns the stream control of a member's proxy, or empty if the member has no proxy. */
-    private Optional<StreamControl> streams(MemberId id) {
+    private Optional<TransportInternals> streams(MemberId id) {
         return Optional.ofNullable(proxies.get(id)).map(MemberProxy::streams);
     }
 

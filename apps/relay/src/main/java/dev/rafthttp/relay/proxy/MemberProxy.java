@@ -9,8 +9,6 @@ import dev.rafthttp.TransportStatus;
 import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.admin.http.CannotListenException;
 import dev.rafthttp.internal.protocol.RejectionReason;
-import dev.rafthttp.internal.relay.StreamControl;
-import dev.rafthttp.internal.server.BuilderInternals;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.relay.forwarding.Forwarder;
@@ -89,7 +87,7 @@ public final class MemberProxy implements AutoCloseable {
         JettyRaftTransport.Builder builder = builder(member, topology, grace, settings)
                 .executor(threads.pool())
                 .scheduler(threads.timer());
-        ((BuilderInternals) builder).hooks(couplings.of(member.id(), messages));
+        ((TransportInternals.Builder) builder).hooks(couplings.of(member.id(), messages));
         uploads.ifPresent(builder::snapshotReceiver);
         traffic.streamsOf(member.id()).forEach(builder::listener);
         this.transport = builder.listener(events.snapshotsOf(member.id())).build(messages);
@@ -256,7 +254,7 @@ public final class MemberProxy implements AutoCloseable {
         return internals.instance().toString();
     }
 
-    StreamControl streams() {
+    TransportInternals streams() {
         return internals;
     }
 

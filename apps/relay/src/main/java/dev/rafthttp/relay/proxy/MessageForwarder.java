@@ -4,13 +4,13 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LinkStatus;
+import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.admin.faults.FaultInjector;
 import dev.rafthttp.admin.faults.FaultsApi;
-import dev.rafthttp.internal.config.NonBlockingCallback;
 import dev.rafthttp.internal.config.PostForwarder;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.protocol.RejectionReason;
@@ -50,7 +50,7 @@ import org.slf4j.event.Level;
  * <p>The inbound transport validates each message, and the outbound transport re-encodes it with new headers, so the
  * member receives exactly what was validated. Thread-safe.
  */
-final class MessageForwarder implements NonBlockingCallback, PostForwarder {
+final class MessageForwarder implements RaftCallback, PostForwarder {
     private static final Logger LOG = LoggerFactory.getLogger(MessageForwarder.class);
 
     private static final String MALFORMED = "a field has the wrong wire type";

@@ -17,9 +17,11 @@ import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.config.TransportHooks.StreamRequest;
 import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.relay.StreamControl;
+import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.spi.PeerListener;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -57,7 +59,7 @@ class CouplingsTest {
     private final VirtualScheduler scheduler = new VirtualScheduler();
     private final Couplings couplings = new Couplings(
             BESIDE_A,
-            id -> Optional.of(new Streams(id)),
+            id -> Optional.of(transportOf(id)),
             scheduler,
             new RelayEvents(new EventLog(), BESIDE_A, (task, millis) -> {}),
             new Couplings.TargetListener() {});
@@ -73,38 +75,6 @@ class CouplingsTest {
             rejections.add(cause.getMessage());
         }
     };
-
-    /** A stream control that fails every dial immediately. */
-    private final class Streams implements StreamControl {
-        private final MemberId proxied;
-
-        Streams(MemberId proxied) {
-            this.proxied = proxied;
-        }
-
-        @Override
-        public CompletionStage<Void> post(Envelope envelope, Runnable writing) {
-            throw new UnsupportedOperationException();
-        }
-
-        @Override
-        public void dial(MemberId peer, StreamType lane) {
-            dials.add(proxied + " to " + peer + " " + lane);
-            couplings.of(proxied, NO_POSTS).forPeer(peer).dialFailed(lane, REMOVED);
-        }
-
-        @Override
-        public CompletionStage<Void> sendWithBackpressure(Envelope envelope) {
-            throw new AssertionError("unexpected send");
-        }
-
-        @Override
-        public void closeStream(MemberId peer, StreamType lane, Direction direction, Throwable cause) {
-            if (direction == Direction.OUTBOUND) {
-                closed.add(proxied + " to " + peer + " " + lane);
-            }
-        }
-    }
 
     private enum LateEvent {
         REFUSED {
@@ -242,5 +212,27 @@ class CouplingsTest {
         couplings.forget(Relays.A);
 
         assertThat(rejections).singleElement().asString().contains("has been removed");
+    }
+
+    /** Returns a transport that fails every dial immediately. */
+    private TransportInternals transportOf(MemberId proxied) {
+        InvocationHandler handler = (transport, method, args) -> {
+            String stream = proxied + " to " + args[0] + " " + args[1];
+            switch (method.getName()) {
+                case "dial" -> {
+                    dials.add(stream);
+                    couplings.of(proxied, NO_POSTS).forPeer((MemberId) args[0]).dialFailed((StreamType) args[1], REMOVED);
+                }
+                case "closeStream" -> {
+                    if (args[2] == Direction.OUTBOUND) {
+                        closed.add(stream);
+                    }
+                }
+                default -> throw new AssertionError("unexpected call of " + method);
+            }
+            return null;
+        };
+        return (TransportInternals)
+                Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {TransportInternals.class}, handler);
     }
 }

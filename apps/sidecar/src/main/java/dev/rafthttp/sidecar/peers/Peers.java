@@ -3,10 +3,10 @@ package dev.rafthttp.sidecar.peers;
 import dev.rafthttp.Checksums;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.RaftTransport;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.HttpUrl;
 import dev.rafthttp.internal.net.PeerUrls;
+import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.session.Member;
@@ -35,7 +35,7 @@ public final class Peers {
     private static final int MAX_REPORTED_ERRORS = 5;
 
     private final RateLimitedLogger log = new RateLimitedLogger(Peers.class);
-    private final RaftTransport transport;
+    private final TransportInternals transport;
     private final MemberId member;
     private final List<NodePeer> configured;
     private final Dialect defaultDialect;
@@ -57,7 +57,7 @@ public final class Peers {
      * @param voters receives the voters whenever the node states the membership
      */
     public Peers(
-            RaftTransport transport,
+            TransportInternals transport,
             MemberId member,
             List<NodePeer> configured,
             Dialect defaultDialect,

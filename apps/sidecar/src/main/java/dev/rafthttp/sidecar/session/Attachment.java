@@ -1,8 +1,8 @@
 package dev.rafthttp.sidecar.session;
 
 import dev.rafthttp.DropReason;
-import dev.rafthttp.RaftTransport;
 import dev.rafthttp.internal.memory.MemoryBudget;
+import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.session.Draining;
 import dev.rafthttp.session.Goodbye;
 import dev.rafthttp.session.Hello;
@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 public final class Attachment {
     private static final Logger LOG = LoggerFactory.getLogger(Attachment.class);
 
-    private final RaftTransport transport;
+    private final TransportInternals transport;
     private final Peers peers;
     private final Outgoing outgoing;
     private final SessionThreads threads;
@@ -54,7 +54,7 @@ public final class Attachment {
 
     /** Creates an instance without a session, and makes the transport reject its peers. */
     public Attachment(
-            RaftTransport transport, Peers peers, Outgoing outgoing, SessionThreads threads, LongSupplier clock) {
+            TransportInternals transport, Peers peers, Outgoing outgoing, SessionThreads threads, LongSupplier clock) {
         this.transport = transport;
         this.peers = peers;
         this.outgoing = outgoing;

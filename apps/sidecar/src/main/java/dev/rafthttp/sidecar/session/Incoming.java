@@ -5,13 +5,13 @@ import dev.rafthttp.Direction;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.RaftTransport;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.faults.FaultInjector;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.memory.Quota;
+import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecar.peers.Peers;
@@ -29,13 +29,13 @@ import org.eclipse.jetty.util.IO;
 public final class Incoming {
     private final MemberId member;
     private final Instruments instruments;
-    private final RaftTransport transport;
+    private final TransportInternals transport;
     private final Attachment attachment;
     private final Peers peers;
     private final Quota snapshots = new Quota(MemoryBudget.ofProcess(), "snapshots for the node", Long.MAX_VALUE);
 
     public Incoming(
-            MemberId member, Instruments instruments, RaftTransport transport, Attachment attachment, Peers peers) {
+            MemberId member, Instruments instruments, TransportInternals transport, Attachment attachment, Peers peers) {
         this.member = member;
         this.instruments = instruments;
         this.transport = transport;

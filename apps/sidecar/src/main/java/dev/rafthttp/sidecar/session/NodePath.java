@@ -3,11 +3,11 @@ package dev.rafthttp.sidecar.session;
 import dev.rafthttp.Direction;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.RaftTransport;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.admin.faults.FaultsApi;
 import dev.rafthttp.admin.faults.MessagePath;
 import dev.rafthttp.admin.json.RoutedMessage;
+import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.raftpb.Message;
 import java.io.IOException;
 import java.util.concurrent.CompletionStage;
@@ -15,7 +15,7 @@ import java.util.function.Supplier;
 
 /** Lets the fault injector forward or drop one message between the node and a peer, or cut the message's stream. */
 record NodePath(
-        RaftTransport transport, Direction direction, RoutedMessage routed, Supplier<CompletionStage<Void>> onward)
+        TransportInternals transport, Direction direction, RoutedMessage routed, Supplier<CompletionStage<Void>> onward)
         implements MessagePath {
 
     @Override

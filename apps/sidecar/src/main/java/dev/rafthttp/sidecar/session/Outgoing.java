@@ -7,7 +7,6 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.RaftTransport;
 import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.faults.FaultInjector;
 import dev.rafthttp.admin.json.MessageText;
@@ -19,6 +18,7 @@ import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.protocol.Messages;
+import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -39,7 +39,7 @@ public final class Outgoing {
 
     private final MemberId member;
     private final Peers peers;
-    private final RaftTransport transport;
+    private final TransportInternals transport;
     private final Tap tap;
     private final RaftObserver raft;
     private final @Nullable FaultInjector faults;
@@ -73,7 +73,7 @@ public final class Outgoing {
     public Outgoing(
             MemberId member,
             Peers peers,
-            RaftTransport transport,
+            TransportInternals transport,
             Instruments instruments,
             int maxMessageBytes,
             DropListener drops) {

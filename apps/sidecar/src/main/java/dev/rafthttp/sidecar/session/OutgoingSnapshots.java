@@ -2,13 +2,13 @@ package dev.rafthttp.sidecar.session;
 
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.RaftTransport;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.memory.Quota;
+import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LimitedExecutor;
 import dev.rafthttp.raftpb.Message;
@@ -46,7 +46,7 @@ public final class OutgoingSnapshots {
     /** How long the data of a failed transfer is discarded, for a node that reads the result only after writing. */
     private static final Duration LINGER = Duration.ofSeconds(30);
 
-    private final RaftTransport transport;
+    private final TransportInternals transport;
     private final Outgoing outgoing;
     private final FileSnapshotStore store;
     private final SnapshotEvents events;
@@ -66,7 +66,7 @@ public final class OutgoingSnapshots {
 
     /** @throws UncheckedIOException if files that an earlier process left in the store's directory cannot be deleted */
     public OutgoingSnapshots(
-            RaftTransport transport,
+            TransportInternals transport,
             Outgoing outgoing,
             FileSnapshotStore store,
             SnapshotEvents events,
