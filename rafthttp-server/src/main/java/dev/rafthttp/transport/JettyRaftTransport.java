@@ -531,11 +531,8 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
             check(
                     checksums != Checksums.ON || peerDialect != Dialect.ETCD,
                     "cannot require checksums: the etcd dialect does not support them");
-            // A relay needs no listen address, because it enforces the limits in its own server.
             check(
-                    !addresses.isEmpty()
-                            || !ListeningTransport.needsOwnServer(access)
-                            || !hooks.equals(TransportHooks.NONE),
+                    !addresses.isEmpty() || !ListeningTransport.needsOwnServer(access),
                     "cannot enforce connection limits without a listen address; call listen(), or set limits on the"
                             + " application server's connectors");
             memory.checkPeerLimit(peers.size());

@@ -4,7 +4,6 @@ import dev.rafthttp.Checksums;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.net.PeerUrls;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
@@ -168,11 +167,7 @@ public final class PeerTable implements PeerRegistry {
             throw new IllegalArgumentException("cannot add peer " + id + ": it is the local member");
         }
         PeerUrls.check(urls);
-        // Relays are exempt from this check. A relay always uses etcd's dialect with its local member, and its checksum
-        // setting applies only to the uplinks.
-        if (dialect == Dialect.ETCD
-                && config.checksums() == Checksums.ON
-                && environment.hooks().equals(TransportHooks.NONE)) {
+        if (dialect == Dialect.ETCD && config.checksums() == Checksums.ON) {
             throw new IllegalArgumentException(
                     "cannot add peer " + id + ": checksums are required, but etcd's dialect does not support them");
         }
@@ -328,14 +323,11 @@ public final class PeerTable implements PeerRegistry {
 
     /** Closes the outbound streams gracefully, so that peers do not log this member's shutdown as a failure. */
     void finishStreams() {
-        // A relay aborts its streams instead, so that the coupled streams close immediately.
-        if (!environment.hooks().logsOutages()) {
-            CompletableFuture.allOf(peers.values().stream()
-                            .map(each -> each.dialers().finish())
-                            .toArray(CompletableFuture<?>[]::new))
-                    .completeOnTimeout(null, FINISH_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
-                    .join();
-        }
+        CompletableFuture.allOf(peers.values().stream()
+                        .map(each -> each.dialers().finish())
+                        .toArray(CompletableFuture<?>[]::new))
+                .completeOnTimeout(null, FINISH_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
+                .join();
     }
 
     void renewStreams(PeerTls tls) {

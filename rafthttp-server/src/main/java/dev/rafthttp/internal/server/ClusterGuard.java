@@ -260,8 +260,7 @@ final class ClusterGuard {
         if (!ConnectionLimiter.admit(peer.id(), Exchanges.metaData(request))) {
             throw new RejectedException(
                     RejectionReason.TOO_MANY_CONNECTIONS,
-                    "member " + peer.id() + " has reached its limit of "
-                            + config.access().connectionsPerMember() + " connections");
+                    "member " + peer.id() + " has reached the limit of connections per member");
         }
     }
 

@@ -1,13 +1,18 @@
 package dev.rafthttp.relay.proxy;
 
+import dev.rafthttp.AccessLimits;
+import dev.rafthttp.Checksums;
+import dev.rafthttp.Direction;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.RemotePolicy;
 import dev.rafthttp.ServerVersion;
+import dev.rafthttp.StreamType;
 import dev.rafthttp.TransportStatus;
 import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.admin.http.CannotListenException;
+import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.raftpb.Message;
@@ -168,11 +173,16 @@ public final class MemberProxy implements AutoCloseable {
                 // Do not accept unknown senders as remotes. Only a membership change may add a route.
                 .remotePolicy(RemotePolicy.DENY_ALL)
                 .unknownTypes(true)
+                // The frontend enforces the other limits.
+                .accessLimits(AccessLimits.DEFAULT.withBodyBytesPerSecond(
+                        settings.access().bodyBytesPerSecond()))
                 .closeTimeout(grace);
         if (!topology.isLocal(member.id())) {
             // The configured snapshot rate and timeout apply only to uplinks. This transport posts directly to a
             // member, so it needs a long timeout in case the member's fsync is slow.
             config.snapshotRate(0).snapshotTimeout(Forwarder.IDLE_TIMEOUT);
+            // Only uplinks can have checksums, because members use etcd's dialect.
+            config.checksums(Checksums.AUTO);
         }
         topology.tls().ifPresent(topology.areListenersPlain() ? config::dialTls : config::tls);
         topology.forwardProxyFrom(member.id()).ifPresent(config::forwardProxy);
@@ -286,6 +296,14 @@ public final class MemberProxy implements AutoCloseable {
 
     @Override
     public void close() {
+        // Abort the streams. After a graceful close, the other relay would keep the coupled streams open while it waits
+        // for a replacement.
+        Throwable cause = new PeerUnreachableException("the proxy for member " + member.id() + " is closing");
+        for (MemberId peer : peers) {
+            for (StreamType type : StreamType.values()) {
+                internals.closeStream(peer, type, Direction.OUTBOUND, cause);
+            }
+        }
         transport.close();
         frontend.close();
     }
