@@ -39,7 +39,6 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -58,8 +57,7 @@ class SmallHeapIT extends SidecarFixture {
     private TestNode node;
     private int limit;
 
-    @BeforeEach
-    void start() throws Exception {
+    private void start(URI api) throws Exception {
         sidecar = Jvm.rafthttp(
                         List.of("-Xmx" + HEAP_MIB + "m"),
                         List.of(
@@ -68,12 +66,14 @@ class SmallHeapIT extends SidecarFixture {
                                 "--cluster-id=cafe",
                                 "--peer=a=" + peerA,
                                 "--peer=b=" + peerB,
-                                "--listen-node=" + nodeA,
+                                "--listen-node=" + api,
                                 "--snapshot-dir=" + directory.resolve("snapshots")))
                 .start(directory.resolve("a.log"));
         running.add(sidecar);
-        sidecar.awaitHealthy(nodeA);
-        node = attach(optionsOfA());
+        await().atMost(AWAIT_TIMEOUT)
+                .untilAsserted(() -> assertThat(sidecar.output()).contains("started sidecar"));
+        node = TestNode.attach(api, Sidecars.A, optionsOfA().cluster().id());
+        running.add(0, node);
         limit = Math.toIntExact(node.welcome().getMaxMessageBytes());
     }
 
@@ -184,6 +184,11 @@ class SmallHeapIT extends SidecarFixture {
     }
 
     private void assertMessagesFlow() throws Exception {
+        assertNodeReceives();
+        assertThat(get(nodeA.resolve("/healthz")).statusCode()).isEqualTo(200);
+    }
+
+    private void assertNodeReceives() throws Exception {
         assertThat(sidecar.process().isAlive()).as(sidecar.output()).isTrue();
         Message message = Message.newBuilder()
                 .setType(MessageType.MsgHeartbeat)
@@ -197,11 +202,11 @@ class SmallHeapIT extends SidecarFixture {
             assertThat(outcome(post)).isEqualTo("204");
         });
         assertThat(node.nextMessage()).isEqualTo(message);
-        assertThat(get(nodeA.resolve("/healthz")).statusCode()).isEqualTo(200);
     }
 
     @Test
     void shouldRejectRequestsAboveHeapDerivedLimits() throws Exception {
+        start(nodeA);
         assertThat(limit).isLessThanOrEqualTo((HEAP_MIB << 20) / 8);
 
         assertThat(outcome(send(peerA, "/raft", PEER_HEADERS, HUGE, new byte[0], HUGE)))
@@ -222,6 +227,9 @@ class SmallHeapIT extends SidecarFixture {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void shouldNotAccumulateReportsWhenNodeDoesNotReadThem(boolean inGroups) throws Exception {
+        // Avoid TCP: Linux drops segments when thousands of tiny ones overrun a socket that is not read, and the
+        // retransmissions can take longer than the session's timeout.
+        start(URI.create("unix:" + directory.resolve("a.sock")));
         // Each of these is reported, because a MsgSnap does not belong on the session.
         Message snapshot = Sidecars.snapshot(512);
         for (long first = 1; first <= 200_000; first += 1_000) {
@@ -231,12 +239,13 @@ class SmallHeapIT extends SidecarFixture {
         }
 
         assertThat(node.nextLoss(DropReason.WRONG_LANE).getMember()).isEqualTo(Sidecars.B.value());
-        assertMessagesFlow();
+        assertNodeReceives();
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void shouldRejectIncompleteRequestsWithThousandsOfFields(boolean onPeerPort) throws Exception {
+        start(nodeA);
         byte[] request = ("GET / HTTP/1.1\r\n" + "a:b\r\n".repeat(1500)).getBytes(StandardCharsets.US_ASCII);
         for (int i = 0; i < 100; i++) {
             Socket socket = connect(onPeerPort ? peerA : nodeA);
@@ -251,6 +260,7 @@ class SmallHeapIT extends SidecarFixture {
 
     @Test
     void shouldLimitConnectionsByHeapSize() throws Exception {
+        start(nodeA);
         // Connect from two source addresses, so that neither reaches the per-address connection limit.
         for (int i = 0; i < HEAP_MIB * 8 + 100; i++) {
             InetAddress source = InetAddress.getByName("127.0.0." + (2 + i % 2));
@@ -263,6 +273,7 @@ class SmallHeapIT extends SidecarFixture {
 
     @Test
     void shouldSurviveFloodOfDelayedRequests() throws Exception {
+        start(nodeA);
         for (int i = 0; i < 5000; i++) {
             send(peerA, "/raft", "", 2, new byte[1], 1).close();
         }
@@ -273,6 +284,7 @@ class SmallHeapIT extends SidecarFixture {
 
     @Test
     void shouldTerminateAllRequestsAndRecoverWhenOverloaded() throws Exception {
+        start(nodeA);
         Map<String, List<Socket>> all = new TreeMap<>();
         for (int i = 0; i < 30; i++) {
             all.computeIfAbsent("post", any -> new ArrayList<>())
