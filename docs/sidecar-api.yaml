@@ -864,11 +864,11 @@ components:
           additionalProperties: {$ref: "#/components/schemas/Count"}
         refusedConnections:
           description: >-
-            The connections to the peer port that were closed because of a limit, by reason. Throttled requests
-            are counted as `too_fast`, and failed TLS handshakes as `handshake`.
+            The connections to the peer port that were closed because of a limit, by reason. Failed TLS handshakes
+            are counted as `handshake`.
           type: object
           propertyNames:
-            enum: [too_many, too_many_from_address, too_many_of_member, slow_headers, too_fast, handshake]
+            enum: [too_many, too_many_from_address, too_many_of_member, slow_headers, handshake]
           additionalProperties: {$ref: "#/components/schemas/Count"}
         refusedPeerRequests:
           description: Rejected requests to the peer port, by response status.

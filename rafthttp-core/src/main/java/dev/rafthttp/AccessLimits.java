@@ -20,16 +20,8 @@ import java.util.List;
  *     the first request on a connection, it is measured from the start of the connection and includes the TLS handshake
  * @param bodyBytesPerSecond the minimum average data rate of a posted body after {@link #BODY_GRACE_PERIOD}, or 0 for
  *     no minimum. Streams are exempt
- * @param requestsPerSecond the maximum average request rate, or 0 for no limit. The limit applies to invalid requests
- *     per address and to GET requests per connection. Requests beyond a burst of 1,000 are delayed. Posts from members
- *     are exempt
  */
-public record AccessLimits(
-        int connections,
-        int connectionsPerMember,
-        Duration headerTimeout,
-        int bodyBytesPerSecond,
-        int requestsPerSecond) {
+public record AccessLimits(int connections, int connectionsPerMember, Duration headerTimeout, int bodyBytesPerSecond) {
     /**
      * The grace period before the minimum body rate is enforced. It gives a connection time to recover from packet
      * loss.
@@ -49,9 +41,6 @@ public record AccessLimits(
 
     private static final int DEFAULT_BODY_RATE = 1 << 10;
 
-    /** The default limit on requests per second. It is ten times the rate at which a rejected member redials. */
-    private static final int DEFAULT_REQUEST_RATE = 100;
-
     /** The lowest valid value of {@link #connections}. */
     public static final int MIN_CONNECTIONS = 16;
 
@@ -60,7 +49,7 @@ public record AccessLimits(
 
     /**
      * The default limits: 4,096 connections or half the process's open-file limit, whichever is lower; 80 connections
-     * per member; a 10 s header timeout; a minimum body rate of 1 KiB/s; and 100 requests per second.
+     * per member; a 10 s header timeout; and a minimum body rate of 1 KiB/s.
      */
     public static final AccessLimits DEFAULT = of(openFileLimit());
 
@@ -84,9 +73,6 @@ public record AccessLimits(
         if (bodyBytesPerSecond < 0) {
             errors.add("body bytes per second must not be negative, but is " + bodyBytesPerSecond);
         }
-        if (requestsPerSecond < 0) {
-            errors.add("requests per second must not be negative, but is " + requestsPerSecond);
-        }
         if (!errors.isEmpty()) {
             throw new IllegalArgumentException(String.join("; ", errors));
         }
@@ -98,8 +84,7 @@ public record AccessLimits(
                 (int) Math.max(MIN_CONNECTIONS, Math.min(DEFAULT_CONNECTIONS, files / 2)),
                 DEFAULT_PER_MEMBER,
                 DEFAULT_HEADER_TIMEOUT,
-                DEFAULT_BODY_RATE,
-                DEFAULT_REQUEST_RATE);
+                DEFAULT_BODY_RATE);
     }
 
     /**
@@ -117,27 +102,22 @@ public record AccessLimits(
 
     /** Returns a copy with the given {@link #connections}. */
     public AccessLimits withConnections(int value) {
-        return new AccessLimits(value, connectionsPerMember, headerTimeout, bodyBytesPerSecond, requestsPerSecond);
+        return new AccessLimits(value, connectionsPerMember, headerTimeout, bodyBytesPerSecond);
     }
 
     /** Returns a copy with the given {@link #connectionsPerMember}. */
     public AccessLimits withConnectionsPerMember(int value) {
-        return new AccessLimits(connections, value, headerTimeout, bodyBytesPerSecond, requestsPerSecond);
+        return new AccessLimits(connections, value, headerTimeout, bodyBytesPerSecond);
     }
 
     /** Returns a copy with the given {@link #headerTimeout}. */
     public AccessLimits withHeaderTimeout(Duration value) {
-        return new AccessLimits(connections, connectionsPerMember, value, bodyBytesPerSecond, requestsPerSecond);
+        return new AccessLimits(connections, connectionsPerMember, value, bodyBytesPerSecond);
     }
 
     /** Returns a copy with the given {@link #bodyBytesPerSecond}. */
     public AccessLimits withBodyBytesPerSecond(int value) {
-        return new AccessLimits(connections, connectionsPerMember, headerTimeout, value, requestsPerSecond);
-    }
-
-    /** Returns a copy with the given {@link #requestsPerSecond}. */
-    public AccessLimits withRequestsPerSecond(int value) {
-        return new AccessLimits(connections, connectionsPerMember, headerTimeout, bodyBytesPerSecond, value);
+        return new AccessLimits(connections, connectionsPerMember, headerTimeout, value);
     }
 
     /** Returns the maximum number of unauthenticated connections. */

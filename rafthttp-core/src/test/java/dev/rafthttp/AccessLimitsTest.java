@@ -16,12 +16,11 @@ class AccessLimitsTest {
 
     @Test
     void shouldReportAllValidationErrors() {
-        assertThatThrownBy(() -> new AccessLimits(15, 7, Duration.ZERO, -1, -1))
+        assertThatThrownBy(() -> new AccessLimits(15, 7, Duration.ZERO, -1))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage("connections must be at least 16, but is 15;"
                         + " connections per member must be at least 8, but is 7;"
                         + " header timeout must be positive, but is PT0S;"
-                        + " body bytes per second must not be negative, but is -1;"
-                        + " requests per second must not be negative, but is -1");
+                        + " body bytes per second must not be negative, but is -1");
     }
 }

@@ -58,8 +58,8 @@ final class ListeningTransport extends PeerManager implements JettyRaftTransport
                     + " set limits on its connectors instead");
         }
         LOG.warn(
-                "mounted member {} on the application's server; that server must enforce connection limits,"
-                        + " header timeouts and rate limits",
+                "mounted member {} on the application's server; that server must enforce connection limits"
+                        + " and header timeouts",
                 runtime.environment().config().memberId());
         servlets.addTo(context);
     }

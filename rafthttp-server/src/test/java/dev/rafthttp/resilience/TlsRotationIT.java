@@ -77,7 +77,7 @@ class TlsRotationIT {
                 config -> config.tls(files.files().withRenewal(RENEWAL))
                         .peerDialect(dialect)
                         // Raise the limits, because idle connections with old certificates linger for several seconds.
-                        .accessLimits(new AccessLimits(4096, 2000, Duration.ofSeconds(30), 0, 0))
+                        .accessLimits(new AccessLimits(4096, 2000, Duration.ofSeconds(30), 0))
                         .streamTimeout(STREAM_TIMEOUT)
                         .unreachableTimeout(STREAM_TIMEOUT));
         members.add(member);

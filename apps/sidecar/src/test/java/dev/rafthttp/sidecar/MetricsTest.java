@@ -111,7 +111,7 @@ class MetricsTest extends SidecarPair {
     void shouldExportAllMetricsUsedByAlertsAndDashboard() throws Exception {
         a();
         b(Sidecars.with(
-                optionsOfB(), builder -> builder.accessLimits(new AccessLimits(16, 8, Duration.ofSeconds(10), 0, 0))));
+                optionsOfB(), builder -> builder.accessLimits(new AccessLimits(16, 8, Duration.ofSeconds(10), 0))));
         awaitStreams();
         send(1, 1);
         Message fromUnknownMember =

@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class MinDataRateTest {
-    private static final AccessLimits LIMITS = new AccessLimits(16, 8, Duration.ofSeconds(1), 100, 0);
+    private static final AccessLimits LIMITS = new AccessLimits(16, 8, Duration.ofSeconds(1), 100);
 
     private final AtomicLong nanos = new AtomicLong();
     private final MinDataRate pace = new MinDataRate(LIMITS, nanos::get);

@@ -1,14 +1,12 @@
 package dev.rafthttp.internal.server;
 
 import dev.rafthttp.internal.error.CorruptFrameException;
-import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.jetty.ContentReader;
 import dev.rafthttp.internal.peer.AckWriter;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.StreamReceiver;
-import dev.rafthttp.internal.server.connector.ConnectionLimiter;
 import dev.rafthttp.internal.util.Failures;
 import jakarta.servlet.AsyncContext;
 import java.io.IOException;
@@ -27,7 +25,6 @@ import org.eclipse.jetty.util.thread.Invocable.InvocationType;
 final class InboundPushStream implements ContentReader.Sink {
 
     private final AsyncContext exchange;
-    private final ServletContextRequest request;
     private final StreamConnection connection;
 
     private final StreamReceiver receiver;
@@ -48,7 +45,6 @@ final class InboundPushStream implements ContentReader.Sink {
             StreamReceiver receiver,
             PeerEnvironment environment) {
         this.exchange = exchange;
-        this.request = request;
         this.connection = connection;
 
         this.receiver = receiver;
@@ -100,9 +96,6 @@ final class InboundPushStream implements ContentReader.Sink {
 
     @Override
     public void failed(Throwable cause) {
-        if (cause instanceof CorruptFrameException || cause instanceof FrameTooLargeException) {
-            ConnectionLimiter.penalize(request.getConnectionMetaData());
-        }
         // Omit Jetty's verbose state dump from the message. The dump remains available in the cause.
         finish(
                 cause instanceof IOException

@@ -14,7 +14,6 @@ import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Messages;
 import dev.rafthttp.internal.protocol.RejectionReason;
-import dev.rafthttp.internal.server.connector.ConnectionLimiter;
 import dev.rafthttp.internal.snapshot.UploadHeaders;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.raftpb.Message;
@@ -27,7 +26,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
-import org.eclipse.jetty.server.ConnectionMetaData;
 import org.jspecify.annotations.Nullable;
 
 /** Handles one {@code POST /raft} request: buffers, validates and delivers the message, then responds. */
@@ -37,7 +35,6 @@ final class MessagePost implements ContentReader.Sink {
     private final ClusterGuard guard;
     private final Optional<Peer> sender;
     private final AsyncContext exchange;
-    private final ConnectionMetaData connection;
     private final Quota.Charge charge;
     private final BodyBuffer body;
 
@@ -56,14 +53,12 @@ final class MessagePost implements ContentReader.Sink {
             ClusterGuard guard,
             Optional<Peer> sender,
             AsyncContext exchange,
-            ConnectionMetaData connection,
             Quota.Charge charge,
             long contentLength) {
         this.environment = environment;
         this.guard = guard;
         this.sender = sender;
         this.exchange = exchange;
-        this.connection = connection;
         this.charge = charge;
         this.body = new BodyBuffer(environment, environment.config().maxMessageBytes(), contentLength, charge);
     }
@@ -78,12 +73,7 @@ final class MessagePost implements ContentReader.Sink {
         } catch (RejectedException e) {
             rejectEarly(e);
         } catch (MemoryLimitException e) {
-            // The sender has too many posts in flight. Throttle it so that its retries do not saturate the CPU.
-            boolean isRateLimited = ConnectionLimiter.penalize(connection);
             rejectEarly(outOfMemory(e));
-            if (isRateLimited) {
-                throw new IOException("request rate limit exceeded; not reading the rest of the request body", e);
-            }
         }
         return true;
     }
@@ -180,19 +170,13 @@ final class MessagePost implements ContentReader.Sink {
         } catch (MemoryLimitException e) {
             throw outOfMemory(e);
         } catch (FrameTooLargeException e) {
-            penalize();
             throw new RejectedException(RejectionReason.POST_TOO_LARGE, e.getMessage(), e);
         } catch (InvalidProtocolBufferException e) {
-            penalize();
             throw new RejectedException(
                     RejectionReason.POST_NO_MESSAGE,
                     "failed to parse message of " + body.size() + " bytes: " + e.getMessage(),
                     e);
         }
-    }
-
-    private void penalize() {
-        ConnectionLimiter.penalize(connection);
     }
 
     private CompletionStage<Void> deliver(Message message) throws RejectedException {
@@ -202,7 +186,6 @@ final class MessagePost implements ContentReader.Sink {
         try {
             finished = peer.inbox().pendingPosts().add(envelope);
         } catch (MemoryLimitException e) {
-            penalize();
             throw outOfMemory(e);
         }
         try {
@@ -221,7 +204,6 @@ final class MessagePost implements ContentReader.Sink {
             try {
                 return forwarder.get().forward(envelope);
             } catch (IllegalArgumentException e) {
-                penalize();
                 throw new RejectedException(RejectionReason.POST_NO_MESSAGE, String.valueOf(e.getMessage()), e);
             }
         }

@@ -41,7 +41,6 @@ final class PipelineServlet extends HttpServlet {
                     guard,
                     sender,
                     Exchanges.open(request),
-                    Exchanges.metaData(request),
                     guard.charge(sender),
                     request.getContentLengthLong());
             new ContentReader(Exchanges.body(request), readers, post).start();

@@ -5,8 +5,6 @@ import dev.rafthttp.internal.eventloop.EventLoop;
 import dev.rafthttp.internal.eventloop.EventLoopConnector;
 import dev.rafthttp.internal.jetty.SharedBufferPool;
 import dev.rafthttp.internal.jetty.TransportRuntime;
-import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.server.connector.PeerConnectors;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.CloseDeadline;
@@ -18,13 +16,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.Executor;
 import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
 import org.eclipse.jetty.server.Connector;
 import org.eclipse.jetty.server.HttpConfiguration;
-import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Server;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -49,10 +45,6 @@ public final class RaftHttpServer implements AutoCloseable {
 
     /** Minimum ratio of the idle timeout to the stream timeout, so that Jetty never closes a live stream. */
     private static final int IDLE_STREAM_TIMEOUTS = 4;
-
-    /** WIRE: members do not send the cluster ID header in requests for these paths. */
-    private static final Set<String> ANONYMOUS_PATHS = Set.of(
-            Protocol.PROBING_PATH, Protocol.VERSION_PATH, Protocol.MEMBERS_PATH, Protocol.DOWNGRADE_ENABLED_PATH);
 
     private static final PlainErrors ERRORS = new PlainErrors();
 
@@ -106,7 +98,7 @@ public final class RaftHttpServer implements AutoCloseable {
             return;
         }
         Server server = new Server(runtime.threads(), runtime.newJettyScheduler(), SharedBufferPool.INSTANCE);
-        server.setHandler(connectors.before(this::mayBeMember, inFlightPosts));
+        server.setHandler(connectors.before(inFlightPosts));
         server.setErrorHandler(ERRORS);
         List<URI> boundUrls = new ArrayList<>();
         try {
@@ -134,11 +126,6 @@ public final class RaftHttpServer implements AutoCloseable {
         }
         urls = bound;
         LOG.info("member {} listening on {}{}", config.memberId(), urls, connectors.clientAuthDescription());
-    }
-
-    private boolean mayBeMember(Request request) {
-        return ANONYMOUS_PATHS.contains(String.valueOf(request.getHttpURI().getPath()))
-                || RejectionReason.isFromMember(config.clusterId(), request.getHeaders()::get);
     }
 
     private ServletContextHandler handler() {

@@ -2,7 +2,6 @@ package dev.rafthttp.internal.server;
 
 import dev.rafthttp.internal.jetty.ContentReader;
 import dev.rafthttp.internal.peer.PeerEnvironment;
-import dev.rafthttp.internal.server.connector.ConnectionLimiter;
 import dev.rafthttp.internal.util.Scheduler;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;
@@ -10,7 +9,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.eclipse.jetty.io.Content;
-import org.eclipse.jetty.server.ConnectionMetaData;
 import org.eclipse.jetty.util.Callback;
 
 /**
@@ -71,15 +69,7 @@ final class RejectedBody {
      * @param onComplete run when reading stops
      */
     static LingeringClose linger(AsyncContext exchange, Scheduler scheduler, Runnable onComplete) {
-        ConnectionMetaData connection = Exchanges.metaData((HttpServletRequest) exchange.getRequest());
-        Runnable abort = Exchanges.aborter(exchange);
-        LingeringClose body = new LingeringClose(
-                () -> {
-                    abort.run();
-                    // Penalize the sender, because draining may have used half a second of CPU time.
-                    ConnectionLimiter.penalize(connection);
-                },
-                Callback.from(onComplete));
+        LingeringClose body = new LingeringClose(Exchanges.aborter(exchange)::run, Callback.from(onComplete));
         scheduler.schedule(body::timeOut, LINGER_NANOS);
         return body;
     }

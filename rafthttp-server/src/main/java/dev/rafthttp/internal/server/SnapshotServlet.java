@@ -13,7 +13,6 @@ import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.SnapshotReceipt;
 import dev.rafthttp.internal.protocol.RejectionReason;
-import dev.rafthttp.internal.server.connector.ConnectionLimiter;
 import dev.rafthttp.internal.server.connector.SnapshotSlots;
 import dev.rafthttp.internal.snapshot.SnapshotRejectedException;
 import dev.rafthttp.internal.snapshot.StagedSnapshot;
@@ -60,9 +59,6 @@ final class SnapshotServlet extends HttpServlet {
             AsyncContext exchange = Exchanges.open(request);
             delivery.whenComplete((done, failure) -> respond(exchange, failure));
         } catch (RejectedException e) {
-            if (e.rejection() == RejectionReason.SNAPSHOT_NO_MESSAGE) {
-                ConnectionLimiter.penalize(Exchanges.metaData(request));
-            }
             new RejectedBody(environment, guard).rejectPost(request, e);
         }
     }

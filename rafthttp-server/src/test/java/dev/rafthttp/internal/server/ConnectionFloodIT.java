@@ -8,7 +8,6 @@ import dev.rafthttp.AccessLimits;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
-import dev.rafthttp.raftpb.MessageType;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * IP address.
  */
 class ConnectionFloodIT {
-    private static final AccessLimits LOW_LIMITS = new AccessLimits(64, 8, Duration.ofMinutes(1), 0, 0);
+    private static final AccessLimits LOW_LIMITS = new AccessLimits(64, 8, Duration.ofMinutes(1), 0);
     private static final int FLOOD_SIZE = 4 * LOW_LIMITS.connections();
 
     private final List<ScriptedPeer> clients = new ArrayList<>();
@@ -69,7 +68,7 @@ class ConnectionFloodIT {
     @Test
     void shouldCloseConnectionWhenHeadersTimeOut() throws Exception {
         member.close();
-        member = new ReceivingMember(builder -> builder.access(new AccessLimits(64, 8, Duration.ofMillis(100), 0, 0)));
+        member = new ReceivingMember(builder -> builder.access(new AccessLimits(64, 8, Duration.ofMillis(100), 0)));
         try (ScriptedPeer slow = new ScriptedPeer(member.url())) {
             slow.send("GET " + Protocol.PROBING_PATH + " HTTP/1.1\r\nHost: x\r\nX-A: ");
 
@@ -81,7 +80,7 @@ class ConnectionFloodIT {
     void shouldCloseConnectionWhenSecondRequestHeadersTimeOut() throws Exception {
         member.close();
         // Use a longer header timeout, because it also applies to the first request, which must succeed.
-        member = new ReceivingMember(builder -> builder.access(new AccessLimits(64, 8, Duration.ofSeconds(1), 0, 0)));
+        member = new ReceivingMember(builder -> builder.access(new AccessLimits(64, 8, Duration.ofSeconds(1), 0)));
         try (ScriptedPeer slow = new ScriptedPeer(member.url())) {
             slow.send(new Request("GET", Protocol.PROBING_PATH).bytes());
             assertThat(slow.readResponse().status()).isEqualTo(200);
@@ -104,85 +103,7 @@ class ConnectionFloodIT {
                 .isEqualTo("too many connections from this member\n");
     }
 
-    /** Allows only one request per second, so that the burst allowance is barely replenished during a test. */
-    private static final AccessLimits ONE_PER_SECOND = new AccessLimits(64, 8, Duration.ofMinutes(1), 0, 1);
-
     private static final byte[] MALFORMED = {-1};
-    private static final byte[] VOTE = Frames.message(MessageType.MsgVote, 7).toByteArray();
-
-    @Test
-    void shouldThrottleConnectionAfterMalformedPosts() throws Exception {
-        member.close();
-        member = new ReceivingMember(builder -> builder.access(ONE_PER_SECOND));
-        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
-            for (int i = 0; i < 12 && member.rejectedConnections().isEmpty(); i++) {
-                peer.send(Request.post(MALFORMED.length).bytes());
-                peer.send(MALFORMED);
-                assertThat(peer.readResponse().status()).isEqualTo(400);
-                assertThat(i >= 10 || member.rejectedConnections().isEmpty()).isTrue();
-            }
-        }
-
-        assertThat(member.rejectedConnections()).containsOnly(entry("too_fast", 1L));
-    }
-
-    /**
-     * Exhausts the address's burst allowance of 1000 requests by sending corrupt streams, each of which counts as 100
-     * requests.
-     */
-    private void exhaustAddressRateLimit() throws IOException {
-        member.close();
-        member = new ReceivingMember(builder -> builder.access(ONE_PER_SECOND));
-        for (int i = 0; i < 11; i++) {
-            try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MSGAPP)) {
-                peer.sendChunk(MALFORMED);
-                peer.readToEndOfConnection();
-            }
-        }
-    }
-
-    @Test
-    void shouldThrottleNonMemberRequestsAfterCorruptStreams() throws Exception {
-        exhaustAddressRateLimit();
-        assertThat(member.rejectedConnections()).isEmpty();
-
-        ScriptedPeer.exchange(member, Request.post(0).with(Protocol.CLUSTER_ID, "beef"), new byte[0]);
-
-        assertThat(member.rejectedConnections()).containsOnly(entry("too_fast", 1L));
-    }
-
-    @Test
-    void shouldNotThrottleMemberWhenAddressExceedsRateLimit() throws Exception {
-        exhaustAddressRateLimit();
-        Request probe = new Request("GET", Protocol.PROBING_PATH).without(Protocol.CLUSTER_ID);
-
-        assertThat(ScriptedPeer.exchange(member, Request.post(VOTE.length), VOTE)
-                        .status())
-                .isEqualTo(204);
-        assertThat(ScriptedPeer.exchange(member, probe, new byte[0]).status()).isEqualTo(200);
-        ScriptedPeer.onStream(member, StreamType.MESSAGE).close();
-
-        assertThat(member.rejectedConnections()).isEmpty();
-    }
-
-    @Test
-    void shouldRateLimitMemberGetsButNotPosts() throws Exception {
-        member.close();
-        member = new ReceivingMember(builder -> builder.access(ONE_PER_SECOND));
-        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
-            for (int i = 0; i < 1200; i++) {
-                peer.send(Request.post(VOTE.length).bytes());
-                peer.send(VOTE);
-                assertThat(peer.readResponse().status()).isEqualTo(204);
-                assertThat(member.rejectedConnections()).isEmpty();
-            }
-            for (int i = 0; i < 1200 && member.rejectedConnections().isEmpty(); i++) {
-                peer.send(new Request("GET", Protocol.VERSION_PATH).bytes());
-                assertThat(peer.readResponse().status()).isEqualTo(200);
-            }
-        }
-        assertThat(member.rejectedConnections()).containsOnly(entry("too_fast", 1L));
-    }
 
     @Test
     void shouldEvictLeastRecentlyUsedConnection() throws Exception {

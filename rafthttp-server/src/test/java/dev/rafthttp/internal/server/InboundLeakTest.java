@@ -16,7 +16,7 @@ class InboundLeakTest {
     private static final int CYCLES = 500;
 
     /** Disables the rate limit, which the corrupt streams would otherwise trigger. */
-    private static final AccessLimits UNLIMITED = new AccessLimits(4096, 1024, Duration.ofMinutes(1), 0, 0);
+    private static final AccessLimits UNLIMITED = new AccessLimits(4096, 1024, Duration.ofMinutes(1), 0);
 
     @Test
     void shouldNotLeakThreadsOrConnections() throws Exception {

@@ -544,7 +544,7 @@ class PipelineServletTest {
     void shouldNotBlockThreadsOnSlowBodies() throws Exception {
         member.close();
         member = new ReceivingMember(
-                builder -> builder.access(new AccessLimits(4096, 1024, Duration.ofMinutes(1), 0, 0)));
+                builder -> builder.access(new AccessLimits(4096, 1024, Duration.ofMinutes(1), 0)));
         List<ScriptedPeer> slow = new ArrayList<>();
         try {
             // Open more posts than the pool has threads.

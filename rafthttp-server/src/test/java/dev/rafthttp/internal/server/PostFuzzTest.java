@@ -152,7 +152,6 @@ public class PostFuzzTest {
                     GUARD,
                     sender,
                     Stubs.of(AsyncContext.class, this::stubExchange),
-                    CHANNEL.getConnectionMetaData(),
                     BUDGET.open(),
                     body.length);
             try {

@@ -173,7 +173,7 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
         return server.connections();
     }
 
-    /** Returns the number of closed connections and delayed requests, by reason. */
+    /** Returns the number of closed connections, by reason. */
     Map<String, Long> rejectedConnections() {
         return server.rejectedConnections();
     }

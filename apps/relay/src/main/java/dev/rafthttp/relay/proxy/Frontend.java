@@ -23,11 +23,9 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Predicate;
 import org.eclipse.jetty.http.UriCompliance;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.HttpConfiguration;
-import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.handler.GracefulHandler;
 import org.slf4j.Logger;
@@ -54,14 +52,12 @@ final class Frontend implements AutoCloseable {
 
     /**
      * @param threads the shared threads, whose lifecycle the caller manages
-     * @param mayBeMember tests whether a request could be from a member
      * @param grace how long {@link #close} waits for in-flight requests
      * @param tls the TLS configuration for all URLs, if any
      * @param access the connection limits for members and unauthenticated clients
      */
     Frontend(
             RelayThreads threads,
-            Predicate<Request> mayBeMember,
             Handler handler,
             Duration grace,
             Optional<TlsReloader> tls,
@@ -75,7 +71,7 @@ final class Frontend implements AutoCloseable {
         this.grace = grace;
         jetty.setErrorHandler(new PlainErrors());
         peers = new PeerConnectors(http(), KEEP_ALIVE_TIMEOUT, access, tls, System::nanoTime);
-        jetty.setHandler(peers.before(mayBeMember, requests));
+        jetty.setHandler(peers.before(requests));
     }
 
     private static HttpConfiguration http() {

@@ -13,7 +13,6 @@ import dev.rafthttp.TransportStatus;
 import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.admin.http.CannotListenException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.relay.forwarding.Forwarder;
@@ -120,7 +119,6 @@ public final class MemberProxy implements AutoCloseable {
         guard.setHandler(wrapper.apply(watched));
         this.frontend = new Frontend(
                 threads,
-                this::mayBeMember,
                 guard,
                 grace,
                 internals.runtime().tls().filter(files -> !topology.areListenersPlain()),
@@ -135,15 +133,6 @@ public final class MemberProxy implements AutoCloseable {
         if (topology.isDirect(sender)) {
             traffic.raft().markAlive(sender);
         }
-    }
-
-    private boolean mayBeMember(Request request) {
-        return switch (paths.routeOf(request).kind()) {
-            case STREAM, MESSAGE, SNAPSHOT, UPLOAD ->
-                RejectionReason.isFromMember(topology.cluster(), request.getHeaders()::get);
-            case PEER_API -> true;
-            case EXTRA, REJECTED -> false;
-        };
     }
 
     /** Routes Raft traffic to the transport, and all other requests to the forwarder. */

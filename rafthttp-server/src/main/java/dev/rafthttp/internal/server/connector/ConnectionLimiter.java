@@ -19,19 +19,14 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
-import java.util.function.Predicate;
-import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.EndPoint;
-import org.eclipse.jetty.io.EofException;
 import org.eclipse.jetty.server.AbstractConnector;
-import org.eclipse.jetty.server.Components;
 import org.eclipse.jetty.server.ConnectionMetaData;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
@@ -43,14 +38,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the connections to the peer port and enforces the connection and request limits. See docs/adr/0007.
+ * Tracks the connections to the peer port and enforces the connection limits. See docs/adr/0007.
  *
  * <p>A connection is unauthenticated until a peer sends a request on it. When there are too many unauthenticated
  * connections, the least recently used one from the busiest address is closed. Members identify themselves promptly, so
  * they can connect even while other clients hold connections open. Jetty's own limit would stop accepting instead.
- *
- * <p>Requests that no member would send are rate-limited per address. All other requests are limited per connection, so
- * that other clients cannot delay them.
  *
  * <p>Thread-safe. State is guarded by this object's monitor, which is never held while closing a connection.
  */
@@ -81,15 +73,8 @@ public final class ConnectionLimiter implements Connection.Listener {
     /** The limiters that have connections. */
     private static final Set<ConnectionLimiter> ACTIVE = ConcurrentHashMap.newKeySet();
 
-    /**
-     * Limits the number of delayed requests. Each request can hold a 64 KiB input buffer, even after its connection has
-     * been closed.
-     */
-    private final Semaphore delayed = new Semaphore((int) Math.min(Integer.MAX_VALUE, MemoryBudget.HEAP_BYTES >> 21));
-
     private final AccessLimits limits;
     private final LongSupplier nanoTime;
-    private final RequestRate rate;
     private final Map<Integer, Long> rejectedRequests = new ConcurrentHashMap<>();
     private final Map<Reason, LongAdder> counts = new EnumMap<>(Reason.class);
     private final Map<Reason, LogLimiter> logs = new EnumMap<>(Reason.class);
@@ -102,13 +87,12 @@ public final class ConnectionLimiter implements Connection.Listener {
     private boolean isTicking;
     private @Nullable Scheduler scheduler;
 
-    /** The reason for closing a connection or delaying a request. */
+    /** The reason for closing a connection. */
     enum Reason {
         TOO_MANY("too many unauthenticated connections"),
         TOO_MANY_FROM_ADDRESS("too many unauthenticated connections from this address"),
         TOO_MANY_OF_MEMBER("per-member connection limit reached"),
-        SLOW_HEADERS("timed out reading request headers"),
-        TOO_FAST("request rate limit exceeded");
+        SLOW_HEADERS("timed out reading request headers");
 
         private final String text;
 
@@ -120,7 +104,6 @@ public final class ConnectionLimiter implements Connection.Listener {
     public ConnectionLimiter(AccessLimits limits, LongSupplier nanoTime) {
         this.limits = limits;
         this.nanoTime = nanoTime;
-        this.rate = new RequestRate(limits.requestsPerSecond());
         for (Reason reason : Reason.values()) {
             counts.put(reason, new LongAdder());
             logs.put(reason, new LogLimiter(nanoTime));
@@ -133,59 +116,15 @@ public final class ConnectionLimiter implements Connection.Listener {
         connector.addEventListener(this);
     }
 
-    /**
-     * Wraps the server's handler to track active connections and delay requests that exceed the rate limit.
-     *
-     * @param mayBeMember tests whether a member could have sent a request
-     */
-    public Handler before(Predicate<Request> mayBeMember, Handler handler) {
-        return new LimitingHandler(mayBeMember, handler);
-    }
-
-    private final class LimitingHandler extends Handler.Wrapper {
-
-        private final Predicate<Request> mayBeMember;
-
-        LimitingHandler(Predicate<Request> mayBeMember, Handler handler) {
-            super(handler);
-            this.mayBeMember = mayBeMember;
-        }
-
-        @Override
-        public boolean handle(Request request, Response response, Callback callback) throws Exception {
-            long waitNanos = onRequest(request, response, mayBeMember);
-            if (waitNanos == 0) {
+    /** Wraps the server's handler to track which connections are in use. */
+    public Handler before(Handler handler) {
+        return new Handler.Wrapper(handler) {
+            @Override
+            public boolean handle(Request request, Response response, Callback callback) throws Exception {
+                onRequest(request, response);
                 return super.handle(request, response, callback);
             }
-            if (!delayed.tryAcquire()) {
-                request.getConnectionMetaData().getConnection().getEndPoint().close();
-                callback.failed(new EofException("too many delayed requests"));
-                return true;
-            }
-            Components server = request.getComponents();
-            Runnable later = () -> server.getExecutor().execute(() -> handleDelayed(request, response, callback));
-            server.getScheduler().schedule(later, waitNanos, TimeUnit.NANOSECONDS);
-            return true;
-        }
-
-        /**
-         * Handles a request after its delay. This runs outside Jetty's call to {@link #handle}, so it must do its own
-         * error handling.
-         */
-        private void handleDelayed(Request request, Response response, Callback callback) {
-            delayed.release();
-            if (!request.getConnectionMetaData().getConnection().getEndPoint().isOpen()) {
-                callback.failed(new EofException("connection closed while the request was delayed"));
-                return;
-            }
-            try {
-                if (!super.handle(request, response, callback)) {
-                    Response.writeError(request, response, callback, HttpStatus.NOT_FOUND_404);
-                }
-            } catch (Exception | Error e) {
-                Response.writeError(request, response, callback, e);
-            }
-        }
+        };
     }
 
     /** With TLS, Jetty calls this twice: once for the TLS connection and once for the nested HTTP connection. */
@@ -237,11 +176,7 @@ public final class ConnectionLimiter implements Connection.Listener {
             if (existing != null) {
                 return existing;
             }
-            tracked = new TrackedConnection(
-                    endPoint,
-                    addressOf(endPoint.getRemoteSocketAddress()),
-                    nanoTime.getAsLong(),
-                    new RequestRate(limits.requestsPerSecond()));
+            tracked = new TrackedConnection(endPoint, addressOf(endPoint.getRemoteSocketAddress()), nanoTime.getAsLong());
             register(tracked);
             unauthenticated.add(tracked);
             Set<TrackedConnection> sameAddress =
@@ -335,10 +270,10 @@ public final class ConnectionLimiter implements Connection.Listener {
                 : String.valueOf(remote);
     }
 
-    /** Marks the connection as in use, and returns the request's delay in nanoseconds. */
-    private long onRequest(Request request, Response response, Predicate<Request> mayBeMember) {
+    /** Marks the connection as in use until the response is complete. */
+    private void onRequest(Request request, Response response) {
         if (!(request.getConnectionMetaData().getAttribute(TRACKED) instanceof TrackedConnection tracked)) {
-            return 0;
+            return;
         }
         tracked.requestStarted();
         touch(tracked);
@@ -349,43 +284,6 @@ public final class ConnectionLimiter implements Connection.Listener {
                 rejectedRequests.merge(status, 1L, Long::sum);
             }
         });
-        long waitNanos = rate.isLimited() ? waitNanos(tracked, request, mayBeMember.test(request)) : 0;
-        if (waitNanos > 0) {
-            count(Reason.TOO_FAST, tracked);
-        }
-        return waitNanos;
-    }
-
-    private long waitNanos(TrackedConnection tracked, Request request, boolean mayBeMember) {
-        long now = nanoTime.getAsLong();
-        if (!mayBeMember) {
-            return rate.waitNanos(tracked.address, 1, now);
-        }
-        // WIRE: rate-limit only requests without a body. The rate at which a member posts depends on the client load,
-        // so it has no upper bound.
-        boolean hasBody = HttpMethod.POST.is(request.getMethod()) || HttpMethod.PATCH.is(request.getMethod());
-        return tracked.rate.waitNanos(tracked.address, hasBody ? 0 : 1, now);
-    }
-
-    /**
-     * Penalizes a connection and its address for a malformed or oversized body. Such a body counts as many requests
-     * toward the rate limit.
-     *
-     * @return whether the sender now exceeds its rate limit
-     */
-    public static boolean penalize(ConnectionMetaData connection) {
-        return connection.getAttribute(LIMITER) instanceof ConnectionLimiter limiter
-                && connection.getAttribute(TRACKED) instanceof TrackedConnection tracked
-                && limiter.penalize(tracked);
-    }
-
-    private boolean penalize(TrackedConnection tracked) {
-        if (!rate.isLimited()) {
-            return false;
-        }
-        long now = nanoTime.getAsLong();
-        tracked.rate.penalize(tracked.address, now);
-        return rate.penalize(tracked.address, now);
     }
 
     /**
@@ -435,11 +333,10 @@ public final class ConnectionLimiter implements Connection.Listener {
 
     private void count(Reason reason, TrackedConnection tracked) {
         Objects.requireNonNull(counts.get(reason)).increment();
-        String action = reason == Reason.TOO_FAST ? "delayed request" : "rejected connection";
-        Objects.requireNonNull(logs.get(reason)).warn(LOG, "{} from {}: {}", action, tracked.address, reason.text);
+        Objects.requireNonNull(logs.get(reason)).warn(LOG, "rejected connection from {}: {}", tracked.address, reason.text);
     }
 
-    /** Returns the number of connections closed, or requests rejected or delayed, for the given reason. */
+    /** Returns the number of connections closed or rejected for the given reason. */
     long count(Reason reason) {
         return Objects.requireNonNull(counts.get(reason)).sum();
     }
@@ -474,7 +371,6 @@ public final class ConnectionLimiter implements Connection.Listener {
     private void tick() {
         try {
             closeTimedOut();
-            rate.evictIdle(nanoTime.getAsLong());
         } finally {
             synchronized (this) {
                 isTicking = false;

@@ -16,11 +16,9 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.LongSupplier;
-import java.util.function.Predicate;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.HttpConfiguration;
-import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Server;
 
 /**
@@ -82,15 +80,9 @@ public final class PeerConnectors {
         this.limiter = limiter;
     }
 
-    /**
-     * Wraps the server's handler to enforce the limits and verify certificates.
-     *
-     * @param mayBeMember tests whether a member could have sent a request. Such requests are rate-limited per
-     *     connection, so other clients cannot delay them
-     */
-    public Handler before(Predicate<Request> mayBeMember, Handler handler) {
-        return limiter.before(
-                mayBeMember, tls.map(outer -> outer.before(handler)).orElse(handler));
+    /** Wraps the server's handler to enforce the limits and verify certificates. */
+    public Handler before(Handler handler) {
+        return limiter.before(tls.map(outer -> outer.before(handler)).orElse(handler));
     }
 
     /**

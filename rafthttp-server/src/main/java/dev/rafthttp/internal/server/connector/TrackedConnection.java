@@ -14,9 +14,6 @@ final class TrackedConnection {
     /** The remote IP address. */
     final String address;
 
-    /** The per-connection rate limiter. */
-    final RequestRate rate;
-
     /** The owning member, or null if unauthenticated. Guarded by {@link ConnectionLimiter}. */
     @Nullable MemberId member;
 
@@ -30,8 +27,7 @@ final class TrackedConnection {
     private volatile long headersStartNanos;
     private volatile boolean readingHeaders = true;
 
-    TrackedConnection(EndPoint endPoint, String address, long nowNanos, RequestRate rate) {
-        this.rate = rate;
+    TrackedConnection(EndPoint endPoint, String address, long nowNanos) {
         this.endPoint = endPoint;
         this.address = address;
         this.headersStartNanos = nowNanos;

@@ -21,7 +21,7 @@ class ConnectionLimiterTest {
     private static final MemberId B = new MemberId(0xb);
 
     /** Allows 8 unauthenticated connections, 4 per address. */
-    private static final AccessLimits LIMITS = new AccessLimits(32, 8, Duration.ofSeconds(10), 0, 0);
+    private static final AccessLimits LIMITS = new AccessLimits(32, 8, Duration.ofSeconds(10), 0);
 
     private final AtomicLong nanos = new AtomicLong();
     private final ConnectionLimiter limiter = new ConnectionLimiter(LIMITS, nanos::get);

@@ -80,7 +80,7 @@ class ServerTlsTest {
                 AccessLimits.DEFAULT,
                 Optional.of(reloader),
                 () -> now.addAndGet(stepNanos));
-        jetty.setHandler(connectors.before(request -> true, handler));
+        jetty.setHandler(connectors.before(handler));
         EventLoopConnector connector = connectors.open(jetty, new EventLoop(jetty.getThreadPool()), "127.0.0.1", 0);
         jetty.addConnector(connector);
         jetty.start();

@@ -272,7 +272,7 @@ class SmallHeapIT extends SidecarFixture {
     }
 
     @Test
-    void shouldSurviveFloodOfDelayedRequests() throws Exception {
+    void shouldSurviveFloodOfAbandonedRequests() throws Exception {
         start(nodeA);
         for (int i = 0; i < 5000; i++) {
             send(peerA, "/raft", "", 2, new byte[1], 1).close();
