@@ -22,7 +22,7 @@ import java.util.function.Function;
 public interface SnapshotReceiver {
     /**
      * Returns the directory for incoming data, where the transport creates files named {@code upload-*}. The directory
-     * must exist, must not change, and must not be shared between transports.
+     * is created when it is first needed. It must not change, and must not be shared between transports.
      */
     Path directory();
 

@@ -7,19 +7,22 @@ import dev.rafthttp.admin.api.AdminApi;
 import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.admin.config.Service;
+import dev.rafthttp.admin.config.Storage;
 import dev.rafthttp.admin.http.ServiceThreads;
 import dev.rafthttp.admin.state.Directories;
 import dev.rafthttp.admin.state.StateFileException;
+import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.relay.discovery.MemberListClient;
 import dev.rafthttp.relay.proxy.MemberProxies;
 import dev.rafthttp.relay.proxy.RelayMember;
+import dev.rafthttp.relay.proxy.SnapshotSpool;
 import dev.rafthttp.relay.proxy.TargetVerifier;
 import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.relay.threads.RelayThreads;
 import dev.rafthttp.relay.traffic.Traffic;
 import dev.rafthttp.safety.SafetyReport;
-import dev.rafthttp.spi.FileSnapshotStore;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -81,7 +84,7 @@ public final class Relay implements Service {
                 options.shutdownGrace(),
                 options.transport(),
                 instruments.faults(),
-                uploads(),
+                openSpool(),
                 verifier);
         membership = read(names);
         watcher = options.discovery()
@@ -110,16 +113,17 @@ public final class Relay implements Service {
                 ServiceThreads.named("api"));
     }
 
-    /** Returns the store for uploads from other relays, or empty if the relay is standalone or the quota is 0. */
-    private Optional<FileSnapshotStore> uploads() {
-        long quota = options.storage().snapshotQuota();
-        if (options.topology().local().isEmpty() || quota == 0) {
-            return Optional.empty();
-        }
+    private SnapshotSpool openSpool() {
+        Storage storage = options.storage();
         try {
-            directories.lock(Directories.STATE_DIR, options.storage().stateDir());
-            return Optional.of(new FileSnapshotStore(
-                    directories.lock(Directories.SNAPSHOT_DIR, options.storage().snapshotDir()), quota));
+            directories.lock(Directories.STATE_DIR, storage.stateDir());
+            SnapshotSpool spool = new SnapshotSpool(
+                    directories.lock(Directories.SNAPSHOT_DIR, storage.snapshotDir()), storage.snapshotQuota());
+            spool.deleteLeftovers(options.topology().local());
+            return spool;
+        } catch (IOException e) {
+            directories.close();
+            throw new CannotRunException("cannot clean up " + storage.snapshotDir() + ": " + Failures.brief(e), e);
         } catch (RuntimeException e) {
             directories.close();
             throw e;

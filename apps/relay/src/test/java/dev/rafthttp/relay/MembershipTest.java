@@ -14,6 +14,7 @@ import dev.rafthttp.admin.state.StateFileException;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.proxy.MemberProxies;
 import dev.rafthttp.relay.proxy.RelayMember;
+import dev.rafthttp.relay.proxy.SnapshotSpool;
 import dev.rafthttp.relay.threads.RelayThreads;
 import dev.rafthttp.relay.traffic.Traffic;
 import dev.rafthttp.testkit.LogLines;
@@ -47,7 +48,7 @@ class MembershipTest {
             Duration.ofSeconds(2),
             TransportSettings.DEFAULT,
             Optional.empty(),
-            Optional.empty(),
+            new SnapshotSpool(Path.of("unused"), 0),
             Relays.trustingVerifier());
 
     private final Map<MemberId, String> names = new HashMap<>();

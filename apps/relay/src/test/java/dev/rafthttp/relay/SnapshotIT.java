@@ -10,7 +10,7 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.relay.fixture.RawConnection;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.traffic.DirectionCounts;
-import java.io.UncheckedIOException;
+import java.io.File;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -26,7 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Verifies that {@code POST /raft/snapshot} is streamed, and that failures propagate in both directions. */
+/** Verifies that {@code POST /raft/snapshot} is stored and forwarded, and that failures propagate in both directions. */
 class SnapshotIT extends RelayFixture {
     private static final Message MESSAGE = Message.newBuilder()
             .setType(MessageType.MsgSnap)
@@ -40,31 +40,17 @@ class SnapshotIT extends RelayFixture {
         return client.send(Integer.toHexString(bytes.length) + "\n").send(bytes).send("\n");
     }
 
-    /** Sends the snapshot's headers and message, and returns the member's connection once they have arrived. */
+    /** Sends a snapshot, and returns the member's connection once the request's headers have arrived. */
     private RawConnection begin(RawConnection client) {
-        chunk(client.send(HEADERS), snapshotHeader());
+        chunk(chunk(client.send(HEADERS), snapshotHeader()), new byte[] {1, 2, 3, 4})
+                .send("0\n\n");
         RawConnection next = origin.accept();
-        String headers = next.headers();
-        assertThat(headers).startsWith("POST /raft/snapshot ");
-        if (headers.contains("Expect:")) {
-            next.send("HTTP/1.1 100 Continue\n\n");
-        }
-        assertThat(next.chunk()).isEqualTo(snapshotHeader());
+        assertThat(next.headers()).startsWith("POST /raft/snapshot ");
         return next;
     }
 
-    /** Sends data until the relay closes the connection, as etcd does while it waits for the response. */
-    private static void keepSending(RawConnection client) {
-        new Thread(() -> {
-                    try {
-                        while (true) {
-                            chunk(client, new byte[1 << 10]);
-                        }
-                    } catch (UncheckedIOException closed) {
-                        // The write is expected to fail once the relay has responded and closed the connection.
-                    }
-                })
-                .start();
+    private File spool() {
+        return options.storage().snapshotDir().resolve("to-a").toFile();
     }
 
     private void awaitCounts(long out, Map<String, Long> dropped) {
@@ -89,36 +75,39 @@ class SnapshotIT extends RelayFixture {
                                 .build(),
                         BodyHandlers.ofLines());
         try (RawConnection client = RawConnection.to(frontend)) {
-            chunk(client.send(HEADERS), snapshotHeader());
+            chunk(client.send(HEADERS), snapshotHeader()).send("0\n\n");
 
             assertThat(tap.body().findFirst().orElseThrow()).contains("MsgSnap", "b → a");
         }
     }
 
     @Test
-    void shouldStreamChunksAndCountSnapshot() {
+    void shouldForwardAndCountSnapshot() {
         try (RawConnection client = RawConnection.to(frontend);
                 RawConnection next = begin(client)) {
-            chunk(client, new byte[] {1, 2, 3});
-            assertThat(next.chunk()).containsExactly(1, 2, 3);
-            chunk(client, new byte[] {4}).send("0\n\n");
-            assertThat(next.chunks()).containsExactly(4);
+            assertThat(next.chunks())
+                    .hasSize(snapshotHeader().length + 4)
+                    .startsWith(snapshotHeader())
+                    .endsWith(1, 2, 3, 4);
             next.send("HTTP/1.1 204 No Content\nX-Etcd-Cluster-ID: cafe\n\n");
 
             assertThat(client.headers()).startsWith("HTTP/1.1 204 ");
         }
         awaitCounts(1, Map.of());
+        assertThat(spool()).isEmptyDirectory();
     }
 
     @Test
-    void shouldAbortRequestWhenSenderDisconnects() {
-        try (RawConnection client = RawConnection.to(frontend);
-                RawConnection next = begin(client)) {
-            client.reset();
+    void shouldDiscardSnapshotWhenSenderDisconnects() {
+        try (RawConnection client = RawConnection.to(frontend)) {
+            chunk(client.send(HEADERS), snapshotHeader());
+            await().untilAsserted(() -> assertThat(spool()).isNotEmptyDirectory());
 
-            assertThat(next.rest()).as("truncated request").doesNotContain("0\r\n");
+            client.reset();
         }
-        await().untilAsserted(() -> assertThat(counts().inDoubtSum()).isEqualTo(1));
+
+        await().untilAsserted(() -> assertThat(spool()).isEmptyDirectory());
+        assertNothingForwarded();
     }
 
     @Test
@@ -126,7 +115,6 @@ class SnapshotIT extends RelayFixture {
         try (RawConnection client = RawConnection.to(frontend);
                 RawConnection next = begin(client)) {
             next.reset();
-            keepSending(client);
 
             assertThat(client.isClosedByPeer()).isTrue();
         }
@@ -136,7 +124,7 @@ class SnapshotIT extends RelayFixture {
     void shouldCloseConnectionWhenMemberIsDown() {
         origin.close();
         try (RawConnection client = RawConnection.to(frontend)) {
-            keepSending(chunk(client.send(HEADERS), snapshotHeader()));
+            chunk(client.send(HEADERS), snapshotHeader()).send("0\n\n");
 
             assertThat(client.isClosedByPeer()).isTrue();
         }
@@ -150,12 +138,11 @@ class SnapshotIT extends RelayFixture {
         "403 Forbidden, RBAC: access denied, 502,"
                 + " the next hop is not a member of this cluster (it responded with 403 \"RBAC: access denied\")"
     })
-    void shouldForwardRejectionReceivedMidBody(String statusLine, String body, int status, String expected) {
+    void shouldForwardRejection(String statusLine, String body, int status, String expected) {
         try (RawConnection client = RawConnection.to(frontend);
                 RawConnection next = begin(client)) {
             next.send("HTTP/1.1 " + statusLine + "\nX-Etcd-Cluster-ID: cafe\nContent-Length: " + body.length() + "\n\n"
                     + body);
-            keepSending(client);
 
             assertThat(client.headers()).startsWith("HTTP/1.1 " + status + " ");
             assertThat(client.text(expected.length())).isEqualTo(expected);

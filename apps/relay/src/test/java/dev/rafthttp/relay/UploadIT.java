@@ -165,7 +165,7 @@ class UploadIT {
         await().untilAsserted(() -> assertThat(inFlight(relay)).anySatisfy(snapshot -> {
             assertThat(snapshot.get("direction").getAsString()).isEqualTo(direction);
             assertThat(snapshot.get("index").getAsString()).isEqualTo("42");
-            assertThat(snapshot.get("bytes").getAsLong()).isGreaterThan(HALF / 2);
+            assertThat(snapshot.get("bytes").getAsLong()).isGreaterThan(20_000);
         }));
     }
 
@@ -189,7 +189,8 @@ class UploadIT {
     void shouldResumeUploadWhenReceivingRelayRestarts() throws IOException {
         Relay first = start(besideA);
         Relay sender = start(besideB);
-        RawConnection b = post(BODY, HALF);
+        setRate(50_000);
+        RawConnection b = post();
         awaitInFlight(besideB, "to");
         awaitInFlight(besideA, "from");
         assertThat(posted).isEmpty();
@@ -197,7 +198,7 @@ class UploadIT {
         running.remove(first);
         first.close();
         Relay second = start(besideA);
-        b.send(Arrays.copyOfRange(BODY, HALF, BODY.length));
+        setRate(0);
 
         assertThat(b.headers()).startsWith("HTTP/1.1 204 ").contains("X-Etcd-Cluster-ID: cafe");
         assertThat(posted).containsExactly(BODY);
@@ -205,7 +206,7 @@ class UploadIT {
         assertThat(awaitEvent(besideB, "snapshot-ended")).contains("\"succeeded\":true");
         awaitCounts(sender, 1, Map.of());
         awaitCounts(second, 1, Map.of());
-        try (Stream<Path> files = Files.list(besideA.storage().snapshotDir())) {
+        try (Stream<Path> files = Files.walk(besideA.storage().snapshotDir())) {
             assertThat(files).noneMatch(file -> file.getFileName().toString().startsWith("upload-"));
         }
     }
@@ -229,18 +230,38 @@ class UploadIT {
     }
 
     @Test
-    void shouldStreamSnapshotWhenQuotaIsZero() {
-        besideA = Relays.withQuota(beside(A, uplinkOfA, SETTINGS, targetOfA), 0);
+    void shouldRejectSnapshotWhenSnapshotsToOtherMembersUseQuota() throws IOException {
         start(besideA);
-        start(besideB);
-        RawConnection b = post(BODY, HALF);
-        awaitInFlight(besideA, "from");
-        b.send(Arrays.copyOfRange(BODY, HALF, BODY.length));
+        start(Relays.withQuota(besideB, BODY.length));
+        Files.write(fileInSpool("to-c"), BODY);
 
-        assertThat(b.headers()).startsWith("HTTP/1.1 204 ");
-        assertThat(posted).containsExactly(BODY);
-        assertThat(besideA.storage().snapshotDir()).doesNotExist();
-        await().until(() -> inFlight(besideA).isEmpty());
+        assertThat(post(BODY, 100).headers()).startsWith("HTTP/1.1 500 ");
+        assertThat(posted).isEmpty();
+    }
+
+    @Test
+    void shouldKeepOnlyUploadsToLocalMemberOnStartup() throws IOException {
+        Path ofFormerMember = Files.createFile(fileInSpool("to-c"));
+        Path ofLocalMember = Files.createFile(fileInSpool("to-b"));
+
+        start(besideB);
+
+        assertThat(ofFormerMember).doesNotExist();
+        assertThat(ofLocalMember).exists();
+    }
+
+    private Path fileInSpool(String directory) throws IOException {
+        return Files.createDirectories(besideB.storage().snapshotDir().resolve(directory))
+                .resolve("data");
+    }
+
+    private void setRate(int bytesPerSecond) {
+        String rate = "{\"bytesPerSecond\":" + bytesPerSecond + "}";
+        try (RawConnection api = RawConnection.to(besideB.api().listen())) {
+            api.send("PUT /v1/snapshot-rate HTTP/1.0\nContent-Type: application/json\nContent-Length: " + rate.length()
+                    + "\n\n" + rate);
+            assertThat(api.headers()).contains(" 200 ");
+        }
     }
 
     @ParameterizedTest
@@ -284,20 +305,20 @@ class UploadIT {
     void shouldCloseConnectionWhenReceivingRelayIsDown() {
         Relay sender = start(besideB);
 
-        assertThat(post(BODY, 100).isClosedByPeer()).isTrue();
+        assertThat(post().isClosedByPeer()).isTrue();
         awaitCounts(sender, 0, Map.of("unreachable", 1L));
     }
 
     @Test
     void shouldNotPostSnapshotWhenSenderDisconnects() {
         start(besideA);
-        Relay sender = start(besideB);
+        start(besideB);
         RawConnection b = post(BODY, HALF);
-        awaitInFlight(besideB, "to");
+        awaitInFlight(besideB, "from");
+
         b.reset();
 
-        awaitCounts(sender, 1, Map.of());
-        assertThat(sender.traffic().of(B, A).inDoubtSum()).isEqualTo(1);
+        assertThat(awaitEvent(besideB, "snapshot-ended")).contains("\"succeeded\":false");
         assertThat(posted).isEmpty();
     }
 
@@ -374,12 +395,9 @@ class UploadIT {
     @Test
     void shouldUpdateSnapshotRateThroughApi() {
         start(besideB);
-        String rate = "{\"bytesPerSecond\":50000}";
-        try (RawConnection api = RawConnection.to(besideB.api().listen())) {
-            api.send("PUT /v1/snapshot-rate HTTP/1.0\nContent-Type: application/json\nContent-Length: " + rate.length()
-                    + "\n\n" + rate);
-            assertThat(api.headers()).contains(" 200 ");
-        }
+
+        setRate(50_000);
+
         assertThat(get(besideB, "/v1/snapshot-rate")).contains("50000");
     }
 }

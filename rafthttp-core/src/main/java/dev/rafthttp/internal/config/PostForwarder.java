@@ -1,11 +1,10 @@
 package dev.rafthttp.internal.config;
 
 import dev.rafthttp.Envelope;
-import dev.rafthttp.SnapshotSource;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Handles {@code POST /raft} and {@code POST /raft/snapshot} requests that would otherwise be passed to Raft. The
+ * Handles {@code POST /raft} requests that would otherwise be passed to Raft. The
  * transport has already validated the request and its message.
  *
  * <p>The returned stage determines the response. If it completes normally, the status is 204. If it fails with a {@link
@@ -22,12 +21,4 @@ public interface PostForwarder {
      * @throws IllegalArgumentException if the message is malformed, which yields a 400 response
      */
     CompletionStage<Void> forward(Envelope message);
-
-    /**
-     * Forwards a snapshot message and streams its data as the data arrives. See {@link #forward}.
-     *
-     * @param data the snapshot data. The sender is subject to backpressure until the data is read. The source is closed
-     *     by the time the returned stage completes
-     */
-    CompletionStage<Void> forwardSnapshot(Envelope snapshot, SnapshotSource data);
 }

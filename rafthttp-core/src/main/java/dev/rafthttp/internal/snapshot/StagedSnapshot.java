@@ -3,6 +3,7 @@ package dev.rafthttp.internal.snapshot;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.SafeFiles;
 import dev.rafthttp.spi.SnapshotReceiver;
 import java.io.IOException;
 import java.io.InputStream;
@@ -44,6 +45,7 @@ public final class StagedSnapshot {
     public void write(InputStream data) throws IOException {
         byte[] buffer = new byte[BUFFER_BYTES];
         long allowance = 0;
+        SafeFiles.createDirectories(receiver.directory());
         try (FileChannel out = StagingDirectory.open(file)) {
             for (int count = data.read(buffer); count >= 0; count = data.read(buffer)) {
                 if (count > allowance) {

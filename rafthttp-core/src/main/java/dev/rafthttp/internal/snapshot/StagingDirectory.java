@@ -113,6 +113,9 @@ final class StagingDirectory {
 
     /** Deletes expired partial files, and temporary files left by a crash. */
     void deleteExpired(Instant now) throws IOException {
+        if (Files.notExists(receiver.directory())) {
+            return;
+        }
         try (DirectoryStream<Path> files =
                 Files.newDirectoryStream(receiver.directory(), PREFIX + "*" + TEMPORARY_SUFFIX)) {
             for (Path file : files) {

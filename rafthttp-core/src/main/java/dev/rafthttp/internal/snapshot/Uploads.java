@@ -12,6 +12,7 @@ import dev.rafthttp.internal.snapshot.UploadResponse.Rejected;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LimitedExecutor;
 import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.internal.util.SafeFiles;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import dev.rafthttp.spi.SnapshotReceiver;
 import java.io.IOException;
@@ -219,6 +220,7 @@ public final class Uploads {
                         Long.toUnsignedString(offer.term()),
                         Long.toUnsignedString(offer.index()),
                         sender.id());
+        SafeFiles.createDirectories(receiver.directory());
         directory.deleteExcess(sender.id());
         InboundUpload upload = new InboundUpload(environment, owner, directory, this::stage, sender, offer);
         uploads.add(upload);

@@ -4,8 +4,6 @@ import dev.rafthttp.Checksums;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.SnapshotSource;
-import dev.rafthttp.internal.config.PostForwarder;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.jetty.MinDataRate;
 import dev.rafthttp.internal.memory.Quota;
@@ -67,14 +65,17 @@ final class SnapshotServlet extends HttpServlet {
         if (failure == null) {
             ((HttpServletResponse) exchange.getResponse()).setStatus(HttpServletResponse.SC_NO_CONTENT);
             Exchanges.complete(exchange);
-        } else if (environment.hooks().forwarder().isPresent()) {
-            RejectedException.ofForwardedPost(failure)
-                    .ifPresentOrElse(
-                            rejection -> new RejectedBody(environment, guard)
-                                    .rejectPost((HttpServletRequest) exchange.getRequest(), rejection),
-                            () -> Exchanges.abort(exchange));
+            return;
+        }
+        Throwable cause = Failures.cause(failure);
+        if (cause instanceof SnapshotRejectedException rejected
+                && rejected.rejection() == RejectionReason.OUTCOME_UNKNOWN) {
+            // WIRE: etcd has no response for an unknown outcome, so repeat what happened to the receiver's own request.
+            Optional.ofNullable(cause.getCause())
+                    .flatMap(RejectedException::ofForwardedPost)
+                    .ifPresentOrElse(rejection -> guard.reject(exchange, rejection), () -> Exchanges.abort(exchange));
         } else {
-            guard.reject(exchange, rejectionFor(Failures.cause(failure)));
+            guard.reject(exchange, RejectedException.ofForwardedPost(cause).orElseGet(() -> rejectionFor(cause)));
         }
     }
 
@@ -116,8 +117,7 @@ final class SnapshotServlet extends HttpServlet {
             throw notSaved(new IOException("checksums require a resumable upload"));
         }
         Envelope snapshot = new Envelope(peer.id(), Envelope.NO_GROUP, message);
-        Optional<PostForwarder> forwarder = environment.hooks().forwarder();
-        if (forwarder.isEmpty() && uploads.isEmpty()) {
+        if (uploads.isEmpty()) {
             throw notSaved(new IOException("no snapshot receiver is configured"));
         }
         SnapshotReceipt receipt = begin(message, peer);
@@ -125,9 +125,7 @@ final class SnapshotServlet extends HttpServlet {
         try {
             receipt.meter().setTotal(request.getContentLengthLong());
             body.reportTo(receipt.meter()::add);
-            delivery = forwarder.isPresent()
-                    ? forward(forwarder.get(), snapshot, body, request.getContentLengthLong())
-                    : store(snapshot, body, peer, sender, request);
+            delivery = store(snapshot, body, peer, sender, request);
         } catch (RejectedException | RuntimeException | Error e) {
             receipt.failed(body.bytes());
             throw e;
@@ -159,23 +157,6 @@ final class SnapshotServlet extends HttpServlet {
             staged.discard();
             throw e;
         }
-    }
-
-    /** Blocks until the data has been forwarded or the forwarder stops reading. */
-    private static CompletionStage<Void> forward(
-            PostForwarder forwarder, Envelope snapshot, SnapshotBody body, long contentLength)
-            throws RejectedException {
-        SnapshotPipe data =
-                new SnapshotPipe(contentLength < 0 ? SnapshotSource.UNKNOWN_SIZE : contentLength - body.bytes());
-        CompletionStage<Void> delivery;
-        try {
-            delivery = forwarder.forwardSnapshot(snapshot, data).whenComplete((done, failure) -> data.close());
-        } catch (IllegalArgumentException e) {
-            String reason = String.valueOf(e.getMessage());
-            throw new RejectedException(RejectionReason.SNAPSHOT_NO_MESSAGE, reason, reason, e);
-        }
-        data.fillFrom(body);
-        return delivery;
     }
 
     private static SnapshotReceipt begin(Message message, Peer peer) throws RejectedException {
@@ -210,10 +191,12 @@ final class SnapshotServlet extends HttpServlet {
     }
 
     private static RejectedException rejectionFor(Throwable cause) {
-        if (cause instanceof SnapshotRejectedException) {
-            return notSaved(cause);
-        }
         String message = String.valueOf(cause.getMessage());
+        if (cause instanceof SnapshotRejectedException rejected) {
+            return rejected.rejection() == RejectionReason.SNAPSHOT_NO_MESSAGE
+                    ? new RejectedException(rejected.rejection(), message, message, cause)
+                    : notSaved(cause);
+        }
         RejectionReason reason = RejectionReason.ofSnapshot(cause);
         return switch (reason) {
             case SNAPSHOT_NOT_PROCESSED -> notProcessed(cause);

@@ -21,7 +21,7 @@ public class StorageOptions {
             names = "--max-snapshot-dir-bytes",
             paramLabel = "SIZE",
             converter = Converters.Size.class,
-            description = "Quota for --snapshot-dir. If set to 0, a relay forwards snapshots without storing them."
+            description = "Quota for --snapshot-dir."
                     + " Default: all free space except a reserve (5% of the disk, capped at 1 GiB).")
     private @Nullable Long quota;
 

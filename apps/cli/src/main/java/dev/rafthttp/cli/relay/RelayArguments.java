@@ -208,12 +208,10 @@ final class RelayArguments {
         Path stateDir = Objects.requireNonNullElse(directories.stateDir, Directories.defaultPath(owner, "relay"));
         Storage storage =
                 new Storage(stateDir, directories.snapshotDir(stateDir.resolve("snapshots")), directories.quota());
-        // A relay uses checksums only when it uploads snapshots, which requires space in the snapshot directory.
-        OptionException.excludes(
-                TransportOptions.CHECKSUMS + " on",
-                transport.checksums == Checksums.ON,
-                "--max-snapshot-dir-bytes 0",
-                storage.snapshotQuota() == 0);
+        if (storage.snapshotQuota() == 0) {
+            throw OptionException.because(
+                    "--max-snapshot-dir-bytes", "0", "a relay stores each snapshot before forwarding it");
+        }
         DiscoveryOptions discovery = discovery();
         return new Plan(
                 derived,

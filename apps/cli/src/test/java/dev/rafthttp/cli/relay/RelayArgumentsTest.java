@@ -84,7 +84,7 @@ class RelayArgumentsTest {
     @Test
     void shouldRouteNonLocalMembersToUplinks() {
         RelayOptions options = parse("$LAB $BESIDE --peer-compression=zstd --snapshot-rate=1MiB"
-                + " --snapshot-dir=uploads --max-snapshot-dir-bytes=0");
+                + " --snapshot-dir=uploads --max-snapshot-dir-bytes=1GiB");
 
         assertThat(options.topology().local()).contains(MemberId.parse("2d6ad8dfaeaf7635"));
         assertThat(options.topology().listenUplink()).contains(URI.create("http://10.0.0.2:2480"));
@@ -92,7 +92,7 @@ class RelayArgumentsTest {
                 .extracting(member -> member.nextHop().toString())
                 .containsExactly("http://10.0.0.1:2480", "http://127.0.0.1:21381", "http://10.0.0.3:2480");
         assertThat(options.storage())
-                .isEqualTo(new Storage(Path.of("./2d6ad8dfaeaf7635.rafthttp/relay"), Path.of("uploads"), 0));
+                .isEqualTo(new Storage(Path.of("./2d6ad8dfaeaf7635.rafthttp/relay"), Path.of("uploads"), 1 << 30));
         assertThat(options.transport().encoding().compression()).isPresent();
     }
 
@@ -171,7 +171,7 @@ class RelayArgumentsTest {
         $ALONE --snapshot-rate=1MiB          | --snapshot-rate requires --local
         $ALONE --peer-compression=zstd       | --peer-compression requires --local
         $ALONE --peer-checksums=on           | --peer-checksums on requires --local
-        $BESIDE --peer-checksums=on --max-snapshot-dir-bytes=0 | on cannot be combined with --max-snapshot-dir-bytes 0
+        $BESIDE --max-snapshot-dir-bytes=0 | a relay stores each snapshot before forwarding it
         $ALONE --member-ids=c=1234abcd       | --member-ids requires --cluster-id
         $ALONE --cluster-id=1 --member-ids=b=2d1b1a9e7e94b7cb | --member-ids "b=2d1b1a9e7e94b7cb": duplicate member ID
         $ALONE --forward-paths=nothing       | --forward-paths "nothing": expected

@@ -17,7 +17,6 @@ import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.internal.util.SystemScheduler;
 import dev.rafthttp.relay.threads.RelayThreads;
 import dev.rafthttp.relay.traffic.Traffic;
-import dev.rafthttp.spi.FileSnapshotStore;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -67,7 +66,7 @@ public final class MemberProxies implements AutoCloseable {
     private final SystemScheduler timer = new SystemScheduler("relay-timer");
     private final Map<MemberId, Removal> removed = new ConcurrentSkipListMap<>();
     private final Optional<FaultInjector> faults;
-    private final Optional<FileSnapshotStore> uploads;
+    private final SnapshotSpool spool;
     private final TargetVerifier verifier;
     private final AtomicReference<@Nullable MemberId> unknownSender = new AtomicReference<>();
 
@@ -76,7 +75,7 @@ public final class MemberProxies implements AutoCloseable {
      * @param grace the close timeout
      * @param settings the settings for every transport
      * @param faults the fault injector, if enabled
-     * @param uploads the store for uploads from other relays, or empty to disable uploads
+     * @param spool stores snapshots until they are forwarded
      */
     public MemberProxies(
             Topology topology,
@@ -86,7 +85,7 @@ public final class MemberProxies implements AutoCloseable {
             Duration grace,
             TransportSettings settings,
             Optional<FaultInjector> faults,
-            Optional<FileSnapshotStore> uploads,
+            SnapshotSpool spool,
             TargetVerifier verifier) {
         this.topology = topology;
         this.verifier = verifier;
@@ -95,7 +94,7 @@ public final class MemberProxies implements AutoCloseable {
         this.grace = grace;
         this.settings = settings;
         this.faults = faults;
-        this.uploads = uploads;
+        this.spool = spool;
 
         this.events = new RelayEvents(
                 log, topology, (task, millis) -> timer.schedule(task, TimeUnit.MILLISECONDS.toNanos(millis)));
@@ -247,7 +246,7 @@ public final class MemberProxies implements AutoCloseable {
                 topology,
                 traffic,
                 messages,
-                uploads.filter(store -> topology.isLocal(member.id())).map(messages::uploadsTo),
+                spool.receiverFor(member.id(), messages),
                 instance -> all().stream().anyMatch(each -> each.instance().equals(instance)),
                 couplings,
                 events,

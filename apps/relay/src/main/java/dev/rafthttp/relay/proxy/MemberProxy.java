@@ -61,8 +61,8 @@ public final class MemberProxy implements AutoCloseable {
 
     /**
      * @param member the proxied member
-     * @param messages receives inbound messages and snapshots
-     * @param uploads receives uploads from other relays; present only for the local member
+     * @param messages receives inbound messages
+     * @param snapshots receives inbound snapshots
      * @param isOwnInstance tests whether an instance ID belongs to one of this relay's transports
      * @param couplings controls when streams open and close
      * @param events notified of rejected requests and finished snapshots
@@ -75,7 +75,7 @@ public final class MemberProxy implements AutoCloseable {
             Topology topology,
             Traffic traffic,
             MessageForwarder messages,
-            Optional<SnapshotReceiver> uploads,
+            SnapshotReceiver snapshots,
             Predicate<String> isOwnInstance,
             Couplings couplings,
             RelayEvents events,
@@ -87,12 +87,12 @@ public final class MemberProxy implements AutoCloseable {
         this.member = member;
         this.topology = topology;
         this.couplings = couplings;
-        this.paths = uploads.isPresent() ? topology.paths().withUploads() : topology.paths();
+        this.paths = topology.isLocal(member.id()) ? topology.paths().withUploads() : topology.paths();
         JettyRaftTransport.Builder builder = builder(member, topology, grace, settings)
                 .executor(threads.pool())
                 .scheduler(threads.timer());
         ((TransportInternals.Builder) builder).hooks(couplings.of(member.id(), messages));
-        uploads.ifPresent(builder::snapshotReceiver);
+        builder.snapshotReceiver(snapshots);
         traffic.streamsOf(member.id()).forEach(builder::listener);
         this.transport = builder.listener(events.snapshotsOf(member.id())).build(messages);
         this.internals = TransportInternals.of(transport);

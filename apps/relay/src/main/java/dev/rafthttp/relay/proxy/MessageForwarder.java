@@ -26,9 +26,6 @@ import dev.rafthttp.relay.faults.RelayFaults;
 import dev.rafthttp.relay.forwarding.WireTypes;
 import dev.rafthttp.relay.traffic.DirectionCounts;
 import dev.rafthttp.relay.traffic.Traffic;
-import dev.rafthttp.spi.FileSnapshotStore;
-import dev.rafthttp.spi.SnapshotReceiver;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -175,12 +172,12 @@ final class MessageForwarder implements RaftCallback, PostForwarder {
         }
     }
 
-    @Override
-    public CompletionStage<Void> forwardSnapshot(Envelope snapshot, SnapshotSource data) {
+    /** Forwards a snapshot whose data has been stored completely. */
+    CompletionStage<Void> forwardSnapshot(Envelope snapshot, Path data) throws SnapshotRejectedException {
         if (!validate(snapshot)) {
-            throw new IllegalArgumentException(MALFORMED);
+            throw new SnapshotRejectedException(RejectionReason.SNAPSHOT_NO_MESSAGE, MALFORMED);
         }
-        return sendSnapshot(snapshot, data);
+        return sendSnapshot(snapshot, SnapshotSource.of(data)).exceptionallyCompose(MessageForwarder::snapshotFailure);
     }
 
     private CompletionStage<Void> sendSnapshot(Envelope snapshot, SnapshotSource data) {
@@ -205,43 +202,17 @@ final class MessageForwarder implements RaftCallback, PostForwarder {
     }
 
     /**
-     * Returns a receiver that saves uploads from other relays in the store. WIRE: etcd aborts a request body that
-     * stalls for 5 s, so a snapshot is posted only after its upload completes.
-     */
-    SnapshotReceiver uploadsTo(FileSnapshotStore store) {
-        return new SnapshotReceiver() {
-            @Override
-            public Path directory() {
-                return store.directory();
-            }
-
-            @Override
-            public long freeBytes() throws IOException {
-                return store.freeBytes();
-            }
-
-            @Override
-            public CompletionStage<Void> receive(
-                    Envelope snapshot, Path data, Function<Envelope, CompletionStage<Void>> raft) throws IOException {
-                if (!validate(snapshot)) {
-                    throw new SnapshotRejectedException(RejectionReason.SNAPSHOT_NO_MESSAGE, MALFORMED);
-                }
-                return sendSnapshot(snapshot, SnapshotSource.of(data)).exceptionallyCompose(MessageForwarder::uploadFailure);
-            }
-        };
-    }
-
-    /**
-     * Reports the upload as rejected only if the member rejected the snapshot. For any other failure, the outcome is
+     * Reports the snapshot as rejected only if the next hop rejected it. For any other failure, the outcome is
      * reported as unknown.
      */
-    private static CompletionStage<Void> uploadFailure(Throwable failure) {
+    private static CompletionStage<Void> snapshotFailure(Throwable failure) {
         Throwable cause = Failures.cause(failure);
         boolean isDefinite = cause.getCause() instanceof RejectionResponse response && response.isDefinite();
         return CompletableFuture.failedStage(
                 isDefinite
                         ? cause
-                        : new SnapshotRejectedException(RejectionReason.OUTCOME_UNKNOWN, Failures.brief(cause)));
+                        : new SnapshotRejectedException(RejectionReason.OUTCOME_UNKNOWN, Failures.brief(cause))
+                                .initCause(cause));
     }
 
     @Override

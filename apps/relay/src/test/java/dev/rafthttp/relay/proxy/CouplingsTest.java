@@ -8,7 +8,6 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.ServerVersion;
-import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.fixture.VirtualScheduler;
@@ -40,10 +39,6 @@ class CouplingsTest {
             throw new UnsupportedOperationException();
         }
 
-        @Override
-        public CompletionStage<Void> forwardSnapshot(Envelope snapshot, SnapshotSource data) {
-            throw new UnsupportedOperationException();
-        }
     };
 
     private static final Topology BESIDE_A = new Topology(

@@ -16,6 +16,7 @@ import dev.rafthttp.testkit.FreeUrls;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.URI;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.AbstractList;
 import java.util.List;
@@ -69,7 +70,7 @@ class MemberProxiesTest {
                 Duration.ofSeconds(2),
                 TransportSettings.DEFAULT,
                 Optional.empty(),
-                Optional.empty(),
+                new SnapshotSpool(Path.of("unused"), 0),
                 Relays.trustingVerifier());
     }
 
