@@ -1,21 +1,17 @@
 package dev.rafthttp.spi;
 
 import dev.rafthttp.Envelope;
-import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.SafeFiles;
 import dev.rafthttp.raftpb.SnapshotMetadata;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HexFormat;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.regex.Matcher;
@@ -26,35 +22,15 @@ import java.util.regex.Pattern;
  * Thread-safe. A directory must not be shared between stores.
  *
  * <p>Once a file has its final name, it is complete and durable, and it is kept until {@link #delete} is called. A
- * later snapshot with the same group, term and index replaces the file without affecting open readers. Because Raft may
- * be about to read the file, only the same sender or the leader of a later term may replace it.
+ * later snapshot with the same group, term and index replaces the file without affecting open readers.
  */
 public final class FileSnapshotStore implements SnapshotReceiver {
     private static final HexFormat HEX = HexFormat.of();
     private static final Pattern NAME =
             Pattern.compile("(?:group-([0-9a-f]{16})-)?([0-9a-f]{16})-([0-9a-f]{16})\\.snap\\.db");
 
-    /**
-     * The maximum number of files for which the sender is tracked. This exceeds the number of snapshots that can arrive
-     * while Raft is reading one file.
-     */
-    private static final int MAX_SENDERS = 1024;
-
     private final Path directory;
     private final long maxBytes;
-
-    /**
-     * The senders of recent files, oldest first. Guarded by the map's monitor, which is also held while a file is
-     * replaced.
-     */
-    private final Map<Key, Sender> senders = new LinkedHashMap<>();
-
-    /** @param term the term in which the member was the leader */
-    private record Sender(MemberId member, long term) {
-        boolean mayReplace(Sender earlier) {
-            return member.equals(earlier.member) || Long.compareUnsigned(term, earlier.term) > 0;
-        }
-    }
 
     /**
      * Identifies a snapshot. All numbers are unsigned.
@@ -110,34 +86,8 @@ public final class FileSnapshotStore implements SnapshotReceiver {
     @Override
     public CompletionStage<Void> receive(Envelope snapshot, Path data, Function<Envelope, CompletionStage<Void>> raft)
             throws IOException {
-        Key key = Key.of(snapshot);
-        Sender sender = new Sender(snapshot.peer(), snapshot.message().getTerm());
-        boolean isFirst = store(key, sender, data);
-        return raft.apply(snapshot).whenComplete((accepted, failure) -> {
-            // If Raft rejected the message, it will not read the file, so any member may replace the file.
-            if (failure != null && isFirst) {
-                synchronized (senders) {
-                    senders.remove(key, sender);
-                }
-            }
-        });
-    }
-
-    /** Moves the snapshot file to its final path. Returns false if the move replaced a file that Raft may still use. */
-    private boolean store(Key key, Sender sender, Path data) throws IOException {
-        synchronized (senders) {
-            Sender earlier = Files.exists(path(key)) ? senders.get(key) : null;
-            if (earlier != null && !sender.mayReplace(earlier)) {
-                throw new IOException("cannot overwrite snapshot (term " + Long.toUnsignedString(key.term) + ", index "
-                        + Long.toUnsignedString(key.index) + "): already received from member " + earlier.member);
-            }
-            SafeFiles.rename(data, path(key));
-            senders.put(key, sender);
-            if (senders.size() > MAX_SENDERS) {
-                senders.remove(senders.keySet().iterator().next());
-            }
-            return earlier == null;
-        }
+        SafeFiles.rename(data, path(snapshot));
+        return raft.apply(snapshot);
     }
 
     /**

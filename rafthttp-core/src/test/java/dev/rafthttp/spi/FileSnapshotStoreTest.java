@@ -96,43 +96,25 @@ class FileSnapshotStoreTest {
     }
 
     @Test
-    void shouldRejectSameSnapshotFromOtherMemberInSameTerm() throws IOException {
-        receive(0xa, 7, KEY, "of a");
-
-        assertThatThrownBy(() -> receive(0xb, 7, KEY, "of b"))
-                .hasMessage("cannot overwrite snapshot (term 6, index 42): already received from member a");
-
-        assertThat(store.path(KEY)).hasContent("of a");
-        assertThat(processed).hasSize(1);
-        assertThat(receive(0xb, 7, new Key(1, 6, 42), "of another group")).isCompleted();
-    }
-
-    @Test
     void shouldReplaceDataWhenSenderHasHigherTerm() throws IOException {
         receive(0xa, 7, KEY, "of a");
 
         receive(0xb, 8, KEY, "of b");
 
-        assertThatThrownBy(() -> receive(0xa, 7, KEY, "of a")).hasMessageEndingWith("already received from member b");
         assertThat(store.path(KEY)).hasContent("of b");
     }
 
     @Test
-    void shouldAcceptOtherSenderWhenRaftRejectedFirstSnapshot() throws IOException {
+    void shouldFailWhenRaftRejectsSnapshot() throws IOException {
         raftResult = CompletableFuture.failedFuture(new IllegalStateException("stopped"));
         assertThat(receive(0xa, 7, KEY, "of a")).isCompletedExceptionally();
-        raftResult = RaftCallback.ACCEPTED;
-
-        assertThat(receive(0xb, 7, KEY, "of b")).isCompleted();
     }
 
     @Test
-    void shouldAcceptAnySenderAfterDelete() throws IOException {
+    void shouldReportWhetherDeletedFileExisted() throws IOException {
         receive(0xa, 7, KEY, "of a");
         assertThat(store.delete(KEY)).isTrue();
         assertThat(store.delete(KEY)).isFalse();
-
-        assertThat(receive(0xb, 6, KEY, "of b")).isCompleted();
     }
 
     @Test
