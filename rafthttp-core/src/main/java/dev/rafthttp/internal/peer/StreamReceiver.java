@@ -39,13 +39,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StreamReceiver implements FrameDecoder.FrameSink {
     /**
-     * Maximum number of link heartbeats per second. The rate is limited because each heartbeat must be acknowledged
-     * (compare CVE-2019-9512). The limit is high enough for the burst of heartbeats that arrives after an hour-long
-     * stall.
-     */
-    private static final int MAX_LINK_HEARTBEATS = 10_000;
-
-    /**
      * The number of repeated heartbeats to deliver before yielding the thread. A few bytes of input can expand to a
      * very large number of heartbeats.
      */
@@ -119,7 +112,6 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     private boolean isOnExecutor;
     private long repeats;
     private @Nullable CompletionStage<Void> unaccepted;
-    private Mark heartbeatMark;
 
     /** Owned by the mailbox. */
     private Mark inputMark;
@@ -151,8 +143,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         this.retainsMessages = !environment.hooks().chargesPendingMessages();
         this.received = new BatchCounter(lane.type().lane(), stats::received);
         this.lastInputNanos = clock.nanoTime();
-        this.heartbeatMark = new Mark(0, lastInputNanos);
-        this.inputMark = heartbeatMark;
+        this.inputMark = new Mark(0, lastInputNanos);
     }
 
     /**
@@ -288,14 +279,6 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         failIfClosed();
         memory.release();
         increment(linkHeartbeats);
-        if (linkHeartbeats.getPlain() - heartbeatMark.count > MAX_LINK_HEARTBEATS) {
-            long now = clock.nanoTime();
-            if (now - heartbeatMark.nanos < SECOND_NANOS) {
-                throw new CorruptFrameException(
-                        decoder.offset(), "more than " + MAX_LINK_HEARTBEATS + " link heartbeats in one second");
-            }
-            heartbeatMark = new Mark(linkHeartbeats.getPlain(), now);
-        }
     }
 
     @Override

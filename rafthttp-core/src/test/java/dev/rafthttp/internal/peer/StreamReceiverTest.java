@@ -254,26 +254,6 @@ class StreamReceiverTest {
     }
 
     @Test
-    void shouldRejectLinkHeartbeatFlood() {
-        StreamReceiver receiver = bench.accept(StreamType.MSGAPP);
-
-        assertThatThrownBy(() -> receiver.receive(ByteBuffer.allocate(20_000)))
-                .isInstanceOf(CorruptFrameException.class)
-                .hasMessageContaining("offset 10001")
-                .hasMessageContaining("more than 10000 link heartbeats in one second");
-    }
-
-    @Test
-    void shouldAcceptLinkHeartbeatsWithinRateLimit() {
-        StreamReceiver receiver = bench.accept(StreamType.MSGAPP);
-        for (int i = 1; i <= 3; i++) {
-            receiver.receive(ByteBuffer.allocate(10_000));
-            assertThat(receiver.linkHeartbeats()).isEqualTo(i * 10_000);
-            bench.fixture.scheduler.advance(Duration.ofSeconds(1));
-        }
-    }
-
-    @Test
     void shouldRejectAndCountCorruptFrame() {
         StreamReceiver receiver = bench.accept(StreamType.MSGAPP);
 

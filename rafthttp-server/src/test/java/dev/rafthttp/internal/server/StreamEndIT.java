@@ -124,15 +124,6 @@ class StreamEndIT {
     }
 
     @Test
-    void shouldAbortStreamOnLinkHeartbeatFlood() throws Exception {
-        try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MSGAPP)) {
-            // Send enough link heartbeats to exceed the limit of 10,000 per second, even if the receiver reads slowly.
-            peer.sendChunk(new Frames(StreamType.MSGAPP).linkHeartbeats(100_000));
-            assertThat(peer.isAborted()).isTrue();
-        }
-    }
-
-    @Test
     void shouldKeepStreamWithOnlyLinkHeartbeats() throws Exception {
         restart(QUICK);
         Frames frames = new Frames(StreamType.MSGAPP);
@@ -141,8 +132,6 @@ class StreamEndIT {
             while (System.nanoTime() < end) {
                 peer.sendChunk(frames.linkHeartbeats(1));
                 assertThat(peer.readAck()).isZero();
-                // Stay below the limit of 10,000 link heartbeats per second.
-                Thread.sleep(1);
             }
             peer.sendChunk(frames.of(frames.message(1)));
             peer.readAcksUpTo(1);
