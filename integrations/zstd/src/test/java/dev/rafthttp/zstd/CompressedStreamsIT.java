@@ -10,9 +10,10 @@ import dev.rafthttp.Checksums;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.Encoding;
 import dev.rafthttp.PeerStatus.LaneStatus;
-import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.TestCa;
-import dev.rafthttp.internal.capture.CaptureDecoder;
+import dev.rafthttp.internal.codec.FrameDecoder;
+import dev.rafthttp.internal.codec.FrameLimits;
+import dev.rafthttp.internal.codec.MsgAppV2Decoder;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.Compression;
@@ -266,27 +267,19 @@ class CompressedStreamsIT {
 
     private static List<Message> corpus(int bytes) throws IOException {
         List<Message> messages = new ArrayList<>();
-        CaptureDecoder.Listener collector = new CaptureDecoder.Listener() {
+        FrameDecoder.FrameSink collector = new FrameDecoder.FrameSink() {
             @Override
-            public void message(long offset, long size, long group, Message message) {
-                messages.add(message);
+            public boolean message(Message message, int encodedBytes) {
+                return messages.add(message);
             }
 
             @Override
-            public void linkHeartbeat(long offset, long size) {}
-
-            @Override
-            public void snapshotData(long offset, long size) {}
+            public void linkHeartbeat() {}
         };
         try (InputStream stream = new ZstdInputStream(KubernetesCorpus.openCompressed());
-                CaptureDecoder decoder = CaptureDecoder.ofStream(
-                        StreamType.MSGAPP,
-                        KubernetesCorpus.LEADER,
-                        KubernetesCorpus.FOLLOWER,
-                        List.of(),
-                        Optional.empty(),
-                        collector)) {
-            decoder.decode(ByteBuffer.wrap(stream.readNBytes(bytes)));
+                FrameDecoder decoder =
+                        new MsgAppV2Decoder(KubernetesCorpus.FOLLOWER, KubernetesCorpus.LEADER, FrameLimits.DEFAULT)) {
+            decoder.decode(ByteBuffer.wrap(stream.readNBytes(bytes)), collector);
         }
         return messages;
     }

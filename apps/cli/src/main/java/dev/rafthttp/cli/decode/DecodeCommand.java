@@ -6,7 +6,6 @@ import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.cli.options.OptionException;
-import dev.rafthttp.internal.capture.CaptureDecoder;
 import dev.rafthttp.internal.error.CorruptFrameException;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.spi.Compression;

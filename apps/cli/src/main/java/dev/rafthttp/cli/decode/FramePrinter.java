@@ -3,7 +3,6 @@ package dev.rafthttp.cli.decode;
 import dev.rafthttp.admin.json.MessageJson;
 import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.admin.json.RoutedMessage;
-import dev.rafthttp.internal.capture.CaptureDecoder;
 import dev.rafthttp.raftpb.Message;
 import java.io.PrintWriter;
 

@@ -1,4 +1,4 @@
-package dev.rafthttp.internal.capture;
+package dev.rafthttp.cli.decode;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package dev.rafthttp.internal.capture;
+package dev.rafthttp.cli.decode;
 
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
@@ -26,7 +26,7 @@ import java.util.Optional;
  * Decodes the captured HTTP body of a stream or a snapshot, from its first byte. Holds at most one frame in memory. Not
  * thread-safe, and unusable after an exception.
  */
-public final class CaptureDecoder implements AutoCloseable {
+final class CaptureDecoder implements AutoCloseable {
     /** A placeholder sender for the envelopes of group frames. It is never passed to the listener. */
     private static final MemberId ANY_SENDER = new MemberId(1);
 
@@ -42,7 +42,7 @@ public final class CaptureDecoder implements AutoCloseable {
     private long snapshotBytes;
 
     /** Receives the frames on the decoding thread. Offsets and sizes are in bytes, after decompression. */
-    public interface Listener {
+    interface Listener {
         /**
          * Receives a Raft message. If one frame encodes several repeated heartbeats, the frame size is reported with
          * the first heartbeat, and the others have size 0.
@@ -72,7 +72,7 @@ public final class CaptureDecoder implements AutoCloseable {
      * @param extensions the tokens of the response's {@code X-Rafthttp-Extensions} header; empty for etcd
      * @param compression the negotiated compression, if any
      */
-    public static CaptureDecoder ofStream(
+    static CaptureDecoder ofStream(
             StreamType type,
             long from,
             long to,
@@ -93,7 +93,7 @@ public final class CaptureDecoder implements AutoCloseable {
     }
 
     /** Returns a decoder for the body of {@code POST /raft/snapshot}: a MsgSnap followed by the snapshot data. */
-    public static CaptureDecoder ofSnapshot(Listener listener) {
+    static CaptureDecoder ofSnapshot(Listener listener) {
         FrameDecoder frames = new MessageDecoder(FrameLimits.DEFAULT);
         return new CaptureDecoder(frames, frames, true, listener);
     }

@@ -1,5 +1,0 @@
-/** Decodes captured peer traffic offline. */
-@NullMarked
-package dev.rafthttp.internal.capture;
-
-import org.jspecify.annotations.NullMarked;
