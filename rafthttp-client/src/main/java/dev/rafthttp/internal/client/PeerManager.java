@@ -24,8 +24,8 @@ import dev.rafthttp.internal.snapshot.SnapshotScheduler;
 import dev.rafthttp.internal.snapshot.SnapshotSender;
 import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.internal.util.CloseDeadline;
-import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.net.URI;
@@ -39,23 +39,19 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The outbound half of a transport, which routes each call to the target peer. The listening transport extends this
  * class, and exposes its additional methods as {@code TransportInternals}, which documents them. Thread-safe.
  */
 public class PeerManager implements RaftTransport {
-    private static final Logger LOG = LoggerFactory.getLogger(PeerManager.class);
-
     private final TransportRuntime runtime;
     private final PeerEnvironment environment;
     private final TransportConfig config;
     private final PeerHttpClient http;
     private final SnapshotScheduler snapshotScheduler;
     private final PeerTable peers;
-    private final LogLimiter unknownPeerLog;
+    private final RateLimitedLogger unknownPeerLog;
     private final AtomicBoolean closing = new AtomicBoolean();
 
     /** @param runtime must be started before this manager, and closed after it */
@@ -66,7 +62,7 @@ public class PeerManager implements RaftTransport {
         http = new PeerHttpClient(runtime);
         snapshotScheduler = new SnapshotScheduler(config, environment.scheduler());
         peers = new PeerTable(environment, http, snapshotScheduler);
-        unknownPeerLog = new LogLimiter(environment.scheduler()::nanoTime);
+        unknownPeerLog = new RateLimitedLogger(PeerManager.class, environment.scheduler()::nanoTime);
         runtime.tls().ifPresent(files -> files.watch(now -> peers.renewStreams(files.files())));
     }
 
@@ -195,7 +191,6 @@ public class PeerManager implements RaftTransport {
         }
         environment.listeners().droppedForUnknown(to, envelope.group(), type);
         unknownPeerLog.warn(
-                LOG,
                 "dropped {} to {}",
                 LogText.typeIn(envelope.group(), type),
                 to.equals(config.memberId())

@@ -10,7 +10,7 @@ import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.PeerRegistry;
 import dev.rafthttp.internal.snapshot.SnapshotScheduler;
 import dev.rafthttp.internal.util.FatalErrors;
-import dev.rafthttp.internal.util.LogLimiter;
+import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.tls.PeerTls;
 import java.net.URI;
 import java.time.Duration;
@@ -53,7 +53,7 @@ public final class PeerTable implements PeerRegistry {
     private final PeerHttpClient http;
     private final SnapshotScheduler snapshotScheduler;
     private final RequestHeaders headers;
-    private final LogLimiter remoteLog;
+    private final RateLimitedLogger remoteLog;
     private final UUID instance = UUID.randomUUID();
     private final Map<MemberId, PeerConnections> peers = new ConcurrentHashMap<>();
 
@@ -82,7 +82,7 @@ public final class PeerTable implements PeerRegistry {
         this.snapshotScheduler = snapshotScheduler;
         config = environment.config();
         headers = new RequestHeaders(environment, instance);
-        remoteLog = new LogLimiter(environment.scheduler()::nanoTime);
+        remoteLog = new RateLimitedLogger(PeerTable.class, environment.scheduler()::nanoTime);
         advertise(config.peerUrls());
     }
 
@@ -363,9 +363,7 @@ public final class PeerTable implements PeerRegistry {
             return config.remotePolicy().map(policy -> policy.allows(id, urls)).orElseGet(() -> !removed.contains(id));
         } catch (RuntimeException | Error e) {
             FatalErrors.report(e);
-            if (remoteLog.acquire() >= 0) {
-                LOG.error("remote policy failed; rejecting member {}", id, e);
-            }
+            remoteLog.error("remote policy failed; rejecting member {}", id, e);
             return false;
         }
     }
@@ -389,8 +387,9 @@ public final class PeerTable implements PeerRegistry {
             return false;
         }
         int limit = config.capacities().maxRemotes();
-        if (introduced.size() >= limit && remoteLog.acquire() >= 0) {
-            LOG.warn("cannot accept member {} as a remote: limit of {} remotes reached; add it as a peer", id, limit);
+        if (introduced.size() >= limit) {
+            remoteLog.warn(
+                    "cannot accept member {} as a remote: limit of {} remotes reached; add it as a peer", id, limit);
         }
         return introduced.size() < limit;
     }

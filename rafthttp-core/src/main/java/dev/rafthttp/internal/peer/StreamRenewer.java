@@ -5,7 +5,7 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.peer.Connector.Certificates;
 import dev.rafthttp.internal.peer.Dial.State;
-import dev.rafthttp.internal.util.LogLimiter;
+import dev.rafthttp.internal.util.RateLimitedLogger;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.function.BiConsumer;
@@ -37,7 +37,7 @@ final class StreamRenewer {
     private final Peer peer;
     private final StreamType type;
     private final BiConsumer<Dial, Consumer<RaftTransportException>> dialSuccessor;
-    private final LogLimiter failureLog;
+    private final RateLimitedLogger failureLog;
 
     /** Certificates of the last stream that this member dialed and the peer accepted. */
     private @Nullable Certificates dialed;
@@ -62,7 +62,7 @@ final class StreamRenewer {
         this.peer = peer;
         this.type = type;
         this.dialSuccessor = dialSuccessor;
-        this.failureLog = new LogLimiter(environment.scheduler()::nanoTime);
+        this.failureLog = new RateLimitedLogger(StreamRenewer.class, environment.scheduler()::nanoTime);
     }
 
     void dialing(Dial dial) {
@@ -126,7 +126,7 @@ final class StreamRenewer {
         backoffChecks = Math.min(Math.max(1, 2 * backoffChecks), MAX_SKIPPED_CHECKS);
         checksToSkip = backoffChecks;
         failureLog.warn(
-                LOG, "cannot renew the {} stream with peer {}: {}", type.label(), peer.id(), cause.getMessage());
+                "cannot renew the {} stream with peer {}: {}", type.label(), peer.id(), cause.getMessage());
     }
 
     /**

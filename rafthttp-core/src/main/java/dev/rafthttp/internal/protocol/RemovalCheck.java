@@ -3,20 +3,16 @@ package dev.rafthttp.internal.protocol;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.util.FatalErrors;
-import dev.rafthttp.internal.util.LogLimiter;
+import dev.rafthttp.internal.util.RateLimitedLogger;
 import java.util.function.Predicate;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Asks Raft whether a member has been removed. If the callback throws, the member is assumed not to be removed, because
  * wrongly reporting a removal would stop that member permanently. Thread-safe.
  */
 public final class RemovalCheck implements Predicate<MemberId> {
-    private static final Logger LOG = LoggerFactory.getLogger(RemovalCheck.class);
-
     private final RaftCallback raft;
-    private final LogLimiter log = new LogLimiter(System::nanoTime);
+    private final RateLimitedLogger log = new RateLimitedLogger(RemovalCheck.class);
 
     public RemovalCheck(RaftCallback raft) {
         this.raft = raft;
@@ -28,9 +24,7 @@ public final class RemovalCheck implements Predicate<MemberId> {
             return raft.isIdRemoved(id);
         } catch (RuntimeException | Error e) {
             FatalErrors.report(e);
-            if (log.acquire() >= 0) {
-                LOG.error("isIdRemoved failed for member {}; assuming the member has not been removed", id, e);
-            }
+            log.error("isIdRemoved failed for member {}; assuming the member has not been removed", id, e);
             return false;
         }
     }

@@ -10,8 +10,8 @@ import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
 import dev.rafthttp.internal.util.Failures;
-import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.raftpb.Message;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -23,21 +23,17 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Sends snapshots and their data to one peer. Corresponds to etcd's {@code snapshotSender}. Each snapshot is queued,
  * then sent as a resumable upload, or as a single post if the peer does not support uploads. Thread-safe.
  */
 public final class SnapshotSender {
-    private static final Logger LOG = LoggerFactory.getLogger(SnapshotSender.class);
-
     private final PeerEnvironment environment;
     private final Peer peer;
     private final SnapshotScheduler.Share share;
     private final SnapshotClient client;
-    private final LogLimiter fallbackLog;
+    private final RateLimitedLogger fallbackLog;
     private final Set<Job> inFlight = new CopyOnWriteArraySet<>();
 
     /**
@@ -51,7 +47,7 @@ public final class SnapshotSender {
         this.environment = environment;
         this.peer = peer;
         this.share = scheduler.newShare();
-        fallbackLog = new LogLimiter(environment.scheduler()::nanoTime);
+        fallbackLog = new RateLimitedLogger(SnapshotSender.class, environment.scheduler()::nanoTime);
         this.client = client;
     }
 
@@ -167,11 +163,9 @@ public final class SnapshotSender {
                 fail(new PeerUnreachableException(problem + "; uploads are required for " + need, cause));
                 return;
             }
-            if (fallbackLog.acquire() >= 0) {
-                LOG.warn(
-                        "{}; falling back to a single request without checksums, compression or resume support",
-                        problem);
-            }
+            fallbackLog.warn(
+                    "{}; falling back to a single request without checksums, compression or resume support",
+                    problem);
             post();
         }
 

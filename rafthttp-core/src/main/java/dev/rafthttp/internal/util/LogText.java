@@ -47,6 +47,11 @@ public final class LogText {
         return type + ofGroup(group);
     }
 
+    /** Formats a count and a noun with a regular plural: {@code 1 message}, {@code 2 messages}. */
+    public static String count(long count, String noun) {
+        return count + " " + noun + (count == 1 ? "" : "s");
+    }
+
     /** Formats a number of bytes with a binary unit, such as {@code 1.5 MiB}. */
     public static String size(long bytes) {
         if (bytes < 1 << 10) {

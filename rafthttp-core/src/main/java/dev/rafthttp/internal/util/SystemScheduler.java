@@ -17,7 +17,7 @@ public final class SystemScheduler implements Scheduler, AutoCloseable {
 
     private final ScheduledExecutorService executor;
     private final boolean isOwned;
-    private final LogLimiter rejections = new LogLimiter(System::nanoTime);
+    private final RateLimitedLogger rejections = new RateLimitedLogger(SystemScheduler.class);
     private volatile boolean closed;
 
     /** @param threadName the name of the daemon thread */
@@ -71,8 +71,8 @@ public final class SystemScheduler implements Scheduler, AutoCloseable {
             Future<?> future = submission.apply(() -> run(task));
             return () -> future.cancel(false);
         } catch (RejectedExecutionException shutDown) {
-            if (!closed && rejections.acquire() >= 0) {
-                LOG.error("scheduler rejected a timer; streams may not reconnect", shutDown);
+            if (!closed) {
+                rejections.error("scheduler rejected a timer; streams may not reconnect", shutDown);
             }
             return Cancellable.NONE;
         }

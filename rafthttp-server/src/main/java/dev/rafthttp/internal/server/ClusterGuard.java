@@ -23,8 +23,8 @@ import dev.rafthttp.internal.protocol.RemovalCheck;
 import dev.rafthttp.internal.server.connector.ClientTrust;
 import dev.rafthttp.internal.server.connector.ConnectionLimiter;
 import dev.rafthttp.internal.snapshot.UploadHeaders;
-import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.tls.MemberBinding;
 import dev.rafthttp.tls.PeerTls;
@@ -35,9 +35,7 @@ import java.net.URI;
 import java.security.cert.X509Certificate;
 import java.util.Arrays;
 import java.util.Collections;
-import java.util.EnumMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -67,7 +65,7 @@ final class ClusterGuard {
 
     private final ClientTrust trust;
 
-    private final Map<RejectionReason, LogLimiter> logs = new EnumMap<>(RejectionReason.class);
+    private final RateLimitedLogger log;
 
     ClusterGuard(PeerEnvironment environment, PeerRegistry registry, ClientTrust trust) {
         this.trust = trust;
@@ -79,9 +77,7 @@ final class ClusterGuard {
                 .filter(PeerTls::clientCertAuth)
                 .map(PeerTls::binding)
                 .orElse(MemberBinding.NONE);
-        for (RejectionReason reason : RejectionReason.values()) {
-            logs.put(reason, new LogLimiter(environment.scheduler()::nanoTime));
-        }
+        this.log = new RateLimitedLogger(ClusterGuard.class, environment.scheduler()::nanoTime);
     }
 
     /**
@@ -517,16 +513,15 @@ final class ClusterGuard {
     void reject(AsyncContext exchange, RejectedException rejection, Runnable then) {
         HttpServletRequest request = (HttpServletRequest) exchange.getRequest();
         RejectionReason reason = rejection.rejection();
-        LogLimiter limiter = switch (reason) {
+        RateLimitedLogger limiter = switch (reason) {
             // Routine during startup and shutdown.
             case NO_NODE, NOT_RUNNING -> null;
             // Declines a snapshot upload, after which the sender falls back to a post or a message.
             case NOT_FOUND -> null;
-            default -> logs.get(reason);
+            default -> log.forReason(reason);
         };
         if (limiter != null) {
             limiter.log(
-                    LOG,
                     rejection.isFromNextHop() ? environment.outageLevel() : Level.WARN,
                     "rejected {} {} from member {} at {} with {} \"{}\": {}",
                     request.getMethod(),

@@ -1,27 +1,22 @@
 package dev.rafthttp.internal.server;
 
-import dev.rafthttp.internal.util.LogLimiter;
+import dev.rafthttp.internal.util.RateLimitedLogger;
 import jakarta.servlet.ServletException;
 import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import org.slf4j.event.Level;
 
 /**
  * Ends the exchange when a servlet throws an {@link Error}. Jetty only logs the error, which would leave the sender of
  * an asynchronous request waiting forever. Thread-safe.
  */
 final class ErrorGuard extends HttpServlet {
-    private static final Logger LOG = LoggerFactory.getLogger(ErrorGuard.class);
-
     private final transient HttpServlet servlet;
-    private final transient LogLimiter log;
+    private final transient RateLimitedLogger log;
 
     /** @param log shared by all servlets of a member */
-    ErrorGuard(HttpServlet servlet, LogLimiter log) {
+    ErrorGuard(HttpServlet servlet, RateLimitedLogger log) {
         this.servlet = servlet;
         this.log = log;
     }
@@ -35,7 +30,7 @@ final class ErrorGuard extends HttpServlet {
             try {
                 end(request, response);
             } finally {
-                log.log(LOG, Level.ERROR, "failed to handle {} {}", request.getMethod(), request.getRequestURI(), e);
+                log.error("failed to handle {} {}", request.getMethod(), request.getRequestURI(), e);
             }
         }
     }

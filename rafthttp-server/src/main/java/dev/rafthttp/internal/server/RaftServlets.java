@@ -8,7 +8,7 @@ import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.server.connector.ClientTrust;
 import dev.rafthttp.internal.snapshot.Uploads;
 import dev.rafthttp.internal.tls.TlsReloader;
-import dev.rafthttp.internal.util.LogLimiter;
+import dev.rafthttp.internal.util.RateLimitedLogger;
 import jakarta.servlet.http.HttpServlet;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
@@ -29,7 +29,7 @@ public final class RaftServlets {
     private final HttpServlet snapshots;
     private final HttpServlet uploads;
     private final MemberEndpoints endpoints;
-    private final LogLimiter errors;
+    private final RateLimitedLogger errors;
 
     /**
      * @param environment the services shared by all peers
@@ -53,7 +53,7 @@ public final class RaftServlets {
         this.snapshots = atMostOnce.apply(new SnapshotServlet(environment, guard, uploads));
         this.uploads = atMostOnce.apply(new UploadServlet(environment, guard, uploads));
         this.endpoints = new MemberEndpoints(environment, registry);
-        this.errors = new LogLimiter(environment.scheduler()::nanoTime);
+        this.errors = new RateLimitedLogger(ErrorGuard.class, environment.scheduler()::nanoTime);
     }
 
     /**

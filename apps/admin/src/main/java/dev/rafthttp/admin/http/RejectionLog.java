@@ -19,19 +19,12 @@ public final class RejectionLog {
     /** Logged paths are truncated to this length. */
     private static final int MAX_PATH_CHARS = 100;
 
-    /**
-     * Maximum number of rejection reasons that are rate-limited separately. The API has fewer distinct errors than
-     * this. Any further reasons share a single rate limit.
-     */
-    private static final int MAX_REASONS = 64;
-
     private static final String EXPECTED = "expected ";
 
     private static final Pattern VALUE = Pattern.compile("[0-9]+|\"[^\"]*\"");
 
-    private final Map<String, RateLimitedLogger> limiters = new ConcurrentHashMap<>();
     private final Map<Integer, LongAdder> counts = new ConcurrentHashMap<>();
-    private final RateLimitedLogger others = new RateLimitedLogger(RejectionLog.class);
+    private final RateLimitedLogger warnings = new RateLimitedLogger(RejectionLog.class);
 
     private RejectionLog() {}
 
@@ -73,20 +66,10 @@ public final class RejectionLog {
         return VALUE.matcher(expected < 0 ? error : error.substring(expected)).replaceAll("");
     }
 
-    private RateLimitedLogger limiter(String reason) {
-        RateLimitedLogger known = limiters.get(reason);
-        if (known != null) {
-            return known;
-        }
-        return limiters.size() >= MAX_REASONS
-                ? others
-                : limiters.computeIfAbsent(reason, ignored -> new RateLimitedLogger(RejectionLog.class));
-    }
-
     private void warn(Request request, int status, String error) {
         String path = Request.getPathInContext(request);
         String shown = path.length() > MAX_PATH_CHARS ? path.substring(0, MAX_PATH_CHARS) + "…" : path;
-        limiter(status + " " + reason(error))
+        warnings.forReason(status + " " + reason(error))
                 .warn("{} {} rejected with status {}: {}", request.getMethod(), shown, status, error);
     }
 }

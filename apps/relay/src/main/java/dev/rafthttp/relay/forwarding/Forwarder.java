@@ -7,7 +7,6 @@ import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.internal.util.Failures;
-import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.relay.threads.RelayThreads;
 import java.io.ByteArrayOutputStream;
@@ -32,8 +31,6 @@ import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
@@ -78,10 +75,8 @@ public final class Forwarder extends ProxyHandler.Reverse {
      */
     private static final InFlightRequests ALL_IN_FLIGHT = new InFlightRequests(MemoryBudget.HEAP_BYTES / (256 << 10));
 
-    private static final Logger LOG = LoggerFactory.getLogger(Forwarder.class);
-
     private final RateLimitedLogger rejections = new RateLimitedLogger(Forwarder.class);
-    private final LogLimiter timeouts = new LogLimiter(System::nanoTime);
+    private final RateLimitedLogger failures = new RateLimitedLogger(Forwarder.class);
     private final MemberId member;
     private final PeerPaths paths;
     private final Predicate<Request> isFromMember;
@@ -254,8 +249,9 @@ public final class Forwarder extends ProxyHandler.Reverse {
      */
     private void closeConnection(Request request, Callback callback, Throwable failure) {
         boolean isTimeout = failure instanceof TimeoutException || failure instanceof SocketTimeoutException;
-        LOG.atLevel(isTimeout && timeouts.acquire() >= 0 ? Level.INFO : Level.DEBUG)
+        failures.forReason(isTimeout)
                 .log(
+                        isTimeout ? Level.INFO : Level.DEBUG,
                         "failed to forward {} to member {}: {}",
                         request.getHttpURI().getPath(),
                         member,

@@ -18,7 +18,6 @@ import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.internal.snapshot.SnapshotRejectedException;
 import dev.rafthttp.internal.snapshot.SnapshotSender;
 import dev.rafthttp.internal.util.Failures;
-import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -35,8 +34,6 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
@@ -48,8 +45,6 @@ import org.slf4j.event.Level;
  * member receives exactly what was validated. Thread-safe.
  */
 final class MessageForwarder implements RaftCallback, PostForwarder {
-    private static final Logger LOG = LoggerFactory.getLogger(MessageForwarder.class);
-
     private static final String MALFORMED = "a field has the wrong wire type";
 
     private final MemberId proxied;
@@ -60,7 +55,7 @@ final class MessageForwarder implements RaftCallback, PostForwarder {
     private final RelayEvents events;
     private final @Nullable RelayFaults faults;
     private final RateLimitedLogger malformedLog = new RateLimitedLogger(MessageForwarder.class);
-    private final LogLimiter snapshotLog = new LogLimiter(System::nanoTime);
+    private final RateLimitedLogger snapshotLog = new RateLimitedLogger(MessageForwarder.class);
 
     /**
      * @param proxies returns a member's proxy, or null if the member was just removed
@@ -229,7 +224,6 @@ final class MessageForwarder implements RaftCallback, PostForwarder {
     public void reportSnapshot(Envelope snapshot, SnapshotStatus status) {
         traffic.of(proxied, snapshot.peer()).snapshotEnded();
         snapshotLog.log(
-                LOG,
                 Level.INFO,
                 "snapshot from member {} to member {} completed with status {}",
                 proxied,

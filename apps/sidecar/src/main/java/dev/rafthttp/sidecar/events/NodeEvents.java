@@ -39,7 +39,7 @@ public final class NodeEvents {
     private final Map<DropReason, LongAdder> unsent = new ConcurrentHashMap<>();
 
     /** One rate-limited logger per reason, so that one kind of error does not suppress another. */
-    private final Map<DropReason, RateLimitedLogger> logs = new ConcurrentHashMap<>();
+    private final RateLimitedLogger dropLog = new RateLimitedLogger(NodeEvents.class);
 
     private record Peer(MemberId peer) {}
 
@@ -99,7 +99,7 @@ public final class NodeEvents {
         unsent.computeIfAbsent(reason, any -> new LongAdder()).increment();
         String type = routed.message().getSerializedSize() == 0 ? "message" : MessageText.type(routed.message());
         drops.add(reason, new Drop(type, routed.from(), routed.to(), routed.group(), error), later);
-        logs.computeIfAbsent(reason, any -> new RateLimitedLogger(NodeEvents.class))
+        dropLog.forReason(reason)
                 .warn(
                         "dropped outgoing {} for member {} ({}): {}",
                         type + MessageText.ofGroup(routed.group()),

@@ -3,7 +3,7 @@ package dev.rafthttp.internal.server.connector;
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.memory.MemoryBudget;
-import dev.rafthttp.internal.util.LogLimiter;
+import dev.rafthttp.internal.util.RateLimitedLogger;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.Comparator;
@@ -34,8 +34,6 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.thread.Scheduler;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Tracks the connections to the peer port and enforces the connection limits. See docs/adr/0007.
@@ -47,8 +45,6 @@ import org.slf4j.LoggerFactory;
  * <p>Thread-safe. State is guarded by this object's monitor, which is never held while closing a connection.
  */
 public final class ConnectionLimiter implements Connection.Listener {
-    private static final Logger LOG = LoggerFactory.getLogger(ConnectionLimiter.class);
-
     private static final String TRACKED = TrackedConnection.class.getName();
     private static final String LIMITER = ConnectionLimiter.class.getName();
 
@@ -77,7 +73,7 @@ public final class ConnectionLimiter implements Connection.Listener {
     private final LongSupplier nanoTime;
     private final Map<Integer, Long> rejectedRequests = new ConcurrentHashMap<>();
     private final Map<Reason, LongAdder> counts = new EnumMap<>(Reason.class);
-    private final Map<Reason, LogLimiter> logs = new EnumMap<>(Reason.class);
+    private final RateLimitedLogger log;
 
     // Guarded by this. The sets of unauthenticated connections are in LRU order.
     private final Map<EndPoint, TrackedConnection> all = new HashMap<>();
@@ -106,8 +102,8 @@ public final class ConnectionLimiter implements Connection.Listener {
         this.nanoTime = nanoTime;
         for (Reason reason : Reason.values()) {
             counts.put(reason, new LongAdder());
-            logs.put(reason, new LogLimiter(nanoTime));
         }
+        this.log = new RateLimitedLogger(ConnectionLimiter.class, nanoTime);
     }
 
     /** Tracks a connector's connections. Call before it starts. Connectors of one server may share a limiter. */
@@ -333,7 +329,7 @@ public final class ConnectionLimiter implements Connection.Listener {
 
     private void count(Reason reason, TrackedConnection tracked) {
         Objects.requireNonNull(counts.get(reason)).increment();
-        Objects.requireNonNull(logs.get(reason)).warn(LOG, "rejected connection from {}: {}", tracked.address, reason.text);
+        log.forReason(reason).warn("rejected connection from {}: {}", tracked.address, reason.text);
     }
 
     /** Returns the number of connections closed or rejected for the given reason. */

@@ -2,28 +2,21 @@ package dev.rafthttp.internal.server.connector;
 
 import dev.rafthttp.internal.tls.PeerNotAllowedException;
 import dev.rafthttp.internal.util.Failures;
-import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.internal.util.RateLimitedLogger;
 import java.net.SocketAddress;
 import java.security.cert.CertPathValidatorException;
 import java.security.cert.CertPathValidatorException.BasicReason;
 import java.security.cert.CertificateExpiredException;
 import java.security.cert.CertificateNotYetValidException;
 import java.util.Arrays;
-import java.util.EnumMap;
-import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
 import org.eclipse.jetty.io.ssl.SslHandshakeListener;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Counts and logs failed inbound TLS handshakes, with a separate rate limit for each reason. Thread-safe. */
 final class HandshakeFailureLog implements SslHandshakeListener {
-    private static final Logger LOG = LoggerFactory.getLogger(HandshakeFailureLog.class);
-
     /** Maximum logged length of a TLS error, which may quote an untrusted certificate. */
     private static final int MAX_LOGGED_CHARS = 400;
 
@@ -31,7 +24,7 @@ final class HandshakeFailureLog implements SslHandshakeListener {
     private static final String NEVER = "(?!)";
 
     private final LongAdder count = new LongAdder();
-    private final Map<Reason, LogLimiter> logs = new EnumMap<>(Reason.class);
+    private final RateLimitedLogger log;
 
     /**
      * The cause of a handshake failure. Most causes are identified by the exception message, because the JDK has no
@@ -80,9 +73,7 @@ final class HandshakeFailureLog implements SslHandshakeListener {
     }
 
     HandshakeFailureLog(LongSupplier nanoTime) {
-        for (Reason reason : Reason.values()) {
-            logs.put(reason, new LogLimiter(nanoTime));
-        }
+        this.log = new RateLimitedLogger(HandshakeFailureLog.class, nanoTime);
     }
 
     @Override
@@ -99,9 +90,8 @@ final class HandshakeFailureLog implements SslHandshakeListener {
         String message = failure.getMessage();
         String detail = LogText.oneLine(message == null ? Failures.brief(failure) : message);
         Reason reason = Reason.of(failure, detail);
-        LogLimiter log = Objects.requireNonNull(logs.get(reason));
         String truncated = LogText.shortened(detail, MAX_LOGGED_CHARS);
-        log.warn(LOG, "rejected TLS connection from {}: {} ({})", from, reason.text, truncated);
+        log.forReason(reason).warn("rejected TLS connection from {}: {} ({})", from, reason.text, truncated);
     }
 
     long count() {
