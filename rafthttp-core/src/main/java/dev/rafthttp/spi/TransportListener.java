@@ -16,7 +16,7 @@ public interface TransportListener {
 
     /**
      * Returns the listener for a recipient that is not a peer. Called for every message that is addressed to such a
-     * recipient. The message is then {@linkplain PeerListener#dropped dropped}.
+     * recipient. The message is then {@linkplain PeerEvent.Dropped dropped}.
      */
     default PeerListener forUnknown(MemberId id) {
         return forPeer(id);

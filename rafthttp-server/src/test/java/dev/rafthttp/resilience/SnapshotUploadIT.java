@@ -8,12 +8,10 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Checksums;
 import dev.rafthttp.ClusterId;
-import dev.rafthttp.Direction;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.Encoding;
-import dev.rafthttp.SnapshotProgress.RetryReason;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.CountedDeflate;
@@ -26,7 +24,7 @@ import dev.rafthttp.raftpb.Snapshot;
 import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.FileSnapshotStore.Key;
-import dev.rafthttp.spi.PeerListener;
+import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.testkit.GeneratedData;
 import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.transport.JettyRaftTransport;
@@ -106,10 +104,9 @@ class SnapshotUploadIT {
                 .unreachableTimeout(TIMEOUT)
                 .streamTimeout(TIMEOUT)
                 .snapshotTimeout(TIMEOUT)
-                .listener(peer -> new PeerListener() {
-                    @Override
-                    public void snapshotRetried(Direction direction, RetryReason reason) {
-                        retries.add(direction + " " + reason);
+                .listener(peer -> event -> {
+                    if (event instanceof PeerEvent.SnapshotRetried retry) {
+                        retries.add(retry.direction() + " " + retry.reason());
                     }
                 });
     }

@@ -12,6 +12,7 @@ import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.Backpressure;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
 import dev.rafthttp.transport.JettyRaftTransport;
@@ -150,6 +151,9 @@ final class TestMember implements RaftCallback, AutoCloseable {
         @Override
         public PeerListener forPeer(MemberId peer) {
             return new PeerListener() {
+                @Override
+                public void onEvent(PeerEvent event) {}
+
                 @Override
                 public void received(Lane lane, MessageType type, int messages, long bytes) {
                     if (lane == Lane.PIPELINE) {

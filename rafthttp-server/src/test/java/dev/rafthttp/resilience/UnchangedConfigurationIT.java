@@ -4,17 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.Dialect;
-import dev.rafthttp.Direction;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.SnapshotProgress.RetryReason;
 import dev.rafthttp.SnapshotSource;
-import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.RotatingFiles;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.FileSnapshotStore;
+import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
 import java.io.ByteArrayInputStream;
@@ -60,13 +58,12 @@ class UnchangedConfigurationIT {
         }
 
         @Override
-        public void streamClosed(StreamType type, Direction direction, Throwable cause) {
-            interruptions.add(direction + " " + type + " stream closed: " + cause);
-        }
-
-        @Override
-        public void snapshotRetried(Direction direction, RetryReason reason) {
-            interruptions.add(direction + " snapshot retried: " + reason);
+        public void onEvent(PeerEvent event) {
+            if (event instanceof PeerEvent.StreamClosed stream) {
+                interruptions.add(stream.direction() + " " + stream.type() + " stream closed: " + stream.cause());
+            } else if (event instanceof PeerEvent.SnapshotRetried retry) {
+                interruptions.add(retry.direction() + " snapshot retried: " + retry.reason());
+            }
         }
     }
 

@@ -13,6 +13,7 @@ import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.FileSnapshotStore;
+import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.spi.TransportListener;
@@ -89,17 +90,17 @@ class UserCodeIT {
         CONNECT(
                 UserCodeIT::connect,
                 "TransportListener.forPeer",
-                "PeerListener.started",
-                "PeerListener.activeChanged",
-                "PeerListener.streamOpened",
-                "PeerListener.versionAnnounced"),
+                "PeerEvent.Started",
+                "PeerEvent.ActiveChanged",
+                "PeerEvent.StreamOpened",
+                "PeerEvent.VersionAnnounced"),
         MESSAGES(
                 UserCodeIT::exchange,
                 "RaftCallback.process",
                 "RaftCallback.isIdRemoved",
                 "PeerListener.sent",
                 "PeerListener.received",
-                "PeerListener.roundTrip"),
+                "PeerEvent.RoundTrip"),
         SEND_SNAPSHOT(
                 test -> test.sendSnapshot(test.a, A, B),
                 "SnapshotSource.size",
@@ -107,27 +108,27 @@ class UserCodeIT {
                 "SnapshotSource.close",
                 "CompletionStage.whenComplete",
                 "RaftCallback.reportSnapshot",
-                "PeerListener.snapshotEnded"),
+                "PeerEvent.SnapshotEnded"),
         RECEIVE_SNAPSHOT(
                 test -> test.sendSnapshot(test.b, B, A),
                 "SnapshotReceiver.directory",
                 "SnapshotReceiver.freeBytes",
                 "SnapshotReceiver.receive",
-                "PeerListener.snapshotEnded"),
+                "PeerEvent.SnapshotEnded"),
         OUTAGE(
                 UserCodeIT::outage,
                 "RaftCallback.reportUnreachable",
-                "PeerListener.unreachable",
-                "PeerListener.activeChanged",
-                "PeerListener.streamClosed",
-                "PeerListener.dialFailed",
-                "PeerListener.dropped"),
+                "PeerEvent.Unreachable",
+                "PeerEvent.ActiveChanged",
+                "PeerEvent.StreamClosed",
+                "PeerEvent.DialFailed",
+                "PeerEvent.Dropped"),
         SEND_TO_UNKNOWN(
                 test -> test.a.send(new Envelope(UNKNOWN, 7, test.message(A, UNKNOWN))),
                 "RaftCallback.reportDropped",
                 "TransportListener.forUnknown"),
         INTRODUCTION(UserCodeIT::introduce, "RemotePolicy.allows"),
-        REMOVE_PEER(test -> test.a.removePeer(B), "PeerListener.closed"),
+        REMOVE_PEER(test -> test.a.removePeer(B), "PeerEvent.Closed"),
         REMOVAL(UserCodeIT::removeAtB, "RaftCallback.reportRemoved");
 
         @SuppressWarnings("ImmutableEnumChecker") // The lambda is stateless.
@@ -242,7 +243,10 @@ class UserCodeIT {
 
     private <T> T spy(Class<T> type, T target) {
         return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (self, method, args) -> {
-            enter(type.getSimpleName() + "." + method.getName());
+            enter(
+                    args != null && args[0] instanceof PeerEvent event
+                            ? "PeerEvent." + event.getClass().getSimpleName()
+                            : type.getSimpleName() + "." + method.getName());
             try {
                 return method.invoke(target, args);
             } catch (InvocationTargetException e) {
@@ -252,7 +256,7 @@ class UserCodeIT {
     }
 
     private void enter(String method) {
-        if (method.equals("PeerListener.streamClosed") && called.isDone()) {
+        if (method.equals("PeerEvent.StreamClosed") && called.isDone()) {
             streamClosed.set(true);
         }
         if (!method.equals(hook)) {

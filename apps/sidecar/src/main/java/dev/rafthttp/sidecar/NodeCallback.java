@@ -3,24 +3,21 @@ package dev.rafthttp.sidecar;
 import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
-import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.PeerStatus;
 import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.session.Goodbye;
 import dev.rafthttp.sidecar.events.NodeEvents;
 import dev.rafthttp.sidecar.peers.Peers;
 import dev.rafthttp.sidecar.session.Attachment;
 import dev.rafthttp.sidecar.session.Incoming;
 import dev.rafthttp.sidecar.session.OutgoingSnapshots;
+import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -118,38 +115,32 @@ final class NodeCallback implements RaftCallback, TransportListener {
         }
 
         @Override
-        public void started(Supplier<PeerStatus> status) {
-            links.put(peer, this);
-        }
-
-        @Override
-        public void closed() {
-            links.remove(peer, this);
-        }
-
-        @Override
-        public void activeChanged(boolean active) {
-            events.active(peer, active);
-        }
-
-        @Override
-        public void dropped(Direction direction, Lane lane, long group, MessageType type, DropReason reason) {
-            if (direction == Direction.OUTBOUND && group == Envelope.NO_GROUP) {
-                lastDrop.set(drop(reason));
-            } else if (direction == Direction.OUTBOUND && reason == DropReason.GROUPS_UNSUPPORTED) {
-                events.dropped(peer, group, type, reason, drop(reason).detail);
+        public void onEvent(PeerEvent event) {
+            if (event instanceof PeerEvent.Started) {
+                links.put(peer, this);
+            } else if (event instanceof PeerEvent.Closed) {
+                links.remove(peer, this);
+            } else if (event instanceof PeerEvent.ActiveChanged change) {
+                events.active(peer, change.active());
+            } else if (event instanceof PeerEvent.Dropped drop && drop.direction() == Direction.OUTBOUND) {
+                dropped(drop);
+            } else if (event instanceof PeerEvent.SnapshotReported result) {
+                result.failure().ifPresent(cause -> lastSnapshotFailure = cause);
             }
         }
 
-        @Override
-        public void tooLarge(long group, MessageType type, String error) {
-            events.dropped(peer, group, type, DropReason.TOO_LARGE, error);
-            reportLoss(peer, group, new Drop(DropReason.TOO_LARGE, error));
-        }
-
-        @Override
-        public void snapshotReported(long group, Optional<String> failure) {
-            failure.ifPresent(cause -> lastSnapshotFailure = cause);
+        private void dropped(PeerEvent.Dropped dropped) {
+            long group = dropped.group();
+            DropReason reason = dropped.reason();
+            if (reason == DropReason.TOO_LARGE) {
+                events.dropped(peer, group, dropped.type(), reason, dropped.error());
+                reportLoss(peer, group, new Drop(reason, dropped.error()));
+            } else if (reason == DropReason.GROUPS_UNSUPPORTED) {
+                events.dropped(peer, group, dropped.type(), reason, drop(reason).detail);
+            }
+            if (group == Envelope.NO_GROUP) {
+                lastDrop.set(drop(reason));
+            }
         }
     }
 }

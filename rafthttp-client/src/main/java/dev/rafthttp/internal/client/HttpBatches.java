@@ -15,6 +15,7 @@ import dev.rafthttp.internal.peer.StreamLimits;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
+import dev.rafthttp.spi.PeerEvent;
 import java.io.ByteArrayOutputStream;
 import java.net.URI;
 import java.nio.ByteBuffer;
@@ -125,7 +126,7 @@ final class HttpBatches implements BatchSender.Transport {
                     outcome.rejected(checksumError.get());
                     return;
                 }
-                ResponseErrors.announcedVersion(response).ifPresent(peer.stats()::versionAnnounced);
+                ResponseErrors.announcedVersion(response).map(PeerEvent.VersionAnnounced::new).ifPresent(peer.events()::emit);
                 peer.limitsAnnounced(StreamLimits.parse(response.getHeaders()::get));
                 incarnation = response.getHeaders().get(Protocol.INCARNATION);
 

@@ -50,7 +50,7 @@ record HttpConnector(PeerEnvironment environment, HttpClient http, RequestHeader
 
     @Override
     public void tryStream(URI url, Consumer<Passage> result) {
-        long timeoutNanos = peer.stats()
+        long timeoutNanos = peer.health()
                 .detector()
                 .closeNanos(environment.config().timers().streamTimeout().toNanos());
         new StreamTrial(environment, http, headers, peer, url, timeoutNanos)
@@ -92,7 +92,7 @@ record HttpConnector(PeerEnvironment environment, HttpClient http, RequestHeader
                 .path(Protocol.PROBING_PATH)
                 .headers(headers)
                 .timeout(
-                        peer.stats()
+                        peer.health()
                                 .detector()
                                 .dialNanos(environment
                                         .config()

@@ -59,7 +59,7 @@ final class HttpPoster implements Poster {
                         fields.put(UploadHeaders.CONTENT_DIGEST, UploadHeaders.crc32c(body));
                     }
                 })
-                .idleTimeout(peer.stats().detector().closeNanos(readTimeoutNanos), TimeUnit.NANOSECONDS)
+                .idleTimeout(peer.health().detector().closeNanos(readTimeoutNanos), TimeUnit.NANOSECONDS)
                 // Jetty fires this event once it has a connection, just before the first write.
                 .onRequestBegin(request -> outcome.begun())
                 .onRequestContent((request, content) -> outcome.progressed())

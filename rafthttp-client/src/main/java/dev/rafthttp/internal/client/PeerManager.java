@@ -4,6 +4,7 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
+import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.RaftCallback;
@@ -28,6 +29,7 @@ import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.PeerEvent;
 import java.net.URI;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -189,7 +191,9 @@ public class PeerManager implements RaftTransport {
         if (envelope.group() != Envelope.NO_GROUP && !closing.get()) {
             environment.reports().dropped(to, envelope.group(), DropReason.UNKNOWN_PEER);
         }
-        environment.listeners().droppedForUnknown(to, envelope.group(), type);
+        Lane lane = envelope.group() == Envelope.NO_GROUP ? Lane.of(type) : Lane.inGroup(type);
+        var drop = new PeerEvent.Dropped(Direction.OUTBOUND, lane, envelope, DropReason.UNKNOWN_PEER, "");
+        environment.listeners().forUnknown(to).onEvent(drop);
         unknownPeerLog.warn(
                 "dropped {} to {}",
                 LogText.typeIn(envelope.group(), type),
@@ -315,10 +319,11 @@ public class PeerManager implements RaftTransport {
             environment
                     .hooks()
                     .forPeer(id)
-                    .dialFailed(
+                    .onEvent(new PeerEvent.DialFailed(
                             type,
                             new PeerUnreachableException(
-                                    "cannot dial member " + id + ": it is not a peer or the transport is not running"));
+                                    "cannot dial member " + id + ": it is not a peer or the transport is not running"),
+                            true));
         }
     }
 

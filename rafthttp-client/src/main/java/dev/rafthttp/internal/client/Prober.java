@@ -111,7 +111,7 @@ final class Prober {
     }
 
     private boolean isMonitoredByStreams() {
-        return peer.stats().hasStreamRoundTrips()
+        return peer.health().hasStreamRoundTrips()
                 && activeSinceAtLastProbe.isPresent()
                 && activeSinceAtLastProbe.equals(peer.activeSince());
     }
@@ -121,7 +121,7 @@ final class Prober {
         http.newRequest(url)
                 .tag(peer.id())
                 .path(Protocol.PROBING_PATH)
-                .timeout(peer.stats().detector().dialNanos(interval), TimeUnit.NANOSECONDS)
+                .timeout(peer.health().detector().dialNanos(interval), TimeUnit.NANOSECONDS)
                 // Exclude the connect time from the round-trip time.
                 .onRequestHeaders(request -> start.set(environment.scheduler().nanoTime()))
                 .send(new BufferingResponseListener(MAX_RESPONSE_BYTES) {
@@ -181,14 +181,14 @@ final class Prober {
         boolean healthy = peerTime.isPresent();
         activeSinceAtLastProbe = healthy ? peer.activeSince() : Optional.empty();
         if (!healthy) {
-            peer.stats().probed(new ProbeStatus(false, 0, 0));
+            peer.health().probed(new ProbeStatus(false, 0, 0));
             return;
         }
         Duration difference = clockDifference(peerTime.orElseThrow(), roundTripNanos);
         logClockDifference(difference);
         // TimeUnit saturates instead of overflowing if the difference exceeds 292 years, for example if the peer
         // reports Go's zero time.
-        peer.stats().probed(new ProbeStatus(true, roundTripNanos, TimeUnit.NANOSECONDS.convert(difference)));
+        peer.health().probed(new ProbeStatus(true, roundTripNanos, TimeUnit.NANOSECONDS.convert(difference)));
     }
 
     /**

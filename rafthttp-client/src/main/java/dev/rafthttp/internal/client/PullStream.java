@@ -17,6 +17,7 @@ import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.StreamReceiver;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.spi.PeerEvent;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletionStage;
@@ -135,7 +136,7 @@ final class PullStream implements DialedStream, InboundStream, ContentReader.Sin
             return;
         }
         try {
-            peer.stats().versionAnnounced(checkedVersion(response.getHeaders()));
+            peer.events().emit(new PeerEvent.VersionAnnounced(checkedVersion(response.getHeaders())));
             granted = true;
         } catch (RaftTransportException e) {
             close(e);
@@ -274,15 +275,8 @@ final class PullStream implements DialedStream, InboundStream, ContentReader.Sin
             return;
         }
         Throwable end = cause == null ? terminationCause(result) : cause;
-        if (cause == null && result.isSucceeded()) {
-            peer.stats().closedGracefully();
-            environment.hooks().closedGracefully(peer.id());
-        } else if (end instanceof PeerUnreachableException && peer.inbox().isReceiving()) {
-            peer.stats().dialedStreamLost(type, end);
-        }
-        peer.stats().logInboundClosed(type, url, end);
         try {
-            receiver.close(end);
+            receiver.close(end, cause == null && result.isSucceeded());
         } finally {
             listener.lost();
         }

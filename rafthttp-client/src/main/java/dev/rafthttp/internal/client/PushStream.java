@@ -17,6 +17,7 @@ import dev.rafthttp.internal.peer.StreamSink;
 import dev.rafthttp.internal.peer.StreamSink.WriteCompletion;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.spi.PeerEvent;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -184,7 +185,7 @@ final class PushStream implements DialedStream, StreamSink {
             close(ResponseErrors.ofStream(cluster, peer.id(), url, response, ""));
             return;
         }
-        ResponseErrors.announcedVersion(response).ifPresent(peer.stats()::versionAnnounced);
+        ResponseErrors.announcedVersion(response).map(PeerEvent.VersionAnnounced::new).ifPresent(peer.events()::emit);
 
         isProxied = response.getHeaders().contains(Protocol.PROXIED, "true");
         InterimResponses.proceed(response.getRequest());

@@ -6,12 +6,8 @@ import static dev.rafthttp.internal.client.Transports.config;
 import static dev.rafthttp.internal.client.Transports.heartbeat;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.Direction;
-import dev.rafthttp.DropReason;
-import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.spi.PeerListener;
+import dev.rafthttp.spi.PeerEvent;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -26,9 +22,8 @@ class PeerManagerLockTest {
     private static final MemberId OTHER = MemberId.parse("c3");
 
     private final List<String> outcomes = new CopyOnWriteArrayList<>();
-    private final PeerManager manager = new SendingTransport(config().build(), new Reports(), id -> new PeerListener() {
-        @Override
-        public void dropped(Direction direction, Lane lane, long group, MessageType type, DropReason reason) {
+    private final PeerManager manager = new SendingTransport(config().build(), new Reports(), id -> event -> {
+        if (event instanceof PeerEvent.Dropped) {
             outcomes.add(addOnAnotherThread());
         }
     });

@@ -17,7 +17,6 @@ import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.Dialect;
-import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
@@ -28,7 +27,7 @@ import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.spi.PeerListener;
+import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.TransportListener;
 import dev.rafthttp.testkit.LogLines;
 import java.io.ByteArrayInputStream;
@@ -55,10 +54,9 @@ class PeerManagerTest {
 
     private final Reports reports = new Reports();
     private final List<String> dropped = new CopyOnWriteArrayList<>();
-    private final TransportListener metrics = id -> new PeerListener() {
-        @Override
-        public void dropped(Direction direction, Lane lane, long group, MessageType type, DropReason reason) {
-            dropped.add(id + " " + type + " " + reason);
+    private final TransportListener metrics = id -> event -> {
+        if (event instanceof PeerEvent.Dropped drop) {
+            dropped.add(id + " " + drop.type() + " " + drop.reason());
         }
     };
     private final ScriptedPeer peer;

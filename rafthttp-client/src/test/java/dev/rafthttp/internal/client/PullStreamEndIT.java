@@ -15,7 +15,6 @@ import com.sun.management.UnixOperatingSystemMXBean;
 import dev.rafthttp.Lane;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestConfig;
-import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;
@@ -40,7 +39,7 @@ class PullStreamEndIT {
     private static final int REDIALS = 100;
 
     private final RecordingCallback raft = new RecordingCallback();
-    private final LogLines log = LogLines.of(PeerStats.class);
+    private final LogLines log = LogLines.named("dev.rafthttp.internal.stats.PeerLog");
     private final LogLines outages = LogLines.named(DialFixture.OUTAGE_LOG);
     private final ScriptedPeer peer;
     private PeerManager manager = new SendingTransport(pullConfig().build(), raft);

@@ -1,10 +1,9 @@
 package dev.rafthttp.internal.client;
 
-import dev.rafthttp.Direction;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.config.TransportHooks;
+import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -31,21 +30,17 @@ final class RecordingCoupler implements TransportHooks, PeerListener {
     }
 
     @Override
-    public void streamOpened(StreamType type, Direction direction) {
-        events.add("opened " + type.label() + " " + direction);
-    }
-
-    @Override
-    public void streamClosed(StreamType type, Direction direction, Throwable cause) {
-        causes.add(cause);
-        events.add("closed " + type.label() + " " + direction);
-        onClosed.run();
-    }
-
-    @Override
-    public void dialFailed(StreamType type, RaftTransportException cause) {
-        causes.add(cause);
-        events.add("refused " + type.label());
+    public void onEvent(PeerEvent event) {
+        if (event instanceof PeerEvent.StreamOpened stream) {
+            events.add("opened " + stream.type().label() + " " + stream.direction());
+        } else if (event instanceof PeerEvent.StreamClosed stream) {
+            causes.add(stream.cause());
+            events.add("closed " + stream.type().label() + " " + stream.direction());
+            onClosed.run();
+        } else if (event instanceof PeerEvent.DialFailed dial) {
+            causes.add(dial.cause());
+            events.add("refused " + dial.type().label());
+        }
     }
 
     /** Returns the recorded events in order. */

@@ -6,6 +6,7 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.tls.CertificateCheck;
+import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.spi.TransportListener;
@@ -56,19 +57,13 @@ public interface TransportHooks extends TransportListener {
     }
 
     /**
-     * Returns whether the coupler logs outages itself in {@link #unreachable}. If so, the transport logs lost streams
+     * Returns whether the coupler logs outages itself. If so, the transport logs lost streams
      * and failed dials at a level below WARN. This avoids duplicate warnings when several transports of a relay have
      * the same peer. Defaults to false.
      */
     default boolean logsOutages() {
         return false;
     }
-
-    /** Called when a dial fails, unless the coupler aborted it. */
-    default void unreachable(MemberId peer, StreamType type, RaftTransportException cause) {}
-
-    /** Called when the peer gracefully closes a stream in etcd's dialect, as it does on shutdown. */
-    default void closedGracefully(MemberId peer) {}
 
     /** Returns the etcd version to announce to peers, or empty to use the configured one. */
     default Optional<ServerVersion> announcedVersion() {
@@ -93,7 +88,7 @@ public interface TransportHooks extends TransportListener {
 
     /**
      * Controls when reading of an inbound stream starts. Called once per stream, after {@link
-     * PeerListener#streamOpened}. A waiting stream does not time out, so the coupler must either complete the stage or
+     * PeerEvent.StreamOpened}. A waiting stream does not time out, so the coupler must either complete the stage or
      * close the stream.
      *
      * @return a stage that completes normally when the stream may be read

@@ -1,9 +1,12 @@
 package dev.rafthttp.internal.peer;
 
+import dev.rafthttp.Direction;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.stats.PeerStats;
+import dev.rafthttp.internal.stats.PeerEvents;
 import dev.rafthttp.internal.util.Mailbox;
+import dev.rafthttp.spi.PeerEvent;
+import dev.rafthttp.spi.PeerEvent.StreamEnd;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -26,7 +29,7 @@ public final class InboundLane {
     private final PeerEnvironment environment;
     private final Mailbox mailbox;
     private final Inbox inbox;
-    private final PeerStats stats;
+    private final PeerEvents events;
     private final Supplier<StreamLimits> limits;
 
     /** Batched streams by ID. Closed streams are removed when the next batched stream is accepted. */
@@ -51,13 +54,13 @@ public final class InboundLane {
             PeerEnvironment environment,
             Mailbox mailbox,
             Inbox inbox,
-            PeerStats stats,
+            PeerEvents events,
             Supplier<StreamLimits> limits) {
         this.type = type;
         this.environment = environment;
         this.mailbox = mailbox;
         this.inbox = inbox;
-        this.stats = stats;
+        this.events = events;
         this.limits = limits;
     }
 
@@ -75,17 +78,17 @@ public final class InboundLane {
      */
     public StreamReceiver accept(InboundStream stream, Duration timeout, DialNumber dial, Extensions extensions) {
         if (inbox.isClosed()) {
-            throw new PeerUnreachableException("peer " + stats.peer() + " has been removed");
+            throw new PeerUnreachableException("peer " + events.peer() + " has been removed");
         }
         StreamReceiver receiver = new StreamReceiver(
                 environment,
                 inbox,
-                stats,
+                events,
                 this,
                 mailbox,
                 StreamCodecs.decoder(
                         environment.config(),
-                        stats,
+                        events,
                         type,
                         extensions,
                         limits.get().groupSlots()),
@@ -178,12 +181,12 @@ public final class InboundLane {
             return;
         }
         lastDial = dial;
-        stats.accepted(type);
         StreamReceiver old = current;
         current = receiver;
         if (old != null) {
             // Report the old stream as closed now, so that listeners see this event before the new stream opens.
-            stats.ended(type, old.closeOrCause(new PeerUnreachableException("replaced by a newer stream")));
+            Throwable cause = old.closeOrCause(new PeerUnreachableException("replaced by a newer stream"));
+            events.emit(new PeerEvent.StreamClosed(type, Direction.INBOUND, cause, StreamEnd.CANCELED));
         }
         if (closeCause != null) {
             receiver.close(closeCause);
@@ -195,19 +198,21 @@ public final class InboundLane {
         if (!receiver.equals(current) || receiver.isClosed()) {
             return;
         }
-        stats.begun(type);
+        events.emit(new PeerEvent.StreamOpened(type, Direction.INBOUND));
         try {
-            environment.hooks().whenReadable(stats.peer(), type).thenRun(receiver::allowReading);
+            environment.hooks().whenReadable(events.peer(), type).thenRun(receiver::allowReading);
         } catch (RuntimeException | Error e) {
             receiver.close(e);
             throw e;
         }
     }
 
-    void ended(StreamReceiver receiver, Throwable cause) {
+    void ended(StreamReceiver receiver, Throwable cause, boolean isGraceful) {
         if (receiver.equals(current)) {
             current = null;
-            stats.ended(type, cause);
+            StreamEnd abrupt = inbox.isReceiving() ? StreamEnd.LOST : StreamEnd.CANCELED;
+            StreamEnd end = isGraceful ? StreamEnd.GRACEFUL : abrupt;
+            events.emit(new PeerEvent.StreamClosed(type, Direction.INBOUND, cause, end));
         }
     }
 
@@ -226,7 +231,7 @@ public final class InboundLane {
     void closeStream(Throwable cause) {
         StreamReceiver receiver = current;
         if (receiver != null) {
-            ended(receiver, receiver.closeOrCause(cause));
+            ended(receiver, receiver.closeOrCause(cause), false);
         }
     }
 

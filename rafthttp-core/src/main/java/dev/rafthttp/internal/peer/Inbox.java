@@ -10,12 +10,13 @@ import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.protocol.MessageRules;
 import dev.rafthttp.internal.protocol.RemovalCheck;
 import dev.rafthttp.internal.queue.GroupDispatcher;
-import dev.rafthttp.internal.stats.PeerStats;
+import dev.rafthttp.internal.stats.PeerEvents;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.FatalErrors;
 import dev.rafthttp.internal.util.Stages;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.PeerEvent;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -36,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 public final class Inbox {
     private final RaftCallback callback;
     private final MemberId peer;
-    private final PeerStats stats;
+    private final PeerEvents events;
     private final MessageRules rules;
     private final GroupDispatcher dispatcher;
     private final Consumer<Envelope> backlogFull;
@@ -47,11 +48,11 @@ public final class Inbox {
     private volatile boolean receiving = true;
 
     /** @param backlogFull receives each group message that does not fit in the backlog */
-    Inbox(MemberId peer, PeerEnvironment environment, PeerStats stats, Consumer<Envelope> backlogFull) {
+    Inbox(MemberId peer, PeerEnvironment environment, PeerEvents events, Consumer<Envelope> backlogFull) {
         TransportConfig config = environment.config();
         this.callback = environment.callback();
         this.peer = peer;
-        this.stats = stats;
+        this.events = events;
         this.rules = new MessageRules(config.memberId(), new RemovalCheck(callback), config.unknownTypes());
         this.backlogFull = backlogFull;
         this.pendingPosts = new PendingPosts(environment.memory());
@@ -114,7 +115,7 @@ public final class Inbox {
     }
 
     private void dropped(Lane lane, Envelope envelope, DropReason reason) {
-        stats.droppedReceived(lane, envelope.group(), envelope.message(), reason);
+        events.droppedReceived(lane, envelope, reason);
     }
 
     private CompletionStage<Void> callRaft(Envelope envelope) throws Exception {
@@ -150,7 +151,7 @@ public final class Inbox {
         // Do not count the failure if the Raft node has detached. In that case, the sidecar fails the pending messages
         // and counts them itself.
         if (receiving) {
-            stats.processFailed(lane, type, failure);
+            events.emit(new PeerEvent.ProcessFailed(lane, type, failure));
         }
         return RaftCallback.ACCEPTED;
     }
@@ -170,7 +171,7 @@ public final class Inbox {
             return Stages.isDone(accepted)
                     ? accepted
                     : accepted.exceptionallyCompose(reported -> {
-                        stats.processFailed(lane, type, Failures.cause(reported));
+                        events.emit(new PeerEvent.ProcessFailed(lane, type, Failures.cause(reported)));
                         return RaftCallback.ACCEPTED;
                     });
         }
@@ -221,7 +222,7 @@ public final class Inbox {
         if (failure instanceof Error error) {
             FatalErrors.report(error);
         } else {
-            stats.processFailed(Lane.PIPELINE, m.getType(), failure);
+            events.emit(new PeerEvent.ProcessFailed(Lane.PIPELINE, m.getType(), failure));
         }
     }
 
@@ -256,10 +257,10 @@ public final class Inbox {
      */
     public void acceptPost(Message m) {
         if (paused) {
-            stats.droppedReceived(Lane.PIPELINE, Envelope.NO_GROUP, m, DropReason.PAUSED);
+            events.droppedReceived(Lane.PIPELINE, new Envelope(peer, Envelope.NO_GROUP, m), DropReason.PAUSED);
             throw new PeerUnreachableException("peer " + peer + " is paused");
         }
-        stats.received(Lane.PIPELINE, m.getType(), 1, m.getSerializedSize());
+        events.received(Lane.PIPELINE, m.getType(), 1, m.getSerializedSize());
     }
 
     /** Pauses or resumes the peer. All messages are dropped while the peer is paused. */

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.peer;
 
+import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.StreamType;
@@ -12,7 +13,7 @@ import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.queue.MessageQueue;
 import dev.rafthttp.internal.queue.QueuedMessage;
 import dev.rafthttp.internal.stats.BatchCounter;
-import dev.rafthttp.internal.stats.PeerStats;
+import dev.rafthttp.internal.stats.PeerEvents;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.Mailbox;
@@ -21,11 +22,14 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.Snapshot;
 import dev.rafthttp.raftpb.SnapshotMetadata;
+import dev.rafthttp.spi.PeerEvent;
+import dev.rafthttp.spi.PeerEvent.StreamEnd;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -70,7 +74,7 @@ public final class OutboundStream {
     private final Listener listener;
     private final Mailbox mailbox;
     private final StreamType type;
-    private final PeerStats stats;
+    private final PeerEvents events;
     private final Clock clock;
     private final StreamSink sink;
     private final FrameEncoder encoder;
@@ -156,7 +160,7 @@ public final class OutboundStream {
             Listener listener,
             Mailbox mailbox,
             StreamType type,
-            PeerStats stats,
+            PeerEvents events,
             TransportConfig config,
             Clock clock,
             StreamSink sink,
@@ -167,7 +171,7 @@ public final class OutboundStream {
         this.listener = listener;
         this.mailbox = mailbox;
         this.type = type;
-        this.stats = stats;
+        this.events = events;
         this.clock = clock;
         this.sink = sink;
         this.encoder = encoder;
@@ -186,8 +190,8 @@ public final class OutboundStream {
         this.idleAllowanceNanos =
                 Math.max(idleHeartbeatNanos - heartbeatNanos, extensions.idleNanos(type, ackIdle) - ackIdle.toNanos());
         this.piggybackNanos = extensions.isQuiet() ? heartbeatNanos / 2 : 0;
-        this.counters = new StreamCounters(stats, type.lane(), acknowledged);
-        this.sent = new BatchCounter(type.lane(), stats::sent);
+        this.counters = new StreamCounters(events.stats(), type.lane(), acknowledged);
+        this.sent = new BatchCounter(type.lane(), events::sent);
         this.groups = extensions.hasGroups() ? new GroupEncoder(encoder, limits.groupSlots()) : null;
         this.peerMaxBytes = limits.maxMessageBytes();
         this.maxSnapshots = config.memory().maxTrackedGroups();
@@ -268,7 +272,7 @@ public final class OutboundStream {
         if (groups == null && envelope.group() != Envelope.NO_GROUP) {
             drop(envelope, DropReason.GROUPS_UNSUPPORTED);
         } else if (message.size() > peerMaxBytes) {
-            stats.tooLarge(type.lane(), envelope, peerMaxBytes, true);
+            events.tooLarge(type.lane(), envelope, peerMaxBytes, true);
         } else if (envelope.message().getType() == MessageType.MsgSnap && snapshots.size() >= maxSnapshots) {
             // Too many snapshots are unacknowledged. This can happen if the peer keeps the stream alive but does not
             // acknowledge its messages.
@@ -279,7 +283,7 @@ public final class OutboundStream {
     }
 
     private void drop(Envelope envelope, DropReason reason) {
-        stats.dropped(type.lane(), envelope.group(), envelope.message(), reason);
+        events.dropped(type.lane(), envelope, reason);
     }
 
     private void releaseDequeued() {
@@ -429,8 +433,9 @@ public final class OutboundStream {
         }
         if (roundTrip > 0) {
             Long posted = postedNanos;
-            stats.roundTrip(
-                    type, posted == null ? roundTrip : Math.max(1, Math.min(roundTrip, lastProgressNanos - posted)));
+            events.emit(new PeerEvent.RoundTrip(
+                    type.lane(),
+                    posted == null ? roundTrip : Math.max(1, Math.min(roundTrip, lastProgressNanos - posted))));
         }
         listener.changed();
     }
@@ -443,16 +448,12 @@ public final class OutboundStream {
         boolean hasRejections = ack.rejected() > rejected;
         rejected = ack.rejected();
         if (hasRejections) {
-            stats.rejectedByPeer();
+            events.emit(new PeerEvent.DroppedByPeer(Envelope.NO_GROUP));
         }
         while (!snapshots.isEmpty() && snapshots.element().number <= ack.delivered() + ack.rejected()) {
-            Envelope snapshot = snapshots.remove().envelope;
-            if (hasRejections) {
-                stats.snapshotFailed(
-                        snapshot.group(), snapshot.message(), "the peer rejected one or more messages on the stream");
-            } else {
-                stats.snapshotDelivered(snapshot.group(), snapshot.message());
-            }
+            events.emit(new PeerEvent.SnapshotReported(
+                    snapshots.remove().envelope,
+                    hasRejections ? Optional.of("the peer rejected one or more messages on the stream") : Optional.empty()));
         }
     }
 
@@ -467,7 +468,7 @@ public final class OutboundStream {
         // The kernel accepts more bytes only once a third of the socket buffer is free, so a slow link can look
         // stalled. Assume that the peer is alive as long as it is still sending.
         boolean isSlowLink = !acknowledged && isPeerSending && silence < STALLED_TIMEOUTS * timeoutNanos;
-        if (mayTimeOut && !isSlowLink && silence >= stats.detector().closeNanos(timeoutNanos)) {
+        if (mayTimeOut && !isSlowLink && silence >= events.health().detector().closeNanos(timeoutNanos)) {
             String reason = acknowledged ? "no acknowledgement" : "write stalled";
             listener.ended(new PeerUnreachableException(reason + " for " + silence / 1_000_000 + " ms"));
         } else if (heartbeatDue) {
@@ -537,14 +538,13 @@ public final class OutboundStream {
             closeSink(cause);
         }
         snapshots.forEach(unacked ->
-                stats.snapshotFailed(unacked.envelope.group(), unacked.envelope.message(), Failures.brief(cause)));
-        stats.inDoubt(type.lane(), counters.inDoubt());
-        if (!isFinished) {
-            stats.detached(type, cause);
-            return;
+                events.emit(new PeerEvent.SnapshotReported(unacked.envelope, Optional.of(Failures.brief(cause)))));
+        if (counters.inDoubt() > 0) {
+            events.emit(new PeerEvent.InDoubt(type.lane(), counters.inDoubt()));
         }
-        stats.finished(type, cause);
-        if (!acknowledged) {
+        StreamEnd end = isFinished ? StreamEnd.GRACEFUL : StreamEnd.LOST;
+        events.emit(new PeerEvent.StreamClosed(type, Direction.OUTBOUND, cause, end));
+        if (isFinished && !acknowledged) {
             // End the body only after the listeners have been notified, because the reader redials immediately.
             sink.end();
         }
@@ -554,7 +554,7 @@ public final class OutboundStream {
         try {
             sink.close(cause);
         } catch (RuntimeException | Error e) {
-            stats.failed(type, e);
+            events.emit(new PeerEvent.StreamFailed(type, Direction.OUTBOUND, e));
         }
     }
 }

@@ -19,11 +19,14 @@ import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.memory.MessageSize;
 import dev.rafthttp.internal.queue.QueuedMessage;
+import dev.rafthttp.internal.stats.PeerEvents;
+import dev.rafthttp.internal.stats.PeerHealth;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.Compression;
+import dev.rafthttp.spi.PeerEvent;
 import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
@@ -50,7 +53,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>A second mailbox owns the outbound msgapp lane and the pipeline. These components may copy megabytes of
  *       data, and that work must not delay heartbeats.
  *   <li>The thread that reads a connection owns its decoder ({@link StreamReceiver}).
- *   <li>Only the queues and the counters in {@link PeerStats} are shared.
+ *   <li>Only the queues and {@link PeerEvents} are shared.
  * </ul>
  */
 public final class Peer {
@@ -71,7 +74,7 @@ public final class Peer {
     private final Dialect dialect;
     private final boolean remote;
     private final UrlPicker urls;
-    private final PeerStats stats;
+    private final PeerEvents events;
     private final Mailbox mailbox;
 
     private final StreamWriter msgApp;
@@ -104,7 +107,7 @@ public final class Peer {
         this.dialect = dialect;
         this.remote = remote;
         this.urls = new UrlPicker(urls);
-        this.stats = new PeerStats(
+        this.events = new PeerEvents(
                 config,
                 id,
                 dialect,
@@ -116,13 +119,13 @@ public final class Peer {
 
         Mailbox bulk = new Mailbox(environment.writeScheduler()::executeBulk);
         boolean dials = !remote && dialect == Dialect.PUSH;
-        this.msgApp = new StreamWriter(StreamType.MSGAPP, dials, environment, bulk, stats);
-        this.message = new StreamWriter(StreamType.MESSAGE, dials, environment, mailbox, stats);
-        this.pipeline = new Pipeline(config, environment.scheduler(), bulk, poster, this.urls, stats);
+        this.msgApp = new StreamWriter(StreamType.MSGAPP, dials, environment, bulk, events);
+        this.message = new StreamWriter(StreamType.MESSAGE, dials, environment, mailbox, events);
+        this.pipeline = new Pipeline(config, environment.scheduler(), bulk, poster, this.urls, events);
 
-        this.inbox = new Inbox(id, environment, stats, this::backlogFull);
-        this.inboundMsgApp = new InboundLane(StreamType.MSGAPP, environment, mailbox, inbox, stats, this::ownLimits);
-        this.inboundMessage = new InboundLane(StreamType.MESSAGE, environment, mailbox, inbox, stats, this::ownLimits);
+        this.inbox = new Inbox(id, environment, events, this::backlogFull);
+        this.inboundMsgApp = new InboundLane(StreamType.MSGAPP, environment, mailbox, inbox, events, this::ownLimits);
+        this.inboundMessage = new InboundLane(StreamType.MESSAGE, environment, mailbox, inbox, events, this::ownLimits);
 
         this.watchdog = new Watchdog(environment, this);
         this.duplicates = new DuplicateMemberDetector(
@@ -149,13 +152,13 @@ public final class Peer {
             return offer(queued, lane);
         }
         if (rejected == DropReason.TOO_LARGE) {
-            stats.tooLarge(
+            events.tooLarge(
                     lane,
                     envelope,
                     maxBytes(lane),
                     maxBytes(lane) < environment.config().maxMessageBytes());
         } else {
-            stats.dropped(lane, envelope.group(), envelope.message(), rejected);
+            events.dropped(lane, envelope, rejected);
         }
         return false;
     }
@@ -252,7 +255,7 @@ public final class Peer {
         StreamWriter writer = lane == Lane.MSGAPP ? msgApp : message;
         Envelope envelope = queued.envelope();
         if (envelope.group() != Envelope.NO_GROUP && !writer.isUsable()) {
-            stats.dropped(lane, envelope.group(), envelope.message(), DropReason.UNREACHABLE);
+            events.dropped(lane, envelope, DropReason.UNREACHABLE);
             return false;
         }
         return writer.offer(queued);
@@ -265,7 +268,7 @@ public final class Peer {
     public void backlogFull(Envelope envelope) {
         Lane lane = Lane.inGroup(envelope.message().getType());
         (lane == Lane.MSGAPP ? inboundMsgApp : inboundMessage).groupDropped(envelope.group());
-        stats.droppedReceived(lane, envelope.group(), envelope.message(), DropReason.BACKLOG_FULL);
+        events.droppedReceived(lane, envelope, DropReason.BACKLOG_FULL);
     }
 
     /** Sets the peer's limits for streams that are attached from now on. */
@@ -288,11 +291,11 @@ public final class Peer {
     }
 
     private OutboundStream attach(StreamType type, StreamSink sink, boolean acknowledged, Extensions extensions) {
-        stats.batched(type, sink instanceof BatchSender);
-        stats.negotiated(
+        stats().batched(type, sink instanceof BatchSender);
+        stats().negotiated(
                 type.lane(), extensions.hasChecksums(), extensions.compression().map(Compression::name));
         StreamSink wrapped =
-                extensions.hasBlocks() ? new BlockSink(sink, extensions, environment, stats, type.lane()) : sink;
+                extensions.hasBlocks() ? new BlockSink(sink, extensions, environment, stats(), type.lane()) : sink;
         StreamLimits limits = new StreamLimits(
                 peerLimits.maxMessageBytes(),
                 Math.min(peerLimits.groupSlots(), ownLimits().groupSlots()));
@@ -311,11 +314,11 @@ public final class Peer {
     }
 
     /** Detaches a lane after a failed dial, and switches to the peer's next URL. */
-    void dialFailed(StreamType type, URI url, RaftTransportException cause) {
+    void dialFailed(StreamType type, URI url, RaftTransportException cause, boolean isCanceled) {
         incarnation.requestFailed(cause);
         urls.dialFailed(url);
         writer(type).dialFailed();
-        stats.dialFailed(type, url, cause);
+        events.emit(new PeerEvent.DialFailed(type, cause, isCanceled));
     }
 
     /** Closes a lane's stream in one direction, if there is one. */
@@ -333,7 +336,11 @@ public final class Peer {
 
     /** Starts link heartbeats and failure detection. Call once. */
     public void start() {
-        stats.started(this::status);
+        events.emit(new PeerEvent.Started(this::status));
+        if (isClosed()) {
+            // The peer was removed concurrently, so listeners may have seen the two events in the wrong order.
+            events.emit(new PeerEvent.Closed());
+        }
         mailbox.execute(watchdog::start);
     }
 
@@ -356,7 +363,7 @@ public final class Peer {
     /** Closes all streams and drops all queued messages. */
     public void close() {
         state.set(State.CLOSED);
-        stats.close();
+        events.emit(new PeerEvent.Closed());
         PeerUnreachableException cause = new PeerUnreachableException("peer " + id + " has been removed or closed");
         msgApp.close(cause);
         message.close(cause);
@@ -380,11 +387,11 @@ public final class Peer {
     /** Returns whether a stream that the peer dialed is open, or a snapshot is in flight. */
     public boolean isInUse() {
         return Stream.of(StreamType.values()).anyMatch(this::hasStreamDialedByPeer)
-                || !stats.snapshots().isEmpty();
+                || !stats().snapshots().isEmpty();
     }
 
     public Optional<Instant> activeSince() {
-        return stats.activeSince();
+        return health().activeSince();
     }
 
     public PeerStatus status() {
@@ -397,15 +404,15 @@ public final class Peer {
                 id,
                 urls.urls(),
                 dialect,
-                stats.activeSince(),
+                health().activeSince(),
                 remote,
                 isPaused(),
                 lanes,
-                stats.received(),
-                stats.impersonations(),
-                stats.link(),
-                stats.probe(),
-                stats.snapshots(),
+                stats().received(),
+                stats().impersonations(),
+                health().link(),
+                health().probe(),
+                stats().snapshots(),
                 peerMaxBytes == StreamLimits.UNSTATED.maxMessageBytes()
                         ? Optional.empty()
                         : Optional.of(new MessageLimits(environment.config().maxMessageBytes(), peerMaxBytes)));
@@ -427,8 +434,16 @@ public final class Peer {
         return urls;
     }
 
+    public PeerEvents events() {
+        return events;
+    }
+
     public PeerStats stats() {
-        return stats;
+        return events.stats();
+    }
+
+    public PeerHealth health() {
+        return events.health();
     }
 
     public Inbox inbox() {

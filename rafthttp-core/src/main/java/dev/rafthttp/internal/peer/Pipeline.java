@@ -10,12 +10,13 @@ import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.internal.queue.MessageQueue;
 import dev.rafthttp.internal.queue.QueuedMessage;
-import dev.rafthttp.internal.stats.PeerStats;
+import dev.rafthttp.internal.stats.PeerEvents;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.EventLoopThread;
 import dev.rafthttp.internal.util.Flusher;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.spi.PeerEvent;
 import java.net.URI;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -41,7 +42,7 @@ final class Pipeline {
     private final int maxInFlight;
     private final Poster poster;
     private final UrlPicker urls;
-    private final PeerStats stats;
+    private final PeerEvents events;
     private final Mailbox mailbox;
     private final Flusher flusher;
 
@@ -50,20 +51,19 @@ final class Pipeline {
 
     private int bulkInFlight;
 
-    Pipeline(TransportConfig config, Clock clock, Mailbox mailbox, Poster poster, UrlPicker urls, PeerStats stats) {
+    Pipeline(TransportConfig config, Clock clock, Mailbox mailbox, Poster poster, UrlPicker urls, PeerEvents events) {
         this.queue = new MessageQueue(
                 config.memory(),
                 config.capacities().pipelineQueue(),
                 clock::nanoTime,
-                (envelope, reason) -> stats.dropped(
+                (envelope, reason) -> events.dropped(
                         Lane.PIPELINE,
-                        envelope.group(),
-                        envelope.message(),
+                        envelope,
                         reason == DropReason.QUEUE_FULL ? DropReason.NO_ROUTE : reason));
         this.maxInFlight = config.capacities().pipelineInFlight();
         this.poster = poster;
         this.urls = urls;
-        this.stats = stats;
+        this.events = events;
         this.mailbox = mailbox;
         this.flusher = new Flusher(mailbox, this::step);
     }
@@ -86,7 +86,7 @@ final class Pipeline {
     }
 
     LaneStatus status() {
-        return stats.status(Lane.PIPELINE, false, queue.messages(), queue.bytes(), inFlight.get());
+        return events.stats().status(Lane.PIPELINE, false, queue.messages(), queue.bytes(), inFlight.get());
     }
 
     private boolean step() {
@@ -124,6 +124,7 @@ final class Pipeline {
     private final class Post implements Poster.Outcome {
 
         private final MessageQueue.Batch batch;
+        private final Envelope envelope;
         private final Message message;
         private final boolean isBulk;
         private final URI url;
@@ -132,7 +133,7 @@ final class Pipeline {
         private boolean ended;
 
         Post(MessageQueue.Batch batch, URI url, CompletableFuture<Throwable> aborted) {
-            Envelope envelope = batch.takeMessages().get(0).envelope();
+            this.envelope = batch.takeMessages().get(0).envelope();
             this.batch = batch;
             this.message = envelope.message();
             this.isBulk = QueuedMessage.isBulk(envelope);
@@ -155,21 +156,21 @@ final class Pipeline {
             mailbox.execute(() -> {
                 if (!ended) {
                     begun = true;
-                    stats.sent(Lane.PIPELINE, message.getType(), 1, message.getSerializedSize());
+                    events.sent(Lane.PIPELINE, message.getType(), 1, message.getSerializedSize());
                 }
             });
         }
 
         @Override
         public void delivered() {
-            end(() -> stats.posted(message));
+            end(() -> events.emit(new PeerEvent.Posted(envelope)));
         }
 
         @Override
         public void rejected(RaftTransportException cause) {
             end(() -> {
                 urls.unreachable(url);
-                stats.postRejected(message, cause);
+                events.postRejected(envelope, cause);
                 if (cause.getCause() instanceof RejectionResponse response
                         && RejectionReason.meansUnavailable(response.status())) {
                     queue.clear(DropReason.STREAM_LOST);
@@ -181,7 +182,7 @@ final class Pipeline {
         public void failed(Throwable cause) {
             end(() -> {
                 urls.unreachable(url);
-                stats.postFailed(message, begun, cause);
+                events.postFailed(envelope, begun, cause);
                 queue.clear(DropReason.STREAM_LOST);
             });
         }

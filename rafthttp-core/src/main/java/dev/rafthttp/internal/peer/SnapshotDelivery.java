@@ -10,19 +10,18 @@ import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.memory.MessageSize;
 import dev.rafthttp.internal.memory.Quota;
-import dev.rafthttp.internal.stats.PeerStats;
+import dev.rafthttp.internal.stats.PeerEvents;
 import dev.rafthttp.internal.stats.SnapshotMeter;
-import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.SnapshotMetadata;
+import dev.rafthttp.spi.PeerEvent;
 import java.net.URI;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Tracks one outbound snapshot and records its outcome in {@link PeerStats}, which reports it to Raft. Only the first
- * outcome is recorded. Thread-safe.
+ * Tracks one outbound snapshot and emits its first outcome. Thread-safe.
  */
 public final class SnapshotDelivery {
     /**
@@ -38,9 +37,8 @@ public final class SnapshotDelivery {
     private final Message message;
     private final UrlPicker urls;
     private final SnapshotMeter meter;
-    private final Clock clock;
-    private final PeerStats stats;
-    private final long startNanos;
+    private final PeerEvents events;
+    private final Envelope envelope;
     private final AtomicLong bytes = new AtomicLong();
     private final AtomicBoolean begun = new AtomicBoolean();
     private final AtomicBoolean ended = new AtomicBoolean();
@@ -67,11 +65,11 @@ public final class SnapshotDelivery {
                 charge.reserve(MessageSize.heapBytes(m) + m.getSerializedSize());
                 return new SnapshotDelivery(group, m, peer, charge);
             } catch (MemoryLimitException e) {
-                peer.stats().dropped(Lane.PIPELINE, group, m, DropReason.MEMORY_LIMIT);
+                peer.events().dropped(Lane.PIPELINE, new Envelope(peer.id(), group, m), DropReason.MEMORY_LIMIT);
                 throw new MemoryLimitException("cannot send snapshot to peer " + peer.id() + ": " + e.getMessage());
             }
         }
-        peer.stats().dropped(Lane.PIPELINE, group, m, reason);
+        peer.events().dropped(Lane.PIPELINE, new Envelope(peer.id(), group, m), reason);
         String problem = "cannot send snapshot to peer " + peer.id() + ": ";
         throw switch (reason) {
             case TOO_LARGE ->
@@ -93,11 +91,10 @@ public final class SnapshotDelivery {
         this.memory = peer.memory();
         this.urls = peer.urls();
         this.url = urls.pick();
-        this.clock = peer.clock();
-        this.stats = peer.stats();
-        this.startNanos = clock.nanoTime();
+        this.events = peer.events();
+        this.envelope = new Envelope(peer.id(), group, message);
         SnapshotMetadata metadata = message.getSnapshot().getMetadata();
-        this.meter = stats.snapshotBegun(true, group, metadata.getTerm(), metadata.getIndex());
+        this.meter = new SnapshotMeter(true, group, metadata.getTerm(), metadata.getIndex(), peer.clock(), events);
     }
 
     /** Returns the snapshot's group, or {@link Envelope#NO_GROUP}. */
@@ -152,7 +149,7 @@ public final class SnapshotDelivery {
     /** Records that the connection has been established. From now on, the message may have been partly written. */
     public void begun() {
         if (begun.compareAndSet(false, true)) {
-            stats.sent(Lane.PIPELINE, message.getType(), 1, message.getSerializedSize());
+            events.sent(Lane.PIPELINE, message.getType(), 1, message.getSerializedSize());
         }
     }
 
@@ -161,11 +158,11 @@ public final class SnapshotDelivery {
      * compression, whereas single-request transfers use neither.
      */
     public void negotiated(boolean checksums, Optional<String> compression) {
-        stats.negotiated(Lane.PIPELINE, checksums, compression);
+        events.stats().negotiated(Lane.PIPELINE, checksums, compression);
     }
 
     public void compressed(int before, int after) {
-        stats.compressed(Lane.PIPELINE, before, after);
+        events.stats().compressed(Lane.PIPELINE, before, after);
     }
 
     /** Records bytes written to the network. */
@@ -176,7 +173,7 @@ public final class SnapshotDelivery {
     /** Records that the peer has stored the data and its Raft node has accepted the message. */
     public void delivered() {
         if (end(true)) {
-            stats.posted(group, message);
+            events.emit(new PeerEvent.Posted(envelope));
         }
     }
 
@@ -184,7 +181,7 @@ public final class SnapshotDelivery {
     public void rejected(RaftTransportException cause) {
         if (end(false)) {
             urls.unreachable(url);
-            stats.postRejected(group, message, cause);
+            events.postRejected(envelope, cause);
         }
     }
 
@@ -192,7 +189,7 @@ public final class SnapshotDelivery {
     public void failed(RaftTransportException cause) {
         if (end(false)) {
             urls.unreachable(url);
-            stats.postFailed(group, message, begun.get(), cause);
+            events.postFailed(envelope, begun.get(), cause);
         }
     }
 
@@ -203,7 +200,7 @@ public final class SnapshotDelivery {
     public boolean withdraw() {
         boolean isFirst = markEnded();
         if (isFirst) {
-            stats.snapshotWithdrawn(meter);
+            meter.withdraw();
         }
         return isFirst;
     }
@@ -212,7 +209,7 @@ public final class SnapshotDelivery {
     private boolean end(boolean succeeded) {
         boolean isFirst = markEnded();
         if (isFirst) {
-            stats.snapshotEnded(meter, succeeded, bytes.get(), clock.nanoTime() - startNanos);
+            meter.end(succeeded, bytes.get());
         }
         return isFirst;
     }

@@ -13,7 +13,7 @@ import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.internal.codec.MsgAppV2Decoder;
 import dev.rafthttp.internal.codec.MsgAppV2Encoder;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.stats.PeerStats;
+import dev.rafthttp.internal.stats.PeerEvents;
 
 /** Creates the encoder or decoder for a new stream. */
 final class StreamCodecs {
@@ -27,19 +27,19 @@ final class StreamCodecs {
     }
 
     static FrameDecoder decoder(
-            TransportConfig config, PeerStats stats, StreamType type, Extensions extensions, int groupSlots) {
+            TransportConfig config, PeerEvents events, StreamType type, Extensions extensions, int groupSlots) {
         FrameLimits limits = new FrameLimits(config.maxMessageBytes());
         AbstractFrameDecoder messages = type == StreamType.MSGAPP
-                ? new MsgAppV2Decoder(config.memberId().value(), stats.peer().value(), limits)
+                ? new MsgAppV2Decoder(config.memberId().value(), events.peer().value(), limits)
                 : new MessageDecoder(limits);
-        FrameDecoder frames = extensions.hasGroups() ? new GroupDecoder(messages, stats.peer(), groupSlots) : messages;
+        FrameDecoder frames = extensions.hasGroups() ? new GroupDecoder(messages, events.peer(), groupSlots) : messages;
         return extensions.hasBlocks()
                 ? new BlockDecoder(
                         frames,
                         extensions.hasChecksums(),
                         extensions.compression().map(config.memory().compressionContexts()::counted),
                         config.memory(),
-                        () -> stats.checksumMismatch(type.lane()))
+                        () -> events.stats().checksumMismatch(type.lane()))
                 : frames;
     }
 }

@@ -2,7 +2,6 @@ package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.Dialect;
 import dev.rafthttp.RaftTransportException;
-import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.config.Timers;
 import dev.rafthttp.internal.error.ClusterMismatchException;
@@ -16,6 +15,7 @@ import dev.rafthttp.internal.util.Backoff;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.FatalErrors;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
+import dev.rafthttp.spi.PeerEvent;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
@@ -176,7 +176,7 @@ final class StreamDialer {
                     : connector.newStream(type, dial.url, listener, dial.turn);
             dial.stream = stream;
             long timeout =
-                    peer.stats().detector().dialNanos(timers.dialTimeout().toNanos() * timeoutMultiplier);
+                    peer.health().detector().dialNanos(timers.dialTimeout().toNanos() * timeoutMultiplier);
             dial.schedule(timeout, () -> {
                 if (dial.state == State.DIALING) {
                     stream.dialTimedOut(TimeUnit.NANOSECONDS.toMillis(timeout));
@@ -286,16 +286,10 @@ final class StreamDialer {
         timeoutMultiplier = elapsedNanos < timers.dialTimeout().toNanos()
                 ? 1
                 : Math.min(2 * timeoutMultiplier, MAX_TIMEOUT_MULTIPLIER);
-        if (last != State.ABORTED) {
-            environment.hooks().unreachable(peer.id(), type, cause);
-        }
-        if (cause instanceof RemovedMemberException removed) {
-            environment.reports().removed(removed);
-        }
         if (response == null || response.status() == RejectionReason.TO_FIELD_MISMATCH.status()) {
             peer.urls().missed(url);
         }
-        peer.dialFailed(type, url, cause);
+        peer.dialFailed(type, url, cause, last == State.ABORTED);
         redialAfter(cause.isPermanent() ? permanentFailureDelayNanos(url) : backoff.nextNanos());
     }
 
@@ -368,7 +362,8 @@ final class StreamDialer {
         if (mode == Mode.REQUESTED) {
             mode = Mode.ON_REQUEST;
             // The coupler expects an outcome for every request.
-            peer.stats().dialAbandoned(type, new PeerUnreachableException("dial canceled: " + Failures.brief(cause)));
+            var canceled = new PeerUnreachableException("dial canceled: " + Failures.brief(cause));
+            peer.events().emit(new PeerEvent.DialFailed(type, canceled, true));
         }
         if (current != null) {
             current.abort(cause);

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.peer;
 
+import dev.rafthttp.Direction;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.codec.FrameDecoder;
@@ -8,17 +9,19 @@ import dev.rafthttp.internal.codec.MessageDecoder;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.error.CorruptFrameException;
 import dev.rafthttp.internal.error.FrameTooLargeException;
+import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.memory.DecoderMemory;
 import dev.rafthttp.internal.stats.BatchCounter;
-import dev.rafthttp.internal.stats.PeerStats;
+import dev.rafthttp.internal.stats.PeerEvents;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.internal.util.Stages;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.spi.PeerEvent;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
@@ -75,7 +78,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     }
 
     private final Inbox inbox;
-    private final PeerStats stats;
+    private final PeerEvents events;
     private final InboundLane lane;
     private final Mailbox mailbox;
 
@@ -123,7 +126,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     StreamReceiver(
             PeerEnvironment environment,
             Inbox inbox,
-            PeerStats stats,
+            PeerEvents events,
             InboundLane lane,
             Mailbox mailbox,
             FrameDecoder decoder,
@@ -131,7 +134,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
             InboundStream stream,
             long timeoutNanos) {
         this.inbox = inbox;
-        this.stats = stats;
+        this.events = events;
         this.lane = lane;
         this.mailbox = mailbox;
         this.decoder = decoder;
@@ -141,7 +144,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         this.timeoutNanos = timeoutNanos;
         this.memory = environment.memory().streams(lane.type()).open(stream::resume);
         this.retainsMessages = !environment.hooks().chargesPendingMessages();
-        this.received = new BatchCounter(lane.type().lane(), stats::received);
+        this.received = new BatchCounter(lane.type().lane(), events::received);
         this.lastInputNanos = clock.nanoTime();
         this.inputMark = new Mark(0, lastInputNanos);
     }
@@ -214,7 +217,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         try {
             decoder.decode(in, this);
         } catch (CorruptFrameException | FrameTooLargeException e) {
-            stats.corrupt(type());
+            events.emit(new PeerEvent.StreamFailed(type(), Direction.INBOUND, e));
             throw e;
         } finally {
             received.enter();
@@ -328,9 +331,9 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
             inputMark = new Mark(input, nowNanos);
         }
         long silence = silenceNanos(nowNanos);
-        if (mayClose && silence >= stats.detector().closeNanos(timeoutNanos)) {
+        if (mayClose && silence >= events.health().detector().closeNanos(timeoutNanos)) {
             close(new PeerUnreachableException("no data for " + TimeUnit.NANOSECONDS.toMillis(silence) + " ms"));
-        } else if (mayClose && nowNanos - inputMark.nanos >= stats.detector().closeNanos(SECOND_NANOS)) {
+        } else if (mayClose && nowNanos - inputMark.nanos >= events.health().detector().closeNanos(SECOND_NANOS)) {
             close(new MemoryLimitException("large message arrived too slowly: the transfer rate fell below "
                     + LogText.size(minRate) + "/s while other streams were waiting for memory"));
         }
@@ -353,20 +356,26 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
      */
     public void end() {
         if (!decoder.isAtFrameBoundary()) {
-            stats.corrupt(type());
-            throw new CorruptFrameException(decoder.offset(), "stream ended in the middle of a frame");
+            var truncated = new CorruptFrameException(decoder.offset(), "stream ended in the middle of a frame");
+            events.emit(new PeerEvent.StreamFailed(type(), Direction.INBOUND, truncated));
+            throw truncated;
         }
     }
 
     /** Closes the stream. A delivery in progress may complete, but Raft receives no further messages. Thread-safe. */
     public void close(Throwable cause) {
+        close(cause, cause instanceof GracefulClose);
+    }
+
+    /** @param isGraceful whether the peer ended the stream normally */
+    public void close(Throwable cause, boolean isGraceful) {
         if (closeCause.compareAndSet(null, cause)) {
             try {
                 memory.close();
                 decoder.close();
                 stream.close(cause);
             } finally {
-                mailbox.execute(() -> lane.ended(this, cause));
+                mailbox.execute(() -> lane.ended(this, cause, isGraceful));
                 // Lets a paused reader notice that the stream is closed.
                 resume();
             }

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.peer;
 
+import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.LaneStatus;
@@ -10,11 +11,12 @@ import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.queue.MessageQueue;
 import dev.rafthttp.internal.queue.QueuedMessage;
-import dev.rafthttp.internal.stats.PeerStats;
+import dev.rafthttp.internal.stats.PeerEvents;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.EventLoopThread;
 import dev.rafthttp.internal.util.Flusher;
 import dev.rafthttp.internal.util.Mailbox;
+import dev.rafthttp.spi.PeerEvent;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
@@ -68,7 +70,7 @@ final class StreamWriter {
     private final TransportConfig config;
     private final Clock clock;
     private final WriteScheduler writes;
-    private final PeerStats stats;
+    private final PeerEvents events;
     private final Mailbox mailbox;
     private final Flusher flusher;
     private final QueueAge age;
@@ -95,18 +97,18 @@ final class StreamWriter {
     private int consecutiveWrites;
 
     /** @param dials whether this member, rather than the peer, dials the lane's streams */
-    StreamWriter(StreamType type, boolean dials, PeerEnvironment environment, Mailbox mailbox, PeerStats stats) {
+    StreamWriter(StreamType type, boolean dials, PeerEnvironment environment, Mailbox mailbox, PeerEvents events) {
         this.type = type;
         this.lane = type.lane();
         this.config = environment.config();
         this.clock = environment.scheduler();
         this.writes = environment.writeScheduler();
-        this.stats = stats;
+        this.events = events;
         this.queue = new MessageQueue(
                 environment.memory(),
                 config.capacities().queueMessages(),
                 clock::nanoTime,
-                (envelope, reason) -> stats.dropped(lane, envelope.group(), envelope.message(), reason));
+                (envelope, reason) -> events.dropped(lane, envelope, reason));
         this.mailbox = mailbox;
         this.flusher = new Flusher(mailbox, this::step);
         this.age = new QueueAge(queue);
@@ -181,7 +183,7 @@ final class StreamWriter {
                 }
             } catch (Throwable e) {
                 // The encoder state and the number of bytes written are unknown, so the stream has to be replaced.
-                stats.failed(type, e);
+                events.emit(new PeerEvent.StreamFailed(type, Direction.OUTBOUND, e));
                 if (current != null) {
                     end(stream, e, unattached);
                     dropQueued();
@@ -250,7 +252,7 @@ final class StreamWriter {
     OutboundStream attach(
             StreamSink sink, FrameEncoder encoder, boolean acknowledged, Extensions extensions, StreamLimits limits) {
         OutboundStream stream = new OutboundStream(
-                new Events(), mailbox, type, stats, config, clock, sink, encoder, acknowledged, extensions, limits);
+                new Events(), mailbox, type, events, config, clock, sink, encoder, acknowledged, extensions, limits);
         mailbox.execute(() -> adopt(stream));
         return stream;
     }
@@ -270,7 +272,7 @@ final class StreamWriter {
         phase = Phase.ATTACHED;
         consecutiveWrites = 0;
         stream.opened();
-        stats.attached(type);
+        events.emit(new PeerEvent.StreamOpened(type, Direction.OUTBOUND));
         flusher.resume();
     }
 
@@ -300,8 +302,8 @@ final class StreamWriter {
 
         @Override
         public void droppedByPeer(List<Long> groups) {
-            queue.markStalled(stats.peer(), groups, lane);
-            groups.forEach(stats::droppedByPeer);
+            queue.markStalled(events.peer(), groups, lane);
+            groups.forEach(group -> events.emit(new PeerEvent.DroppedByPeer(group)));
         }
     }
 
@@ -387,7 +389,7 @@ final class StreamWriter {
     void tick(long nowNanos, boolean mayTimeOut, boolean isPeerSending) {
         mailbox.execute(() -> {
             if (current != null) {
-                stats.waited(type, age.at(nowNanos));
+                events.health().waited(type, age.at(nowNanos));
                 current.tick(nowNanos, mayTimeOut, isPeerSending);
             } else if (mayTimeOut
                     && unattached == Phase.DETACHED
@@ -408,7 +410,7 @@ final class StreamWriter {
     }
 
     LaneStatus status() {
-        return stats.status(lane, isAttached(), queue.messages(), queue.bytes(), inFlight);
+        return events.stats().status(lane, isAttached(), queue.messages(), queue.bytes(), inFlight);
     }
 
     @Override

@@ -4,8 +4,9 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.config.Timers;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.stats.PeerStats;
+import dev.rafthttp.internal.stats.PeerEvents;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
+import dev.rafthttp.spi.PeerEvent;
 
 /**
  * The periodic timer of a peer. It drives the link heartbeats, acknowledgements and timeouts of the peer's streams. If
@@ -86,7 +87,7 @@ final class Watchdog {
             checkSilence(peer.dialect() == Dialect.PUSH ? ackSilenceNanos(now) : inboundSilence, mayTimeOut);
             msgApp.tick(now, mayTimeOut);
             message.tick(now, mayTimeOut);
-            peer.stats().evaluate();
+            peer.health().evaluate();
         });
         // Tick the msgapp lane last, because its tick may write entries on this thread and would delay the other lanes.
         peer.writer(StreamType.MSGAPP).tick(now, mayTimeOut, isPeerSending);
@@ -103,18 +104,18 @@ final class Watchdog {
             // The peer was already reported as unreachable when its streams closed.
             return;
         }
-        PeerStats stats = peer.stats();
-        long suspectNanos = stats.detector().reportNanos(peer.dialect());
+        PeerEvents events = peer.events();
+        long suspectNanos = events.health().detector().reportNanos(peer.dialect());
         if (silenceNanos < suspectNanos) {
             if (state != State.RESPONSIVE) {
                 state = State.RESPONSIVE;
-                stats.responsive();
+                events.emit(new PeerEvent.Responsive());
             }
             return;
         }
         if (mayTimeOut && state == State.RESPONSIVE) {
             state = State.SUSPECT;
-            stats.silent();
+            events.emit(new PeerEvent.Silent());
         }
         // In etcd's dialect, the peer is reported as unreachable after one missed link heartbeat, but is marked
         // inactive only after the second.
@@ -122,7 +123,7 @@ final class Watchdog {
                 peer.dialect() == Dialect.PUSH ? suspectNanos : Math.min(2 * suspectNanos, readTimeoutNanos / 10 * 9);
         if (mayTimeOut && state == State.SUSPECT && silenceNanos >= unresponsiveNanos) {
             state = State.UNRESPONSIVE;
-            stats.unresponsive(silenceNanos);
+            events.emit(new PeerEvent.Unresponsive(silenceNanos));
         }
     }
 }

@@ -257,7 +257,7 @@ final class SnapshotUpload implements SnapshotTransfer, UploadRequests.Listener 
 
     private void tick() {
         long streamTimeout = environment.config().timers().streamTimeout().toNanos();
-        long responseTimeout = peer.stats().detector().closeNanos(streamTimeout);
+        long responseTimeout = peer.health().detector().closeNanos(streamTimeout);
         if (environment.scheduler().nanoTime() - deadlineNanos > 0) {
             fail(errorAfterRetries("upload stalled and timed out at byte " + buffer.start()));
         } else if (requests.timeOut(responseTimeout)) {

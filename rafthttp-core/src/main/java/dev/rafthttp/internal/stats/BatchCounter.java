@@ -16,7 +16,7 @@ public final class BatchCounter {
     private int messages;
     private long bytes;
 
-    /** Receives the aggregated counts: {@link PeerStats#sent} or {@link PeerStats#received}. */
+    /** Receives the aggregated counts: {@link PeerEvents#sent} or {@link PeerEvents#received}. */
     @FunctionalInterface
     public interface Entry {
         void enter(Lane lane, MessageType type, int messages, long bytes);

@@ -1,90 +1,85 @@
 package dev.rafthttp.internal.stats;
 
-import dev.rafthttp.Direction;
-import dev.rafthttp.DropReason;
-import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.util.Clock;
-import dev.rafthttp.internal.util.LogLimiter;
+import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.Consumer;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import org.slf4j.event.Level;
+import java.util.function.Function;
 
-/** Dispatches events to a transport's listeners, and isolates the transport from their exceptions. Thread-safe. */
-public final class Listeners {
-
-    private static final Logger LOG = LoggerFactory.getLogger(Listeners.class);
-
+/** Combines a transport's listeners into one, and isolates the transport from their exceptions. Thread-safe. */
+public final class Listeners implements TransportListener {
     private final List<TransportListener> all;
-    private final LogLimiter log;
+    private final RateLimitedLogger log;
 
     public Listeners(List<? extends TransportListener> all, Clock clock) {
         this.all = List.copyOf(all);
-        this.log = new LogLimiter(clock::nanoTime);
+        this.log = new RateLimitedLogger(Listeners.class, clock::nanoTime);
     }
 
-    /** Collects the per-peer listeners for a peer. */
-    OfPeer forPeer(MemberId id) {
-        List<PeerListener> found = new ArrayList<>();
-        all.forEach(
-                each -> guarded(() -> found.add(Objects.requireNonNull(each.forPeer(id), "forPeer returned null"))));
-        return new OfPeer(found.toArray(PeerListener[]::new));
+    @Override
+    public PeerListener forPeer(MemberId id) {
+        return new Combined(each -> each.forPeer(id));
     }
 
-    /** Reports a dropped message whose destination is not a peer. */
-    public void droppedForUnknown(MemberId id, long group, MessageType type) {
-        Lane lane = group == Envelope.NO_GROUP ? Lane.of(type) : Lane.inGroup(type);
-        all.forEach(each -> guarded(
-                () -> each.forUnknown(id).dropped(Direction.OUTBOUND, lane, group, type, DropReason.UNKNOWN_PEER)));
-    }
-
-    private void guarded(Runnable call) {
-        try {
-            call.run();
-        } catch (RuntimeException | Error e) {
-            failed(e);
-        }
+    @Override
+    public PeerListener forUnknown(MemberId id) {
+        return new Combined(each -> each.forUnknown(id));
     }
 
     private void failed(Throwable failure) {
-        log.log(LOG, Level.ERROR, "listener threw an exception", failure);
+        log.error("listener threw an exception", failure);
     }
 
-    /** The listeners of one peer. */
-    final class OfPeer {
-
+    // Each method has its own loop, because a shared one would allocate a lambda on the message path.
+    private final class Combined implements PeerListener {
         private final PeerListener[] listeners;
 
-        private OfPeer(PeerListener[] listeners) {
-            this.listeners = listeners;
+        Combined(Function<TransportListener, PeerListener> factory) {
+            List<PeerListener> found = new ArrayList<>();
+            for (TransportListener each : all) {
+                try {
+                    found.add(Objects.requireNonNull(factory.apply(each), "the peer's listener is null"));
+                } catch (RuntimeException | Error e) {
+                    failed(e);
+                }
+            }
+            listeners = found.toArray(PeerListener[]::new);
         }
 
-        void dispatch(Consumer<PeerListener> event) {
+        @Override
+        public void onEvent(PeerEvent event) {
             for (PeerListener each : listeners) {
-                guarded(() -> event.accept(each));
+                try {
+                    each.onEvent(event);
+                } catch (RuntimeException | Error e) {
+                    failed(e);
+                }
             }
         }
 
-        /**
-         * Dispatches a sent or received event. This method is called on the message path, so it avoids allocating a
-         * lambda.
-         */
-        void dispatchMessages(Direction direction, Lane lane, MessageType type, int messages, long bytes) {
+        @Override
+        public void sent(Lane lane, MessageType type, int messages, long bytes) {
             for (PeerListener each : listeners) {
                 try {
-                    if (direction == Direction.OUTBOUND) {
-                        each.sent(lane, type, messages, bytes);
-                    } else {
-                        each.received(lane, type, messages, bytes);
-                    }
+                    each.sent(lane, type, messages, bytes);
+                } catch (RuntimeException | Error e) {
+                    failed(e);
+                }
+            }
+        }
+
+        @Override
+        public void received(Lane lane, MessageType type, int messages, long bytes) {
+            for (PeerListener each : listeners) {
+                try {
+                    each.received(lane, type, messages, bytes);
                 } catch (RuntimeException | Error e) {
                     failed(e);
                 }

@@ -6,7 +6,8 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.internal.util.Failures;
-import dev.rafthttp.internal.util.LogLimiter;
+import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.internal.util.Scheduler;
 import java.security.GeneralSecurityException;
 import java.util.EnumSet;
@@ -27,10 +28,7 @@ import org.slf4j.event.Level;
 final class OutageLog {
     private static final Logger LOG = LoggerFactory.getLogger(OutageLog.class);
 
-    /**
-     * The maximum number of outages logged per {@link LogLimiter} interval, so that a flapping link cannot flood the
-     * log.
-     */
+    /** The maximum number of outages logged per interval, so that a flapping link cannot flood the log. */
     private static final int MAX_OUTAGES = 3;
 
     /**
@@ -60,7 +58,7 @@ final class OutageLog {
     private final Scheduler clock;
     private final Level warn;
     private final Level info;
-    private final LogLimiter limiter;
+    private final RateLimitedLogger limiter;
     private final LongAdder dropped = new LongAdder();
 
     // Guarded by this.
@@ -78,7 +76,7 @@ final class OutageLog {
         this.clock = clock;
         this.warn = level;
         this.info = level == Level.WARN ? Level.INFO : level;
-        this.limiter = new LogLimiter(clock::nanoTime, MAX_OUTAGES);
+        this.limiter = new RateLimitedLogger(LOG, clock::nanoTime, MAX_OUTAGES);
     }
 
     boolean isOngoing() {
@@ -169,11 +167,7 @@ final class OutageLog {
     }
 
     private void warn(String line) {
-        long suppressed = limiter.acquire();
-        enter(suppressed < 0 ? State.UNLOGGED : State.UNREACHABLE);
-        if (suppressed >= 0) {
-            LOG.atLevel(warn).log("{}{}", line, LogLimiter.suffix(suppressed));
-        }
+        enter(limiter.log(warn, "{}", line) ? State.UNREACHABLE : State.UNLOGGED);
     }
 
     private void enter(State next) {
@@ -199,7 +193,8 @@ final class OutageLog {
             LOG.atLevel(info).log("connected to peer {}", peer);
         } else if (state != State.UNLOGGED) {
             long millis = TimeUnit.NANOSECONDS.toMillis(clock.nanoTime() - startNanos);
-            LOG.atLevel(info).log("connected to peer {} after {} ms ({} messages dropped)", peer, millis, messages);
+            String drops = messages == 0 ? "" : " (" + LogText.count(messages, "message") + " dropped)";
+            LOG.atLevel(info).log("connected to peer {} after {} ms{}", peer, millis, drops);
         }
         state = State.CONNECTED;
         isShutdownExpected = false;

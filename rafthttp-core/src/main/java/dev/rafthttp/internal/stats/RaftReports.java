@@ -1,7 +1,9 @@
 package dev.rafthttp.internal.stats;
 
+import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
+import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.RaftCallback;
@@ -10,22 +12,29 @@ import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.TransportStatus.Removal;
 import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.memory.MemoryBudget;
-import dev.rafthttp.internal.util.Clock;
+import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.FatalErrors;
 import dev.rafthttp.internal.util.LimitedExecutor;
 import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.internal.util.Scheduler;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.PeerEvent;
+import dev.rafthttp.spi.PeerListener;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Invokes the Raft node's {@code report} callbacks. They run on the executor, because the thread that detected the
- * event may be inside {@code send} (but see {@link TransportHooks#reportExecutor}). Exceptions from Raft are
+ * Reports events to the Raft node. Its {@code report} callbacks run on the executor, because the thread that emitted
+ * the event may be inside {@code send}; only a {@link NonBlockingCallback} is invoked directly. Exceptions from Raft are
  * logged, and JVM errors are also passed to the uncaught exception handler ({@link FatalErrors}). Thread-safe.
  *
  * <p>On the executor, callbacks about a peer's state run one at a time. This preserves their order, and prevents
@@ -42,21 +51,29 @@ public final class RaftReports {
      */
     static final int MAX_WAITING_DROPS = (int) Math.min(1 << 16, MemoryBudget.HEAP_BYTES >> 13);
 
+    /** The minimum time between two reports that the same peer is unreachable. */
+    private static final long UNREACHABLE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     private final RaftCallback raft;
     private final Executor executor;
     private final Executor serial;
-    private final Clock clock;
+    private final Scheduler clock;
     private final AtomicReference<@Nullable Removal> removal = new AtomicReference<>();
     private final Set<Drop> waitingDrops = ConcurrentHashMap.newKeySet();
 
     private record Drop(MemberId peer, long group, DropReason reason) {}
 
     /** @param executor runs the callbacks. Must not reject tasks */
-    public RaftReports(RaftCallback raft, Executor executor, Clock clock, TransportHooks hooks) {
+    public RaftReports(RaftCallback raft, Executor executor, Scheduler clock, TransportHooks hooks) {
         this.raft = raft;
         this.executor = hooks.reportExecutor(executor);
         this.serial = hooks.reportExecutor(new LimitedExecutor(executor, 1));
         this.clock = clock;
+    }
+
+    /** Returns the consumer of a peer's events. It emits what it concludes to {@code events}. */
+    PeerListener forPeer(MemberId peer, PeerHealth health, Consumer<PeerEvent> events) {
+        return new OfPeer(peer, health, events);
     }
 
     public void unreachable(MemberId peer) {
@@ -64,7 +81,7 @@ public final class RaftReports {
     }
 
     /** Reports that a peer has become slow or has recovered. */
-    public void slow(MemberId peer, LinkStatus link) {
+    void slow(MemberId peer, LinkStatus link) {
         reportSerially(
                 "peer " + peer + " is " + (link.slow() ? "slow" : "no longer slow"), () -> raft.reportSlow(peer, link));
     }
@@ -102,20 +119,16 @@ public final class RaftReports {
     }
 
     /** Notifies Raft that a peer has reported the removal of this member. Only the first call has an effect. */
-    public void removed(RemovedMemberException cause) {
+    void removed(RemovedMemberException cause) {
         Removal reported = new Removal(cause.reportedBy(), clock.now(), cause.getMessage());
         if (removal.compareAndSet(null, reported)) {
-            report("this member was removed", () -> raft.reportRemoved(cause));
+            executor.execute(() -> run("this member was removed", () -> raft.reportRemoved(cause)));
         }
     }
 
     /** Returns the details of this member's removal, or empty if no peer has reported it. */
     public Optional<Removal> removal() {
         return Optional.ofNullable(removal.get());
-    }
-
-    private void report(String description, Runnable report) {
-        executor.execute(() -> run(description, report));
     }
 
     private void reportSerially(String description, Runnable report) {
@@ -128,6 +141,113 @@ public final class RaftReports {
         } catch (RuntimeException | Error e) {
             LOG.error("Raft callback failed while reporting that {}", description, e);
             FatalErrors.report(e);
+        }
+    }
+
+    /**
+     * Decides what to report about one peer. It is reported as unreachable at the start of an outage, and whenever
+     * messages are lost. Once it is closed, only the results of its snapshots are reported.
+     */
+    private final class OfPeer implements PeerListener {
+        private final MemberId peer;
+        private final PeerHealth health;
+        private final Consumer<PeerEvent> events;
+        private volatile boolean inOutage;
+
+        /** Whether a report is pending. Only the thread that sets this flag may access {@link #nextReportNanos}. */
+        private final AtomicBoolean pending = new AtomicBoolean();
+
+        private long nextReportNanos = clock.nanoTime();
+
+        OfPeer(MemberId peer, PeerHealth health, Consumer<PeerEvent> events) {
+            this.peer = peer;
+            this.health = health;
+            this.events = events;
+        }
+
+        @Override
+        public void onEvent(PeerEvent event) {
+            if (event instanceof PeerEvent.Dropped drop && drop.direction() == Direction.OUTBOUND) {
+                ended(drop.envelope(), drop.error());
+                lost(drop.lane(), drop.group(), drop.reason());
+            } else if (event instanceof PeerEvent.DroppedByPeer drop) {
+                lost(drop.group(), DropReason.BACKLOG_FULL);
+            } else if (event instanceof PeerEvent.Posted post) {
+                inOutage = false;
+                ended(post.envelope(), null);
+            } else if (event instanceof PeerEvent.PostFailed post) {
+                checkRemoved(post.cause());
+                if (post.inDoubt()) {
+                    ended(post.envelope(), Failures.brief(post.cause()));
+                    lost(Lane.PIPELINE, post.envelope().group(), DropReason.UNREACHABLE);
+                }
+            } else if (event instanceof PeerEvent.DialFailed dial) {
+                checkRemoved(dial.cause());
+                // A dial loses no message, so it is reported only if it starts an outage.
+                if (!dial.canceled() && !inOutage) {
+                    scheduleUnreachable();
+                }
+            } else if (event instanceof PeerEvent.Silent
+                    || (event instanceof PeerEvent.StreamClosed stream && stream.isOutboundLoss())) {
+                scheduleUnreachable();
+            } else if (event instanceof PeerEvent.Responsive
+                    || (event instanceof PeerEvent.StreamOpened stream && health.provesReachable(stream))) {
+                inOutage = false;
+            } else if (event instanceof PeerEvent.Unreachable) {
+                unreachable(peer);
+            } else if (event instanceof PeerEvent.SlowChanged changed && !health.isClosed()) {
+                slow(peer, changed.link());
+            } else if (event instanceof PeerEvent.SnapshotReported result) {
+                snapshot(result.snapshot(), result.failure().isEmpty() ? SnapshotStatus.FINISH : SnapshotStatus.FAILURE);
+            }
+        }
+
+        private void checkRemoved(Throwable cause) {
+            if (cause instanceof RemovedMemberException notice) {
+                removed(notice);
+            }
+        }
+
+        private void ended(Envelope envelope, @Nullable String failure) {
+            if (envelope.message().getType() == MessageType.MsgSnap) {
+                events.accept(new PeerEvent.SnapshotReported(envelope, Optional.ofNullable(failure)));
+            }
+        }
+
+        private void lost(Lane lane, long group, DropReason reason) {
+            // A group uses the pipeline lane only for snapshots, which have their own report.
+            if (reason != DropReason.PAUSED && (group == Envelope.NO_GROUP || lane != Lane.PIPELINE)) {
+                lost(group, reason);
+            }
+        }
+
+        /** Reports a loss to its group only, unless the cause affects all groups. */
+        private void lost(long group, DropReason reason) {
+            boolean affectsAll =
+                    group == Envelope.NO_GROUP || reason == DropReason.STREAM_LOST || reason == DropReason.UNREACHABLE;
+            if (!health.isClosed() && (affectsAll || !dropped(peer, group, reason))) {
+                scheduleUnreachable();
+            }
+        }
+
+        private void scheduleUnreachable() {
+            inOutage = true;
+            if (!health.isClosed() && !pending.get() && pending.compareAndSet(false, true)) {
+                long delay = nextReportNanos - clock.nanoTime();
+                if (delay > 0) {
+                    clock.schedule(this::emitUnreachable, delay);
+                } else {
+                    emitUnreachable();
+                }
+            }
+        }
+
+        private void emitUnreachable() {
+            nextReportNanos = clock.nanoTime() + UNREACHABLE_INTERVAL_NANOS;
+            pending.set(false);
+            if (!health.isClosed()) {
+                events.accept(new PeerEvent.Unreachable());
+            }
         }
     }
 }

@@ -5,6 +5,7 @@ import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.SnapshotProgress.RetryReason;
 import dev.rafthttp.SnapshotProgress.State;
 import dev.rafthttp.internal.util.Clock;
+import dev.rafthttp.spi.PeerEvent;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.Map;
@@ -23,7 +24,8 @@ public final class SnapshotMeter {
     private final long term;
     private final long index;
     private final Clock clock;
-    private final PeerStats stats;
+    private final PeerEvents events;
+    private final long startNanos;
     private final Map<RetryReason, Integer> retries = new EnumMap<>(RetryReason.class);
 
     private State state;
@@ -43,17 +45,31 @@ public final class SnapshotMeter {
 
     private record Sample(long nanos, long transferred) {}
 
-    SnapshotMeter(boolean outbound, long group, long term, long index, Clock clock, PeerStats stats) {
+    /** Lists the transfer in the peer's status, until {@link #end} or {@link #withdraw} is called. */
+    public SnapshotMeter(boolean outbound, long group, long term, long index, Clock clock, PeerEvents events) {
         this.outbound = outbound;
         this.group = group;
         this.term = term;
         this.index = index;
         this.clock = clock;
-        this.stats = stats;
+        this.events = events;
         state = outbound ? State.QUEUED : State.TRANSFERRING;
-        reportedNanos = clock.nanoTime();
-        older = new Sample(reportedNanos, 0);
+        startNanos = clock.nanoTime();
+        reportedNanos = startNanos;
+        older = new Sample(startNanos, 0);
         newer = older;
+        events.stats().meters.add(this);
+    }
+
+    /** Ends the transfer. {@code total} includes the bytes of both the message and the data. */
+    public void end(boolean succeeded, long total) {
+        withdraw();
+        events.emit(new PeerEvent.SnapshotEnded(direction(), succeeded, total, clock.nanoTime() - startNanos));
+    }
+
+    /** Removes the transfer from the status without an outcome. */
+    public void withdraw() {
+        events.stats().meters.remove(this);
     }
 
     /** Sets the total size in bytes, or -1 if it is unknown. */
@@ -94,7 +110,7 @@ public final class SnapshotMeter {
             retries.merge(reason, 1, Integer::sum);
             lastError = error;
         }
-        stats.snapshotRetried(direction(), reason);
+        events.emit(new PeerEvent.SnapshotRetried(direction(), reason, progress()));
         reportIfDue();
     }
 
@@ -107,10 +123,12 @@ public final class SnapshotMeter {
             }
             reportedNanos = now;
         }
-        stats.snapshotProgress(this);
+        if (events.stats().meters.contains(this)) {
+            events.emit(new PeerEvent.SnapshotProgressed(progress()));
+        }
     }
 
-    Direction direction() {
+    private Direction direction() {
         return outbound ? Direction.OUTBOUND : Direction.INBOUND;
     }
 

@@ -23,7 +23,6 @@ import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.peer.StreamSink.WriteCompletion;
 import dev.rafthttp.internal.stats.Listeners;
-import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.stats.RaftReports;
 import dev.rafthttp.internal.util.LimitedExecutor;
 import dev.rafthttp.internal.util.Mailbox;
@@ -53,8 +52,12 @@ class FailureTest {
     private final LogLines failedReports = LogLines.of(RaftReports.class);
     /** Captures the output of these loggers, which would otherwise print thousands of lines of stack traces. */
     private final List<LogLines> stackTraces = Stream.of(
-                    Pipeline.class, LimitedExecutor.class, Mailbox.class, PeerStats.class, Listeners.class)
-            .map(LogLines::of)
+                    Pipeline.class.getName(),
+                    LimitedExecutor.class.getName(),
+                    Mailbox.class.getName(),
+                    "dev.rafthttp.internal.stats.PeerLog",
+                    Listeners.class.getName())
+            .map(LogLines::named)
             .toList();
 
     private final PeerFixture fixture = new PeerFixture();

@@ -36,7 +36,7 @@ class OutageLoggingTest {
 
     private void failDials(RaftTransportException cause) {
         for (StreamType type : StreamType.values()) {
-            bench.peer.dialFailed(type, PeerBench.URL, cause);
+            bench.peer.dialFailed(type, PeerBench.URL, cause, false);
         }
     }
 
@@ -72,7 +72,7 @@ class OutageLoggingTest {
         failDialsFor(1);
 
         bench.attach(StreamType.MESSAGE, new ScriptedSink());
-        bench.peer.dialFailed(StreamType.MSGAPP, PeerBench.URL, REFUSED);
+        bench.peer.dialFailed(StreamType.MSGAPP, PeerBench.URL, REFUSED, false);
         assertThat(log.texts()).containsExactly("connection refused; retrying");
 
         bench.attach(StreamType.MSGAPP, new ScriptedSink());
@@ -123,7 +123,7 @@ class OutageLoggingTest {
     void shouldWarnAboutCrashAfterStreamRenewal() {
         List<OutboundStream> streams = connect();
         closeInboundGracefully();
-        bench.accept(StreamType.MESSAGE);
+        bench.accept(StreamType.MESSAGE).begin();
 
         reset(streams);
         bench.pass(1_000);

@@ -263,7 +263,7 @@ class PeerLifeTest {
                 false,
                 bench.poster);
 
-        two.dialFailed(StreamType.MESSAGE, PeerBench.URL, new PeerUnreachableException("connection refused"));
+        two.dialFailed(StreamType.MESSAGE, PeerBench.URL, new PeerUnreachableException("connection refused"), false);
 
         assertThat(two.urls().pick()).isEqualTo(URI.create("http://other:2380"));
     }
@@ -274,7 +274,7 @@ class PeerLifeTest {
         bench.send(heartbeat(1), heartbeat(2));
         stream.acknowledged(new Acknowledgement(1, 0, 0));
         bench.accept(StreamType.MESSAGE).receive(frames(heartbeat(3)));
-        bench.peer.stats().probed(new ProbeStatus(true, 5_000_000, 1_000));
+        bench.peer.health().probed(new ProbeStatus(true, 5_000_000, 1_000));
 
         PeerStatus status = bench.peer.status();
 

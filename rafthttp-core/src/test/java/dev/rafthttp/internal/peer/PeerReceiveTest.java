@@ -17,7 +17,6 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.ScriptedInbound;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.LogLines;
@@ -103,7 +102,7 @@ class PeerReceiveTest {
     void shouldRateLimitWarningsWhenProposalsAreDropped() {
         holdProposals();
         StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
-        try (LogLines lines = LogLines.named("dev.rafthttp.internal.stats.DropLog")) {
+        try (LogLines lines = LogLines.named("dev.rafthttp.internal.stats.PeerLog")) {
             for (int i = 0; i < 5000; i++) {
                 receiver.receive(frames(proposal(i)));
             }
@@ -141,7 +140,7 @@ class PeerReceiveTest {
                 throw new IOException("disk full");
             }
         });
-        try (LogLines lines = LogLines.of(PeerStats.class)) {
+        try (LogLines lines = LogLines.named("dev.rafthttp.internal.stats.PeerLog")) {
             receiver.receive(frames(heartbeat(1), heartbeat(2), heartbeat(3)));
 
             assertThat(lines.warnings())
@@ -215,7 +214,7 @@ class PeerReceiveTest {
                 .setType(MessageType.MsgVoteResp)
                 .build();
         StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
-        try (LogLines lines = LogLines.named("dev.rafthttp.internal.stats.DropLog")) {
+        try (LogLines lines = LogLines.named("dev.rafthttp.internal.stats.PeerLog")) {
             receiver.receive(framesAsGiven(
                     vote.toBuilder().setTo(3).build(),
                     vote.toBuilder().setFrom(3).build(),

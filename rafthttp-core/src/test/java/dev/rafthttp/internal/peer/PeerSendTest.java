@@ -223,7 +223,7 @@ class PeerSendTest {
     void shouldDropQueuedMessagesWhenDialFails() {
         bench.send(heartbeat(1), heartbeat(2));
 
-        bench.peer.dialFailed(StreamType.MESSAGE, PeerBench.URL, new PeerUnreachableException("connection refused"));
+        bench.peer.dialFailed(StreamType.MESSAGE, PeerBench.URL, new PeerUnreachableException("connection refused"), false);
         bench.settle();
 
         assertThat(bench.status(Lane.MESSAGE).dropped()).containsExactly(entry(DropReason.STREAM_LOST, 2L));
@@ -234,7 +234,7 @@ class PeerSendTest {
     void shouldRecordLastFailurePerLane() {
         assertThat(bench.status(Lane.MESSAGE).lastFailure()).isEmpty();
 
-        bench.peer.dialFailed(StreamType.MESSAGE, PeerBench.URL, new PeerUnreachableException("connection refused"));
+        bench.peer.dialFailed(StreamType.MESSAGE, PeerBench.URL, new PeerUnreachableException("connection refused"), false);
         Instant dialFailedAt = bench.fixture.scheduler.now();
         assertThat(bench.status(Lane.MESSAGE).lastFailure())
                 .contains(new LaneFailure(dialFailedAt, "connection refused"));
@@ -304,7 +304,7 @@ class PeerSendTest {
 
     @Test
     void shouldReportUnreachableForEachFailureType() {
-        bench.peer.dialFailed(StreamType.MESSAGE, PeerBench.URL, new PeerUnreachableException("connection refused"));
+        bench.peer.dialFailed(StreamType.MESSAGE, PeerBench.URL, new PeerUnreachableException("connection refused"), false);
         bench.settle();
         assertThat(bench.raft.unreachable()).hasSize(1);
 
@@ -315,7 +315,7 @@ class PeerSendTest {
         assertThat(bench.raft.unreachable()).hasSize(2);
 
         bench.fixture.scheduler.advance(Duration.ofSeconds(1));
-        bench.peer.dialFailed(StreamType.MESSAGE, PeerBench.URL, new PeerUnreachableException("connection refused"));
+        bench.peer.dialFailed(StreamType.MESSAGE, PeerBench.URL, new PeerUnreachableException("connection refused"), false);
         bench.settle();
         assertThat(bench.raft.unreachable()).hasSize(2);
         bench.send(heartbeat(1));
@@ -418,7 +418,7 @@ class PeerSendTest {
     @Test
     void shouldRateLimitDropLogAndCountSuppressedLines() {
         PeerBench small = new PeerBench(builder -> builder.maxMessageBytes(1 << 20), false);
-        try (LogLines lines = LogLines.named("dev.rafthttp.internal.stats.DropLog")) {
+        try (LogLines lines = LogLines.named("dev.rafthttp.internal.stats.PeerLog")) {
             for (int i = 0; i < 1000; i++) {
                 small.peer.send(Envelope.of(proposal(i, 2 << 20)));
             }
@@ -473,7 +473,7 @@ class PeerSendTest {
     void shouldDropSilentlyWhenClosed() {
         bench.attach(StreamType.MESSAGE, message.completeManually());
         bench.send(heartbeat(1), heartbeat(2));
-        try (LogLines lines = LogLines.named("dev.rafthttp.internal.stats.DropLog")) {
+        try (LogLines lines = LogLines.named("dev.rafthttp.internal.stats.PeerLog")) {
             bench.peer.close();
             bench.send(heartbeat(3));
             bench.settle();

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.Dialect;
-import dev.rafthttp.Direction;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.PeerFixture;
@@ -13,6 +12,7 @@ import dev.rafthttp.fixture.ScriptedInbound;
 import dev.rafthttp.fixture.ScriptedPoster;
 import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -35,16 +35,12 @@ class StreamEventsTest {
 
     private Peer peer() {
         PeerEnvironment defaults = fixture.environment();
-        PeerListener listener = new PeerListener() {
-            @Override
-            public void streamOpened(StreamType type, Direction direction) {
+        PeerListener listener = event -> {
+            if (event instanceof PeerEvent.StreamOpened) {
                 whileOpening.run();
                 events.add("opened");
-            }
-
-            @Override
-            public void streamClosed(StreamType type, Direction direction, Throwable cause) {
-                events.add("closed: " + cause.getMessage());
+            } else if (event instanceof PeerEvent.StreamClosed stream) {
+                events.add("closed: " + stream.cause().getMessage());
             }
         };
         TransportHooks coupler = new TransportHooks() {

@@ -219,11 +219,11 @@ class StreamWriterAccountTest {
             bench.fixture.scheduler.advance(Duration.ofMillis(7));
             int rejected = round < 20 ? 0 : 1;
             stream.acknowledged(new Acknowledgement(round - rejected, rejected, round));
-            bench.stats.evaluate();
+            bench.stats.path.health().evaluate();
         }
 
         assertThat(bench.fixture.metrics.roundTrips()).hasSize(60).containsOnly(7_000_000L);
-        assertThat(bench.stats.link().orElseThrow().slow()).isFalse();
+        assertThat(bench.stats.path.health().link().orElseThrow().slow()).isFalse();
     }
 
     @Test
@@ -236,11 +236,11 @@ class StreamWriterAccountTest {
 
         for (int i = 0; i < 5; i++) {
             bench.fixture.scheduler.advance(Duration.ofMillis(500));
-            bench.stats.probed(new ProbeStatus(true, 9_000_000, 0));
-            bench.stats.evaluate();
+            bench.stats.path.health().probed(new ProbeStatus(true, 9_000_000, 0));
+            bench.stats.path.health().evaluate();
         }
 
-        assertThat(bench.stats.link().orElseThrow().delayNanos()).isEqualTo(9_000_000);
+        assertThat(bench.stats.path.health().link().orElseThrow().delayNanos()).isEqualTo(9_000_000);
     }
 
     @ParameterizedTest

@@ -15,9 +15,10 @@ import dev.rafthttp.internal.queue.QueuedMessage;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.internal.util.SystemScheduler;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.spi.TransportListener;
+import dev.rafthttp.spi.PeerEvent;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -43,11 +44,13 @@ class StreamWriterRaceIT {
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final SystemScheduler scheduler = new SystemScheduler("race-scheduler");
     private final AtomicInteger round = new AtomicInteger();
+    private final List<Throwable> failures = new CopyOnWriteArrayList<>();
 
     @AfterEach
     void stop() {
         threads.shutdownNow();
         scheduler.close();
+        assertThat(failures).isEmpty();
     }
 
     @Test
@@ -112,11 +115,12 @@ class StreamWriterRaceIT {
                 true,
                 PeerFixture.environment(scheduler, Runnable::run),
                 new Mailbox(Runnable::run),
-                new RecordingStats(new RecordingCallback(), TransportListener.NONE, scheduler, Runnable::run) {
-                    @Override
-                    public void failed(StreamType type, Throwable cause) {
-                        throw new AssertionError(cause);
-                    }
-                });
+                new RecordingStats(new RecordingCallback(), id -> this::record, scheduler, Runnable::run).path);
+    }
+
+    private void record(PeerEvent event) {
+        if (event instanceof PeerEvent.StreamFailed stream) {
+            failures.add(stream.cause());
+        }
     }
 }

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
-import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
@@ -25,7 +24,7 @@ import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.StreamSink.WriteCompletion;
 import dev.rafthttp.internal.queue.QueuedMessage;
 import dev.rafthttp.internal.stats.Listeners;
-import dev.rafthttp.internal.stats.PeerStats;
+import dev.rafthttp.internal.stats.PeerEvents;
 import dev.rafthttp.internal.stats.RaftReports;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.internal.util.Scheduler;
@@ -33,6 +32,8 @@ import dev.rafthttp.internal.util.SystemScheduler;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.PeerEvent;
+import dev.rafthttp.spi.TransportListener;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -70,7 +71,7 @@ class StreamWriterStressIT {
     private final CountingStats stats = new CountingStats(scheduler);
     private final PeerEnvironment environment = PeerFixture.environment(scheduler, threads);
     private final StreamWriter writer = new StreamWriter(
-            StreamType.MESSAGE, true, environment, new Mailbox(environment.writeScheduler()::executeUrgent), stats);
+            StreamType.MESSAGE, true, environment, new Mailbox(environment.writeScheduler()::executeUrgent), stats.path);
 
     @AfterEach
     void stop() {
@@ -214,7 +215,8 @@ class StreamWriterStressIT {
     }
 
     /** Records each message's outcome and any invariant violations. */
-    private static final class CountingStats extends PeerStats {
+    private static final class CountingStats {
+        private final PeerEvents path;
         private final AtomicIntegerArray outcomes = new AtomicIntegerArray(SENDERS * MESSAGES_PER_SENDER);
         private final AtomicIntegerArray counts = new AtomicIntegerArray(Outcome.values().length);
         private final Queue<String> violations = new ConcurrentLinkedQueue<>();
@@ -224,11 +226,11 @@ class StreamWriterStressIT {
         private final int[][] lastWritten = new int[SENDERS][2];
 
         CountingStats(Scheduler scheduler) {
-            super(
+            path = new PeerEvents(
                     TestConfig.of(new MemberId(1), new ClusterId(1)).build(),
                     new MemberId(2),
                     Dialect.PUSH,
-                    new Listeners(List.of(), scheduler),
+                    new Listeners(List.<TransportListener>of(id -> this::record), scheduler),
                     new RaftReports(new RecordingCallback(), Runnable::run, scheduler, TransportHooks.NONE),
                     scheduler,
                     Level.WARN);
@@ -268,27 +270,17 @@ class StreamWriterStressIT {
             long known = count(Outcome.WRITTEN) + count(Outcome.DROPPED);
             assertThat(messages - known)
                     .as("messages lost in failed writes")
-                    .isEqualTo(status(Lane.MESSAGE, false, 0, 0, 0).sent() - count(Outcome.WRITTEN));
+                    .isEqualTo(path.stats().status(Lane.MESSAGE, false, 0, 0, 0).sent() - count(Outcome.WRITTEN));
         }
 
-        @Override
-        public void attached(StreamType type) {}
-
-        @Override
-        public void detached(StreamType type, Throwable cause) {
-            if (String.valueOf(cause.getMessage()).startsWith("invalid acknowledgement")) {
-                violations.add(cause.getMessage());
+        private void record(PeerEvent event) {
+            if (event instanceof PeerEvent.Dropped drop) {
+                settle(drop.envelope().message(), Outcome.DROPPED);
+            } else if (event instanceof PeerEvent.StreamFailed
+                    || (event instanceof PeerEvent.StreamClosed stream
+                            && String.valueOf(stream.cause().getMessage()).startsWith("invalid acknowledgement"))) {
+                violations.add(event.toString());
             }
-        }
-
-        @Override
-        public void failed(StreamType type, Throwable cause) {
-            throw new AssertionError(cause);
-        }
-
-        @Override
-        public void dropped(Lane lane, long group, Message message, DropReason reason) {
-            settle(message, Outcome.DROPPED);
         }
     }
 

@@ -59,7 +59,7 @@ public final class WriterBench {
                 dialed,
                 environment,
                 new Mailbox(environment.writeScheduler()::executeUrgent),
-                stats);
+                stats.path);
     }
 
     /** Returns the lane's counters. */

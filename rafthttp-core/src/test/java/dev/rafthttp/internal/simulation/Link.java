@@ -7,7 +7,6 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LaneStatus;
-import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.error.GracefulClose;
@@ -18,6 +17,7 @@ import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.snapshot.SnapshotSender;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import java.net.URI;
 import java.util.List;
@@ -161,7 +161,26 @@ final class Link implements PeerListener {
     }
 
     @Override
-    public void dropped(Direction direction, Lane lane, long group, MessageType type, DropReason reason) {
+    public void onEvent(PeerEvent event) {
+        if (event instanceof PeerEvent.Dropped drop) {
+            dropped(drop.direction(), drop.group(), drop.type(), drop.reason());
+        } else if (event instanceof PeerEvent.SnapshotRetried retry) {
+            checker.saw("snapshot retried: " + retry.reason().label());
+        } else if (event instanceof PeerEvent.InDoubt doubt) {
+            hasInDoubt = true;
+            checker.saw("in doubt on " + doubt.lane().label());
+            checker.changed(this);
+        } else if (event instanceof PeerEvent.StreamOpened stream) {
+            openStreams += stream.direction() == Direction.OUTBOUND ? 1 : 0;
+            checker.saw(
+                    Objects.requireNonNull(peer.status().lanes().get(stream.type().lane())).batched() ? "batches" : "stream");
+            owner.interleave();
+        } else if (event instanceof PeerEvent.StreamClosed stream) {
+            streamClosed(stream.direction(), stream.cause());
+        }
+    }
+
+    private void dropped(Direction direction, long group, MessageType type, DropReason reason) {
         if (direction == Direction.INBOUND) {
             droppedReceived(group, type, reason);
             return;
@@ -180,28 +199,7 @@ final class Link implements PeerListener {
         }
     }
 
-    @Override
-    public void snapshotRetried(Direction direction, SnapshotProgress.RetryReason reason) {
-        checker.saw("snapshot retried: " + reason.label());
-    }
-
-    @Override
-    public void inDoubt(Lane lane, long messages) {
-        hasInDoubt = true;
-        checker.saw("in doubt on " + lane.label());
-        checker.changed(this);
-    }
-
-    @Override
-    public void streamOpened(StreamType type, Direction direction) {
-        openStreams += direction == Direction.OUTBOUND ? 1 : 0;
-        checker.saw(
-                Objects.requireNonNull(peer.status().lanes().get(type.lane())).batched() ? "batches" : "stream");
-        owner.interleave();
-    }
-
-    @Override
-    public void streamClosed(StreamType type, Direction direction, Throwable cause) {
+    private void streamClosed(Direction direction, Throwable cause) {
         openStreams -= direction == Direction.OUTBOUND ? 1 : 0;
         if (!(cause instanceof GracefulClose)) {
             lostStreams++;

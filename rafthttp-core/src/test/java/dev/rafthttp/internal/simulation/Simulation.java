@@ -146,7 +146,7 @@ final class Simulation {
         hasCompression = world.chance(4);
         start(3);
         // Supply a fake probe result, because the real prober is in the client module and is not available here.
-        allLinks.forEach(link -> link.peer.stats().probed(new PeerStatus.ProbeStatus(true, roundTrip, 0)));
+        allLinks.forEach(link -> link.peer.health().probed(new PeerStatus.ProbeStatus(true, roundTrip, 0)));
         // Allow time for the first round-trip measurements.
         pass(20 * World.SECONDS);
         allLinks.forEach(link -> link.lostStreams = 0);

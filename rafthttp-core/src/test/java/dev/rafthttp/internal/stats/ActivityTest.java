@@ -2,8 +2,17 @@ package dev.rafthttp.internal.stats;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.Direction;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.StreamType;
+import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.RecordingListener;
+import dev.rafthttp.fixture.RecordingStats;
+import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.fixture.VirtualScheduler;
+import dev.rafthttp.spi.PeerEvent;
+import dev.rafthttp.spi.PeerEvent.StreamEnd;
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
@@ -11,69 +20,80 @@ import org.junit.jupiter.api.Test;
 class ActivityTest {
     private final VirtualScheduler clock = new VirtualScheduler();
     private final RecordingListener metrics = new RecordingListener();
-    private final Activity activity = new Activity(clock, metrics::activeChanged);
+    private final PeerEvents events = new RecordingStats(new RecordingCallback(), metrics, clock, Runnable::run).path;
+    private final Envelope message = Envelope.of(TestMessages.heartbeat(1));
+    private int streams;
+
+    private void attach() {
+        events.emit(new PeerEvent.StreamOpened(StreamType.values()[streams++], Direction.OUTBOUND));
+    }
+
+    private void detach() {
+        StreamType type = StreamType.values()[--streams];
+        events.emit(new PeerEvent.StreamClosed(type, Direction.OUTBOUND, new IOException("reset"), StreamEnd.LOST));
+    }
 
     @Test
     void shouldBeInactiveInitially() {
-        assertThat(activity.since()).isEmpty();
+        assertThat(events.health().activeSince()).isEmpty();
     }
 
     @Test
     void shouldRecordTimeOfFirstAttach() {
         Instant attached = clock.now();
-        activity.attached();
+        attach();
         clock.advance(Duration.ofSeconds(1));
-        activity.attached();
-        activity.detached();
+        attach();
+        detach();
         clock.advance(Duration.ofSeconds(1));
 
-        assertThat(activity.since()).contains(attached);
+        assertThat(events.health().activeSince()).contains(attached);
         assertThat(metrics.count("active", true)).isEqualTo(1);
     }
 
     @Test
     void shouldBecomeInactiveWhenLastStreamDetaches() {
-        activity.attached();
-        activity.attached();
-        activity.detached();
+        attach();
+        attach();
+        detach();
 
-        activity.detached();
+        detach();
 
-        assertThat(activity.since()).isEmpty();
+        assertThat(events.health().activeSince()).isEmpty();
         assertThat(metrics.count("active", false)).isEqualTo(1);
     }
 
     @Test
     void shouldResetActivationTimeAfterFailedPost() {
-        activity.posted();
-        activity.postFailed();
+        events.emit(new PeerEvent.Posted(message));
+        events.postFailed(message, false, new IOException("refused"));
         clock.advance(Duration.ofSeconds(1));
         Instant again = clock.now();
-        activity.posted();
+        events.emit(new PeerEvent.Posted(message));
         clock.advance(Duration.ofSeconds(1));
-        activity.posted();
+        events.emit(new PeerEvent.Posted(message));
 
-        assertThat(activity.since()).contains(again);
+        assertThat(events.health().activeSince()).contains(again);
     }
 
     @Test
     void shouldStayActiveWhenPostFailsWhileStreamIsAttached() {
-        activity.attached();
+        attach();
 
-        activity.postFailed();
+        events.postFailed(message, false, new IOException("refused"));
 
-        assertThat(activity.since()).isPresent();
+        assertThat(events.health().activeSince()).isPresent();
     }
 
     @Test
     void shouldStayInactiveAfterClose() {
-        activity.attached();
-        activity.close();
+        attach();
+        events.emit(new PeerEvent.Closed());
 
-        activity.posted();
-        activity.attached();
+        events.emit(new PeerEvent.Posted(message));
+        attach();
 
-        assertThat(activity.since()).isEmpty();
+        assertThat(events.health().activeSince()).isEmpty();
         assertThat(metrics.count("active", true)).isEqualTo(1);
         assertThat(metrics.count("active", false)).isEqualTo(1);
     }

@@ -4,11 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.RecordingListener;
 import dev.rafthttp.fixture.VirtualScheduler;
+import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
 import dev.rafthttp.testkit.LogLines;
@@ -33,11 +36,14 @@ class ListenersTest {
                 });
         Listeners listeners = after(id -> throwing);
         try (LogLines log = LogLines.of(Listeners.class)) {
-            Listeners.OfPeer peer = listeners.forPeer(PEER);
-            peer.dispatch(PeerListener::unreachable);
-            peer.dispatchMessages(Direction.OUTBOUND, Lane.MSGAPP, MessageType.MsgApp, 2, 10);
-            peer.dispatchMessages(Direction.INBOUND, Lane.MSGAPP, MessageType.MsgApp, 3, 10);
-            listeners.droppedForUnknown(PEER, 0, MessageType.MsgApp);
+            PeerListener peer = listeners.forPeer(PEER);
+            peer.onEvent(new PeerEvent.Unreachable());
+            peer.sent(Lane.MSGAPP, MessageType.MsgApp, 2, 10);
+            peer.received(Lane.MSGAPP, MessageType.MsgApp, 3, 10);
+            Envelope append = new Envelope(PEER, 0, Message.newBuilder().setType(MessageType.MsgApp).build());
+            listeners
+                    .forUnknown(PEER)
+                    .onEvent(new PeerEvent.Dropped(Direction.OUTBOUND, Lane.MSGAPP, append, DropReason.UNKNOWN_PEER, ""));
 
             assertThat(log.all()).hasSize(1);
         }
@@ -54,7 +60,7 @@ class ListenersTest {
             throw new IllegalStateException("broken");
         });
         try (LogLines log = LogLines.of(Listeners.class)) {
-            listeners.forPeer(PEER).dispatch(PeerListener::unreachable);
+            listeners.forPeer(PEER).onEvent(new PeerEvent.Unreachable());
 
             assertThat(log.all()).hasSize(1);
         }

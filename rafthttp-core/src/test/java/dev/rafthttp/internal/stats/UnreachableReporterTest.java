@@ -2,9 +2,16 @@ package dev.rafthttp.internal.stats;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.PeerFixture;
-import dev.rafthttp.internal.config.TransportHooks;
+import dev.rafthttp.fixture.RecordingStats;
+import dev.rafthttp.fixture.TestMessages;
+import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.spi.PeerEvent;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
@@ -12,17 +19,36 @@ class UnreachableReporterTest {
     private static final MemberId PEER = new MemberId(2);
 
     private final PeerFixture fixture = new PeerFixture();
-    private final UnreachableReporter reporter = new UnreachableReporter(
-            fixture.scheduler,
-            PEER,
-            fixture.metrics::unreachable,
-            new RaftReports(fixture.raft, fixture.executor, fixture.scheduler, TransportHooks.NONE));
+    private final PeerEvents events = new RecordingStats(fixture).path;
+
+    private void loseMessage() {
+        events.dropped(Lane.MESSAGE, Envelope.of(TestMessages.heartbeat(1)), DropReason.STREAM_LOST);
+    }
+
+    private void failDial() {
+        events.emit(new PeerEvent.DialFailed(StreamType.MESSAGE, new PeerUnreachableException("refused"), false));
+    }
+
+    @Test
+    void shouldReportOnceWhenOnePostFails() {
+        events.postFailed(Envelope.of(TestMessages.heartbeat(1)), false, new PeerUnreachableException("refused"));
+        fixture.scheduler.advance(Duration.ofSeconds(10));
+
+        assertReports(1);
+    }
+
+    @Test
+    void shouldNotReportWhenDialIsCanceled() {
+        events.emit(new PeerEvent.DialFailed(StreamType.MESSAGE, new PeerUnreachableException("moved"), true));
+
+        assertReports(0);
+    }
 
     @Test
     void shouldReportOnceWhenOutageBegins() {
-        reporter.lost();
-        reporter.lost();
-        reporter.lost();
+        loseMessage();
+        loseMessage();
+        loseMessage();
 
         assertReports(1);
         assertThat(fixture.raft.unreachable()).containsExactly(PEER);
@@ -31,7 +57,7 @@ class UnreachableReporterTest {
 
     @Test
     void shouldNotReportOnCallerThread() {
-        reporter.lost();
+        loseMessage();
 
         assertThat(fixture.raft.unreachable()).isEmpty();
         assertThat(fixture.executor.pending()).isEqualTo(1);
@@ -40,7 +66,7 @@ class UnreachableReporterTest {
     @Test
     void shouldReportOncePerSecondWhenMessagesAreLost() {
         for (int i = 0; i < 35; i++) {
-            reporter.lost();
+            loseMessage();
             fixture.scheduler.advance(Duration.ofMillis(100));
         }
 
@@ -49,9 +75,9 @@ class UnreachableReporterTest {
 
     @Test
     void shouldDeferReportWhenPreviousReportWasRecent() {
-        reporter.lost();
+        loseMessage();
         fixture.scheduler.advance(Duration.ofMillis(500));
-        reporter.lost();
+        loseMessage();
 
         fixture.scheduler.advance(Duration.ofSeconds(10));
 
@@ -60,7 +86,7 @@ class UnreachableReporterTest {
 
     @Test
     void shouldNotRepeatReportWithoutFurtherMessageLoss() {
-        reporter.lost();
+        loseMessage();
 
         fixture.scheduler.advance(Duration.ofSeconds(10));
 
@@ -69,22 +95,22 @@ class UnreachableReporterTest {
 
     @Test
     void shouldReportImmediatelyWhenNewOutageBeginsAfterInterval() {
-        reporter.lost();
-        reporter.ended();
+        loseMessage();
+        events.emit(new PeerEvent.Responsive());
         fixture.scheduler.advance(Duration.ofSeconds(1));
 
-        reporter.lost();
+        loseMessage();
 
         assertReports(2);
     }
 
     @Test
     void shouldDeferReportWhenNewOutageBeginsWithinInterval() {
-        reporter.lost();
+        loseMessage();
         fixture.scheduler.advance(Duration.ofMillis(300));
-        reporter.ended();
-        reporter.lost();
-        reporter.lost();
+        events.emit(new PeerEvent.Responsive());
+        loseMessage();
+        loseMessage();
         assertReports(1);
 
         fixture.scheduler.advance(Duration.ofMillis(699));
@@ -96,11 +122,11 @@ class UnreachableReporterTest {
 
     @Test
     void shouldCancelDeferredReportWhenClosed() {
-        reporter.lost();
-        reporter.ended();
-        reporter.lost();
+        loseMessage();
+        events.emit(new PeerEvent.Responsive());
+        loseMessage();
 
-        reporter.close();
+        events.emit(new PeerEvent.Closed());
         fixture.scheduler.advance(Duration.ofSeconds(2));
 
         assertReports(1);
@@ -109,8 +135,8 @@ class UnreachableReporterTest {
     @Test
     void shouldReportOncePerSecondWhenLinkFlaps() {
         for (int i = 0; i < 2500; i++) {
-            reporter.lost();
-            reporter.ended();
+            loseMessage();
+            events.emit(new PeerEvent.Responsive());
             fixture.scheduler.advance(Duration.ofMillis(1));
         }
 
@@ -120,7 +146,7 @@ class UnreachableReporterTest {
     @Test
     void shouldReportOnceWhenDialsKeepFailing() {
         for (int dial = 0; dial < 200; dial++) {
-            reporter.dialFailed();
+            failDial();
             fixture.scheduler.advance(Duration.ofMillis(225));
         }
 
@@ -129,23 +155,23 @@ class UnreachableReporterTest {
 
     @Test
     void shouldReportAgainWhenMessagesAreLostDuringOutage() {
-        reporter.dialFailed();
+        failDial();
         fixture.scheduler.advance(Duration.ofSeconds(30));
-        reporter.lost();
-        reporter.dialFailed();
+        loseMessage();
+        failDial();
         fixture.scheduler.advance(Duration.ofSeconds(1));
-        reporter.dialFailed();
+        failDial();
 
         assertReports(2);
     }
 
     @Test
     void shouldReportAgainWhenDialFailsAfterRecovery() {
-        reporter.dialFailed();
-        reporter.ended();
+        failDial();
+        events.emit(new PeerEvent.Responsive());
         fixture.scheduler.advance(Duration.ofSeconds(1));
 
-        reporter.dialFailed();
+        failDial();
 
         assertReports(2);
     }

@@ -92,7 +92,7 @@ final class ServletStreamRequest implements StreamRequest {
 
     /** Accepts a stream whose request body carries the peer's messages. */
     private void acceptPush() {
-        StreamConnection stream = new StreamConnection(aborter, connection.getRemoteSocketAddress(), type, peer);
+        StreamConnection stream = new StreamConnection(aborter);
         Extensions extensions = extensions();
         StreamReceiver receiver;
         try {

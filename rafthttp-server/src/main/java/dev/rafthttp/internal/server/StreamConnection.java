@@ -1,10 +1,7 @@
 package dev.rafthttp.internal.server;
 
-import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.jetty.ContentReader;
 import dev.rafthttp.internal.peer.InboundStream;
-import dev.rafthttp.internal.peer.Peer;
-import java.net.SocketAddress;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -18,9 +15,6 @@ import org.jspecify.annotations.Nullable;
 final class StreamConnection implements InboundStream {
 
     private final Runnable aborter;
-    private final SocketAddress address;
-    private final StreamType type;
-    private final Peer peer;
     private final AtomicReference<State> state = new AtomicReference<>(State.OPEN);
 
     /**
@@ -40,11 +34,8 @@ final class StreamConnection implements InboundStream {
     }
 
     /** @param aborter aborts the request; see {@link Exchanges#aborter} */
-    StreamConnection(Runnable aborter, SocketAddress address, StreamType type, Peer peer) {
+    StreamConnection(Runnable aborter) {
         this.aborter = aborter;
-        this.address = address;
-        this.type = type;
-        this.peer = peer;
     }
 
     /** Sets the reader. Call before the reader starts. */
@@ -64,18 +55,10 @@ final class StreamConnection implements InboundStream {
     public void close(Throwable cause) {
         if (state.compareAndSet(State.OPEN, State.CLOSED)) {
             try {
-                peer.stats().logInboundClosed(type, address, cause);
+                aborter.run();
             } finally {
-                abort();
+                completeIfSecond();
             }
-        }
-    }
-
-    private void abort() {
-        try {
-            aborter.run();
-        } finally {
-            completeIfSecond();
         }
     }
 

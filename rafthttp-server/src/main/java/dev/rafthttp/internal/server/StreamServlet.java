@@ -15,6 +15,7 @@ import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.spi.PeerEvent;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;
@@ -86,7 +87,7 @@ final class StreamServlet extends HttpServlet {
             Extensions extensions =
                     ServletStreamRequest.extensions(config, ServletContextRequest.getServletContextRequest(request));
             guard.checkChecksums(peer, extensions.hasChecksums());
-            peer.stats().versionAnnounced(version);
+            peer.events().emit(new PeerEvent.VersionAnnounced(version));
             couple(
                     peer,
                     spec,

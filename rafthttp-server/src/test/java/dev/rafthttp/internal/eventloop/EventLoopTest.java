@@ -13,6 +13,7 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.BufferedReader;
@@ -181,6 +182,9 @@ class EventLoopTest {
         MemberId to = new MemberId(2);
         BlockingQueue<Write> writes = new LinkedBlockingQueue<>();
         PeerListener counting = new PeerListener() {
+            @Override
+            public void onEvent(PeerEvent event) {}
+
             @Override
             public void sent(Lane lane, MessageType type, int messages, long bytes) {
                 writes.add(new Write(Thread.currentThread(), messages));

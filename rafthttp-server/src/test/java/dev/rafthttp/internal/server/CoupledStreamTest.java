@@ -20,6 +20,7 @@ import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
 import dev.rafthttp.internal.server.ScriptedPeer.Response;
+import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import java.time.Duration;
 import java.util.List;
@@ -70,13 +71,12 @@ class CoupledStreamTest {
         }
 
         @Override
-        public void streamOpened(StreamType type, Direction direction) {
-            events.add("opened " + type.label() + " " + direction);
-        }
-
-        @Override
-        public void streamClosed(StreamType type, Direction direction, Throwable cause) {
-            events.add("closed " + type.label() + " " + direction);
+        public void onEvent(PeerEvent event) {
+            if (event instanceof PeerEvent.StreamOpened stream) {
+                events.add("opened " + stream.type().label() + " " + stream.direction());
+            } else if (event instanceof PeerEvent.StreamClosed stream) {
+                events.add("closed " + stream.type().label() + " " + stream.direction());
+            }
         }
 
         private StreamRequest next() throws InterruptedException {

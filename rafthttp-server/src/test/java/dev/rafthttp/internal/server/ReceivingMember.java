@@ -22,6 +22,7 @@ import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.PeerRegistry;
 import dev.rafthttp.internal.snapshot.Uploads;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.spi.TransportListener;
@@ -96,16 +97,12 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
     private final class Metrics implements TransportListener {
         @Override
         public PeerListener forPeer(MemberId peer) {
-            return new PeerListener() {
-                @Override
-                public void streamCorrupted(Lane lane) {
-                    corrupted.add(lane);
-                }
-
-                @Override
-                public void snapshotEnded(Direction direction, boolean succeeded, long bytes, long nanos) {
-                    if (direction == Direction.INBOUND) {
-                        snapshotOutcomes.add((succeeded ? "received " : "failed ") + bytes);
+            return event -> {
+                if (event instanceof PeerEvent.StreamFailed stream && stream.direction() == Direction.INBOUND) {
+                    corrupted.add(stream.type().lane());
+                } else if (event instanceof PeerEvent.SnapshotEnded snapshot) {
+                    if (snapshot.direction() == Direction.INBOUND) {
+                        snapshotOutcomes.add((snapshot.succeeded() ? "received " : "failed ") + snapshot.bytes());
                     }
                 }
             };

@@ -2,9 +2,7 @@ package dev.rafthttp.internal.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -21,10 +19,7 @@ class StreamConnectionTest {
             () -> {
                 whileClosing.run();
                 events.add("closed");
-            },
-            new InetSocketAddress("127.0.0.1", 1),
-            StreamType.MESSAGE,
-            member.peers.get(ReceivingMember.PEER));
+            });
 
     @AfterEach
     void close() {

@@ -9,7 +9,6 @@ import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
 import dev.rafthttp.internal.server.ScriptedPeer.Response;
-import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.testkit.LogLines;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -169,7 +168,7 @@ class StreamEndIT {
                         .put((byte) 0x0f)
                         .put((byte) 0xff)
                         .array();
-        try (LogLines log = LogLines.of(PeerStats.class);
+        try (LogLines log = LogLines.named("dev.rafthttp.internal.stats.PeerLog");
                 ScriptedPeer peer = ScriptedPeer.onStream(member, type)) {
             peer.sendChunk(frame);
             peer.sendChunk(corrupt);

@@ -12,9 +12,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.SnapshotProgress.RetryReason;
 import dev.rafthttp.SnapshotSource;
-import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
@@ -23,7 +21,7 @@ import dev.rafthttp.raftpb.Snapshot;
 import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.FileSnapshotStore.Key;
-import dev.rafthttp.spi.PeerListener;
+import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.ByteArrayInputStream;
 import java.net.URI;
@@ -111,17 +109,13 @@ final class Pair implements AutoCloseable {
         JettyRaftTransport transport = options.apply(JettyRaftTransport.builder(id, new ClusterId(1)))
                 .listen(listenUrl.getHost(), listenUrl.getPort())
                 .snapshotReceiver(store)
-                .listener(peer -> new PeerListener() {
-                    @Override
-                    public void streamClosed(StreamType type, Direction direction, Throwable cause) {
-                        if (direction == Direction.OUTBOUND && !(cause instanceof GracefulClose)) {
+                .listener(peer -> event -> {
+                    if (event instanceof PeerEvent.StreamClosed stream) {
+                        if (stream.direction() == Direction.OUTBOUND && !(stream.cause() instanceof GracefulClose)) {
                             cuts.incrementAndGet();
                         }
-                    }
-
-                    @Override
-                    public void snapshotRetried(Direction direction, RetryReason reason) {
-                        if (direction == Direction.OUTBOUND) {
+                    } else if (event instanceof PeerEvent.SnapshotRetried retry) {
+                        if (retry.direction() == Direction.OUTBOUND) {
                             snapshotRetries.incrementAndGet();
                         }
                     }

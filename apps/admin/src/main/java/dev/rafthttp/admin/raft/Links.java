@@ -6,6 +6,7 @@ import dev.rafthttp.PeerStatus;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.error.GracefulClose;
+import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -149,7 +150,26 @@ final class Links {
         }
 
         @Override
-        public void started(Supplier<PeerStatus> status) {
+        public void onEvent(PeerEvent event) {
+            if (event instanceof PeerEvent.Started started) {
+                started(started.status());
+            } else if (event instanceof PeerEvent.Closed) {
+                synchronized (Links.this) {
+                    links.remove(this);
+                    evaluate();
+                }
+            } else if (event instanceof PeerEvent.ActiveChanged change) {
+                activeChanged(change.active());
+            } else if (event instanceof PeerEvent.StreamOpened stream) {
+                streamOpened(stream.type(), stream.direction());
+            } else if (event instanceof PeerEvent.StreamClosed stream) {
+                streamClosed(stream.type(), stream.direction(), stream.cause());
+            } else if (event instanceof PeerEvent.DialFailed dial) {
+                dialFailed(dial.cause());
+            }
+        }
+
+        private void started(Supplier<PeerStatus> status) {
             // Ignore remotes, because they are not known to be cluster members.
             if (!status.get().remote()) {
                 synchronized (Links.this) {
@@ -159,16 +179,7 @@ final class Links {
             }
         }
 
-        @Override
-        public void closed() {
-            synchronized (Links.this) {
-                links.remove(this);
-                evaluate();
-            }
-        }
-
-        @Override
-        public void activeChanged(boolean active) {
+        private void activeChanged(boolean active) {
             synchronized (Links.this) {
                 isActive = active;
                 if (active) {
@@ -178,8 +189,7 @@ final class Links {
             }
         }
 
-        @Override
-        public void streamOpened(StreamType type, Direction direction) {
+        private void streamOpened(StreamType type, Direction direction) {
             synchronized (Links.this) {
                 if (direction == Direction.INBOUND) {
                     inbound.add(type);
@@ -189,8 +199,7 @@ final class Links {
             }
         }
 
-        @Override
-        public void streamClosed(StreamType type, Direction direction, Throwable cause) {
+        private void streamClosed(StreamType type, Direction direction, Throwable cause) {
             synchronized (Links.this) {
                 if (!hasFailedDial && !(cause instanceof GracefulClose)) {
                     failure = cause.getMessage();
@@ -202,8 +211,7 @@ final class Links {
             }
         }
 
-        @Override
-        public void dialFailed(StreamType type, RaftTransportException cause) {
+        private void dialFailed(RaftTransportException cause) {
             synchronized (Links.this) {
                 failure = cause.getMessage();
                 if (!hasFailedDial) {

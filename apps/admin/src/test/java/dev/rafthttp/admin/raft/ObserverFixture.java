@@ -9,6 +9,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import java.util.HashMap;
 import java.util.List;
@@ -36,12 +37,12 @@ abstract class ObserverFixture {
             for (MemberId to : ALL) {
                 if (!from.equals(to) && self.map(List.of(from, to)::contains).orElse(true)) {
                     PeerListener link = created.linksOf(from).forPeer(to);
-                    link.started(() -> status(to));
+                    link.onEvent(new PeerEvent.Started(() -> status(to)));
                     links.put(List.of(from, to), link);
                 }
             }
         }
-        links.values().forEach(link -> link.activeChanged(true));
+        links.values().forEach(link -> link.onEvent(new PeerEvent.ActiveChanged(true)));
         pass(60_000);
         return created;
     }
@@ -76,7 +77,7 @@ abstract class ObserverFixture {
     final void setLinks(MemberId member, boolean isActive) {
         links.forEach((ends, link) -> {
             if (ends.contains(member)) {
-                link.activeChanged(isActive);
+                link.onEvent(new PeerEvent.ActiveChanged(isActive));
             }
         });
     }

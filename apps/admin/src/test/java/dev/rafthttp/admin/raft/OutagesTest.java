@@ -8,6 +8,8 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.admin.raft.RaftStatus.Outage;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.spi.PeerEvent;
+import dev.rafthttp.spi.PeerEvent.StreamEnd;
 import dev.rafthttp.spi.PeerListener;
 import java.io.EOFException;
 import java.util.List;
@@ -17,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class OutagesTest extends ObserverFixture {
 
     private void failDial(MemberId from, MemberId to) {
-        links.get(List.of(from, to)).dialFailed(StreamType.MESSAGE, new PeerUnreachableException("refused"));
+        links.get(List.of(from, to)).onEvent(new PeerEvent.DialFailed(StreamType.MESSAGE, new PeerUnreachableException("refused"), false));
     }
 
     @Test
@@ -43,22 +45,22 @@ class OutagesTest extends ObserverFixture {
 
     @Test
     void shouldMarkMemberUnreachableWhenLastInboundStreamCloses() {
-        links.get(List.of(B, C)).streamOpened(StreamType.MESSAGE, Direction.INBOUND);
+        links.get(List.of(B, C)).onEvent(new PeerEvent.StreamOpened(StreamType.MESSAGE, Direction.INBOUND));
         failDial(A, C);
         failDial(B, C);
         assertThat(observer.status().unreachable()).isEmpty();
 
-        links.get(List.of(B, C)).streamClosed(StreamType.MESSAGE, Direction.INBOUND, new EOFException());
+        links.get(List.of(B, C)).onEvent(new PeerEvent.StreamClosed(StreamType.MESSAGE, Direction.INBOUND, new EOFException(), StreamEnd.LOST));
         assertThat(observer.status().unreachable()).containsExactly(C);
     }
 
     @Test
     void shouldIgnoreCloseOfStreamThatNeverOpened() {
-        links.get(List.of(B, C)).streamOpened(StreamType.MESSAGE, Direction.INBOUND);
+        links.get(List.of(B, C)).onEvent(new PeerEvent.StreamOpened(StreamType.MESSAGE, Direction.INBOUND));
         failDial(A, C);
         failDial(B, C);
 
-        links.get(List.of(B, C)).streamClosed(StreamType.MSGAPP, Direction.INBOUND, new EOFException());
+        links.get(List.of(B, C)).onEvent(new PeerEvent.StreamClosed(StreamType.MSGAPP, Direction.INBOUND, new EOFException(), StreamEnd.LOST));
 
         assertThat(observer.status().unreachable()).isEmpty();
     }
@@ -67,11 +69,11 @@ class OutagesTest extends ObserverFixture {
     void shouldDiscardInitialOutageWhenNewMemberConnects() {
         MemberId added = new MemberId(0xd);
         PeerListener link = observer.linksOf(A).forPeer(added);
-        link.started(() -> status(added));
+        link.onEvent(new PeerEvent.Started(() -> status(added)));
         pass(10_000);
         assertThat(observer.status().outages()).extracting(Outage::member).containsExactly(added);
 
-        link.activeChanged(true);
+        link.onEvent(new PeerEvent.ActiveChanged(true));
         assertThat(observer.status().outages()).isEmpty();
     }
 
@@ -89,7 +91,7 @@ class OutagesTest extends ObserverFixture {
 
     @Test
     void shouldReportSingleLinkFailureAfterSettlingTime() {
-        links.get(List.of(A, C)).activeChanged(false);
+        links.get(List.of(A, C)).onEvent(new PeerEvent.ActiveChanged(false));
         assertThat(observer.status().outages()).isEmpty();
         pass(3_000);
 

@@ -23,7 +23,7 @@ import dev.rafthttp.admin.raft.RaftStatus.Quorum;
 import dev.rafthttp.admin.raft.RaftStatus.State;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.spi.PeerListener;
+import dev.rafthttp.spi.PeerEvent;
 import java.lang.management.ManagementFactory;
 import java.util.List;
 import java.util.Map;
@@ -130,7 +130,7 @@ class RaftObserverTest extends ObserverFixture {
     void shouldReportUnknownStateWhenOneMemberRemains() {
         commit(0, A, 2, 1, B, C);
 
-        links.values().forEach(PeerListener::closed);
+        links.values().forEach(link -> link.onEvent(new PeerEvent.Closed()));
         observer.voters(Set.of(A));
         pass(5_000);
 

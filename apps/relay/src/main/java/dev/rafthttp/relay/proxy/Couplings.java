@@ -13,6 +13,8 @@ import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.internal.tls.CertificateCheck;
 import dev.rafthttp.internal.util.Scheduler;
+import dev.rafthttp.spi.PeerEvent;
+import dev.rafthttp.spi.PeerEvent.StreamEnd;
 import dev.rafthttp.spi.PeerListener;
 import java.time.Duration;
 import java.util.Map;
@@ -238,19 +240,6 @@ final class Couplings {
             return true;
         }
 
-        @Override
-        public void unreachable(MemberId peer, StreamType type, RaftTransportException cause) {
-            // Removals are logged by forwardRemoval().
-            if (!(cause instanceof RemovedMemberException)) {
-                outages.onDialFailed(peer, cause);
-            }
-        }
-
-        @Override
-        public void closedGracefully(MemberId peer) {
-            outages.onClosedGracefully(peer);
-        }
-
         /** A pending message is in the next hop's queue, and must not hold memory that other streams wait for. */
         @Override
         public boolean chargesPendingMessages() {
@@ -311,26 +300,46 @@ final class Couplings {
 
         @Override
         public PeerListener forPeer(MemberId peer) {
-            return new PeerEvents(peer);
+            return new StreamListener(peer);
         }
 
-        private final class PeerEvents implements PeerListener {
+        private final class StreamListener implements PeerListener {
             private final MemberId peer;
 
-            PeerEvents(MemberId peer) {
+            StreamListener(MemberId peer) {
                 this.peer = peer;
             }
 
             @Override
-            public void versionAnnounced(ServerVersion version) {
-                ServerVersion previous = versions.put(peer, version);
-                if (!version.equals(previous == null ? ServerVersion.DEFAULT : previous)) {
-                    onVersionChanged(peer);
+            public void onEvent(PeerEvent event) {
+                if (event instanceof PeerEvent.VersionAnnounced announced) {
+                    ServerVersion previous = versions.put(peer, announced.version());
+                    if (!announced.version().equals(previous == null ? ServerVersion.DEFAULT : previous)) {
+                        onVersionChanged(peer);
+                    }
+                } else if (event instanceof PeerEvent.StreamOpened stream) {
+                    streamOpened(stream.type(), stream.direction());
+                } else if (event instanceof PeerEvent.StreamClosed stream) {
+                    if (stream.end() == StreamEnd.GRACEFUL
+                            && stream.direction() == Direction.INBOUND
+                            && topology.isDirect(peer)) {
+                        outages.onClosedGracefully(peer);
+                    }
+                    if (stream.direction() == Direction.INBOUND) {
+                        withCoupling(inbound(peer, stream.type()), coupling -> coupling.onSourceClosed(stream.cause()));
+                    } else {
+                        onSinkClosed(outbound(peer, stream.type()), stream.cause());
+                    }
+                } else if (event instanceof PeerEvent.DialFailed dial) {
+                    // Removals are logged by forwardRemoval().
+                    if (!dial.canceled() && !(dial.cause() instanceof RemovedMemberException)) {
+                        outages.onDialFailed(peer, dial.cause());
+                    }
+                    dialFailed(dial.type(), dial.cause());
                 }
             }
 
-            @Override
-            public void streamOpened(StreamType type, Direction direction) {
+            private void streamOpened(StreamType type, Direction direction) {
                 if (isDialed(peer, direction)) {
                     outages.onDialSucceeded(peer);
                     targets.confirmed(peer);
@@ -345,17 +354,7 @@ final class Couplings {
                 }
             }
 
-            @Override
-            public void streamClosed(StreamType type, Direction direction, Throwable cause) {
-                if (direction == Direction.INBOUND) {
-                    withCoupling(inbound(peer, type), coupling -> coupling.onSourceClosed(cause));
-                } else {
-                    onSinkClosed(outbound(peer, type), cause);
-                }
-            }
-
-            @Override
-            public void dialFailed(StreamType type, RaftTransportException cause) {
+            private void dialFailed(StreamType type, RaftTransportException cause) {
                 if (cause instanceof RemovedMemberException removed) {
                     forwardRemoval(inbound(peer, type), removed);
                 }

@@ -6,7 +6,7 @@ import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.admin.events.Coalescer;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.internal.protocol.RejectionReason;
-import dev.rafthttp.spi.PeerListener;
+import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.TransportListener;
 import java.net.URI;
 import java.time.Duration;
@@ -141,31 +141,15 @@ public final class RelayEvents implements Coupling.Listener {
 
     /** Returns a listener that reports the snapshots sent and received by a member's proxy. */
     TransportListener snapshotsOf(MemberId proxied) {
-        return new TransportListener() {
-            @Override
-            public PeerListener forPeer(MemberId peer) {
-                return new Snapshots(proxied, peer);
+        return peer -> event -> {
+            if (event instanceof PeerEvent.SnapshotEnded ended) {
+                snapshots.add(
+                        "snapshot-ended",
+                        ended.direction() == Direction.OUTBOUND
+                                ? new SnapshotEnded(proxied, peer, "to", ended.succeeded(), ended.bytes())
+                                : new SnapshotEnded(peer, proxied, "from", ended.succeeded(), ended.bytes()));
             }
         };
-    }
-
-    private final class Snapshots implements PeerListener {
-        private final MemberId proxied;
-        private final MemberId peer;
-
-        Snapshots(MemberId proxied, MemberId peer) {
-            this.proxied = proxied;
-            this.peer = peer;
-        }
-
-        @Override
-        public void snapshotEnded(Direction direction, boolean succeeded, long bytes, long nanos) {
-            snapshots.add(
-                    "snapshot-ended",
-                    direction == Direction.OUTBOUND
-                            ? new SnapshotEnded(proxied, peer, "to", succeeded, bytes)
-                            : new SnapshotEnded(peer, proxied, "from", succeeded, bytes));
-        }
     }
 
     /**

@@ -8,6 +8,7 @@ import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
 import java.util.Comparator;
@@ -87,12 +88,7 @@ public final class Traffic {
 
     /** Returns the listeners for the transport that proxies a member. */
     public List<TransportListener> streamsOf(MemberId proxied) {
-        TransportListener counts = new TransportListener() {
-            @Override
-            public PeerListener forPeer(MemberId peer) {
-                return new StreamCounts(of(peer, proxied), of(proxied, peer));
-            }
-        };
+        TransportListener counts = peer -> new StreamCounts(of(peer, proxied), of(proxied, peer));
         return List.of(counts, instruments.metrics().of(proxied), raft().linksOf(proxied));
     }
 
@@ -112,7 +108,17 @@ public final class Traffic {
         }
 
         @Override
-        public void dropped(Direction direction, Lane lane, long group, MessageType type, DropReason reason) {
+        public void onEvent(PeerEvent event) {
+            if (event instanceof PeerEvent.Dropped drop) {
+                dropped(drop.direction(), drop.type(), drop.reason());
+            } else if (event instanceof PeerEvent.InDoubt doubt) {
+                out.inDoubt(doubt.messages());
+            } else if (event instanceof PeerEvent.StreamFailed stream && stream.direction() == Direction.INBOUND) {
+                in.corrupt();
+            }
+        }
+
+        private void dropped(Direction direction, MessageType type, DropReason reason) {
             if (direction == Direction.INBOUND) {
                 // A message that is dropped on close has already been counted as received. For any other drop, count it
                 // as received now.
@@ -124,16 +130,6 @@ public final class Traffic {
             if (type == MessageType.MsgSnap && reason == DropReason.REFUSED) {
                 out.snapshotRejected();
             }
-        }
-
-        @Override
-        public void inDoubt(Lane lane, long messages) {
-            out.inDoubt(messages);
-        }
-
-        @Override
-        public void streamCorrupted(Lane lane) {
-            in.corrupt();
         }
     }
 }

@@ -18,6 +18,8 @@ import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.relay.fixture.Relays;
+import dev.rafthttp.spi.PeerEvent;
+import dev.rafthttp.spi.PeerEvent.StreamEnd;
 import dev.rafthttp.spi.PeerListener;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -75,20 +77,20 @@ class CouplingsTest {
         REFUSED {
             @Override
             void fire(TransportHooks coupler) {
-                coupler.forPeer(Relays.B).dialFailed(StreamType.MESSAGE, REMOVED);
+                coupler.forPeer(Relays.B).onEvent(new PeerEvent.DialFailed(StreamType.MESSAGE, REMOVED, false));
             }
         },
         CLOSED {
             @Override
             void fire(TransportHooks coupler) {
-                coupler.forPeer(Relays.B).streamClosed(StreamType.MESSAGE, Direction.OUTBOUND, REMOVED);
+                coupler.forPeer(Relays.B).onEvent(new PeerEvent.StreamClosed(StreamType.MESSAGE, Direction.OUTBOUND, REMOVED, StreamEnd.LOST));
             }
         },
         OPENED {
             @Override
             void fire(TransportHooks coupler) {
-                coupler.forPeer(Relays.B).streamOpened(StreamType.MESSAGE, Direction.OUTBOUND);
-                coupler.forPeer(Relays.B).streamClosed(StreamType.MESSAGE, Direction.OUTBOUND, REMOVED);
+                coupler.forPeer(Relays.B).onEvent(new PeerEvent.StreamOpened(StreamType.MESSAGE, Direction.OUTBOUND));
+                coupler.forPeer(Relays.B).onEvent(new PeerEvent.StreamClosed(StreamType.MESSAGE, Direction.OUTBOUND, REMOVED, StreamEnd.LOST));
             }
         };
 
@@ -123,12 +125,12 @@ class CouplingsTest {
         };
         ofB.requested(Relays.A, StreamType.MSGAPP, Direction.OUTBOUND, request);
         ofA.requested(Relays.B, StreamType.MSGAPP, Direction.INBOUND, request);
-        ofA.forPeer(Relays.B).streamOpened(StreamType.MSGAPP, Direction.INBOUND);
+        ofA.forPeer(Relays.B).onEvent(new PeerEvent.StreamOpened(StreamType.MSGAPP, Direction.INBOUND));
 
         CompletionStage<Void> readable = ofA.whenReadable(Relays.B, StreamType.MSGAPP);
         assertThat(readable).isNotDone();
 
-        ofB.forPeer(Relays.A).streamOpened(StreamType.MSGAPP, Direction.OUTBOUND);
+        ofB.forPeer(Relays.A).onEvent(new PeerEvent.StreamOpened(StreamType.MSGAPP, Direction.OUTBOUND));
         assertThat(readable).isCompleted();
     }
 
@@ -144,7 +146,7 @@ class CouplingsTest {
         assertThat(dials).filteredOn("a to b MSGAPP"::equals).hasSizeBetween(9, 21);
         assertThat(dials).filteredOn("a to b MESSAGE"::equals).hasSizeBetween(9, 21);
 
-        couplings.of(Relays.B, NO_POSTS).forPeer(Relays.A).streamOpened(StreamType.MSGAPP, Direction.INBOUND);
+        couplings.of(Relays.B, NO_POSTS).forPeer(Relays.A).onEvent(new PeerEvent.StreamOpened(StreamType.MSGAPP, Direction.INBOUND));
         dials.clear();
         scheduler.advance(Duration.ofMillis(1_700));
 
@@ -157,7 +159,7 @@ class CouplingsTest {
         couplings.addPeer(Relays.A, Relays.B);
         dials.clear();
 
-        ofA.forPeer(Relays.B).streamClosed(StreamType.MESSAGE, Direction.OUTBOUND, new GracefulClose());
+        ofA.forPeer(Relays.B).onEvent(new PeerEvent.StreamClosed(StreamType.MESSAGE, Direction.OUTBOUND, new GracefulClose(), StreamEnd.GRACEFUL));
 
         assertThat(dials).containsExactly("a to b MESSAGE");
     }
@@ -175,9 +177,9 @@ class CouplingsTest {
         PeerListener localMember = couplings.of(Relays.B, NO_POSTS).forPeer(Relays.A);
         RemovedMemberException removal = new RemovedMemberException(Relays.A, "b was removed");
 
-        localMember.dialFailed(StreamType.MESSAGE, removal);
+        localMember.onEvent(new PeerEvent.DialFailed(StreamType.MESSAGE, removal, false));
         ofA.requested(Relays.B, StreamType.MESSAGE, Direction.INBOUND, rejected);
-        localMember.dialFailed(StreamType.MESSAGE, removal);
+        localMember.onEvent(new PeerEvent.DialFailed(StreamType.MESSAGE, removal, false));
         scheduler.advance(Duration.ofSeconds(5));
         ofA.requested(Relays.B, StreamType.MESSAGE, Direction.INBOUND, rejected);
 
@@ -189,13 +191,13 @@ class CouplingsTest {
         couplings.addPeer(Relays.A, Relays.B);
         assertThat(ofA.announcedVersion()).contains(ServerVersion.DEFAULT);
 
-        couplings.of(Relays.B, NO_POSTS).forPeer(Relays.A).versionAnnounced(OLD);
+        couplings.of(Relays.B, NO_POSTS).forPeer(Relays.A).onEvent(new PeerEvent.VersionAnnounced(OLD));
         assertThat(ofA.announcedVersion()).contains(OLD);
         closed.clear();
-        couplings.of(Relays.B, NO_POSTS).forPeer(Relays.A).versionAnnounced(OLD);
+        couplings.of(Relays.B, NO_POSTS).forPeer(Relays.A).onEvent(new PeerEvent.VersionAnnounced(OLD));
         assertThat(closed).isEmpty();
 
-        couplings.of(Relays.B, NO_POSTS).forPeer(Relays.A).versionAnnounced(NEW);
+        couplings.of(Relays.B, NO_POSTS).forPeer(Relays.A).onEvent(new PeerEvent.VersionAnnounced(NEW));
         assertThat(ofA.announcedVersion()).contains(NEW);
         assertThat(closed).containsExactlyInAnyOrder("a to b MSGAPP", "a to b MESSAGE");
     }
@@ -216,7 +218,7 @@ class CouplingsTest {
             switch (method.getName()) {
                 case "dial" -> {
                     dials.add(stream);
-                    couplings.of(proxied, NO_POSTS).forPeer((MemberId) args[0]).dialFailed((StreamType) args[1], REMOVED);
+                    couplings.of(proxied, NO_POSTS).forPeer((MemberId) args[0]).onEvent(new PeerEvent.DialFailed((StreamType) args[1], REMOVED, false));
                 }
                 case "closeStream" -> {
                     if (args[2] == Direction.OUTBOUND) {

@@ -1,13 +1,11 @@
 package dev.rafthttp.sidecar.events;
 
-import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
-import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.PeerStatus;
 import dev.rafthttp.admin.diagnosis.Diagnosis;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
 import java.util.Comparator;
@@ -17,7 +15,6 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Tracks recurring send failures for each peer, so that they can be listed as problems in the status. Thread-safe. */
@@ -77,18 +74,14 @@ public final class SendFailures implements TransportListener {
         }
 
         @Override
-        public void started(Supplier<PeerStatus> status) {
-            peers.put(peer, this);
-        }
-
-        @Override
-        public void closed() {
-            peers.remove(peer, this);
-        }
-
-        @Override
-        public void dropped(Direction direction, Lane lane, long group, MessageType type, DropReason reason) {
-            if ((reason == DropReason.QUEUE_FULL || reason == DropReason.MEMORY_LIMIT) && type == MessageType.MsgApp) {
+        public void onEvent(PeerEvent event) {
+            if (event instanceof PeerEvent.Started) {
+                peers.put(peer, this);
+            } else if (event instanceof PeerEvent.Closed) {
+                peers.remove(peer, this);
+            } else if (event instanceof PeerEvent.Dropped drop
+                    && drop.type() == MessageType.MsgApp
+                    && (drop.reason() == DropReason.QUEUE_FULL || drop.reason() == DropReason.MEMORY_LIMIT)) {
                 overflowed();
             }
         }

@@ -4,7 +4,6 @@ import com.google.gson.JsonObject;
 import dev.rafthttp.Direction;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.PeerStatus;
 import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.json.Documents;
@@ -12,6 +11,7 @@ import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.sidecar.peers.MemberNames;
+import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
 import java.util.Collection;
@@ -19,8 +19,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -49,41 +47,26 @@ public final class SnapshotEvents implements TransportListener {
 
     @Override
     public PeerListener forPeer(MemberId peer) {
-        return new PeerListener() {
-            private volatile @Nullable Supplier<PeerStatus> status;
-
-            @Override
-            public void started(Supplier<PeerStatus> supplier) {
-                status = supplier;
-            }
-
-            @Override
-            public void snapshotProgress(SnapshotProgress progress) {
-                String id = id(peer, progress);
-                if (progress.outbound()) {
-                    sending.stream()
-                            .filter(each -> each.id.equals(id))
-                            .findFirst()
-                            .ifPresent(each -> each.update(progress));
-                } else {
-                    running.add(
-                            "snapshot-receiving",
-                            peer + MessageText.ofGroup(progress.group()),
-                            running(id, peer, progress, progress.totalBytes()));
-                }
-            }
-
-            // Publishes progress immediately, so that the final event includes all retries.
-            @Override
-            public void snapshotRetried(Direction direction, SnapshotProgress.RetryReason reason) {
-                Supplier<PeerStatus> known = status;
-                if (known != null && direction == Direction.OUTBOUND) {
-                    known.get().snapshots().stream()
-                            .filter(each -> each.outbound() && each.retries().containsKey(reason))
-                            .forEach(this::snapshotProgress);
-                }
+        return event -> {
+            if (event instanceof PeerEvent.SnapshotProgressed snapshot) {
+                publish(peer, snapshot.progress());
+            } else if (event instanceof PeerEvent.SnapshotRetried retry && retry.direction() == Direction.OUTBOUND) {
+                // Publish immediately, so that the final event includes all retries.
+                publish(peer, retry.progress());
             }
         };
+    }
+
+    private void publish(MemberId peer, SnapshotProgress progress) {
+        String id = id(peer, progress);
+        if (progress.outbound()) {
+            sending.stream().filter(each -> each.id.equals(id)).findFirst().ifPresent(each -> each.update(progress));
+        } else {
+            running.add(
+                    "snapshot-receiving",
+                    peer + MessageText.ofGroup(progress.group()),
+                    running(id, peer, progress, progress.totalBytes()));
+        }
     }
 
     /** Returns PEER-TERM-INDEX, or PEER-GROUP-TERM-INDEX in a group. */

@@ -4,12 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.diagnosis.Diagnosis;
 import dev.rafthttp.admin.diagnosis.Problem;
 import dev.rafthttp.admin.raft.RaftObserver;
+import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import java.util.List;
 import java.util.Optional;
@@ -24,12 +27,14 @@ class SendFailuresTest {
     private final AtomicLong nanos = new AtomicLong();
     private final SendFailures failures = new SendFailures(nanos::get);
     private final PeerListener peer = failures.forPeer(PEER);
+    private final Envelope append =
+            new Envelope(PEER, 0, Message.newBuilder().setType(MessageType.MsgApp).build());
 
     @BeforeEach
     void addPeer() {
-        peer.started(() -> {
+        peer.onEvent(new PeerEvent.Started(() -> {
             throw new AssertionError();
-        });
+        }));
     }
 
     private List<Problem> problems() {
@@ -41,7 +46,7 @@ class SendFailuresTest {
     private void overflowAfter(int seconds) {
         nanos.addAndGet(TimeUnit.SECONDS.toNanos(seconds));
         for (int i = 0; i < 100; i++) {
-            peer.dropped(Direction.OUTBOUND, Lane.MSGAPP, 0, MessageType.MsgApp, DropReason.QUEUE_FULL);
+            peer.onEvent(new PeerEvent.Dropped(Direction.OUTBOUND, Lane.MSGAPP, append, DropReason.QUEUE_FULL, ""));
         }
     }
 

@@ -1,7 +1,6 @@
 package dev.rafthttp.metrics.export;
 
 import dev.rafthttp.Direction;
-import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
@@ -11,6 +10,7 @@ import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.SnapshotProgress.RetryReason;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -108,7 +108,44 @@ final class PeerMeters implements PeerListener {
     }
 
     @Override
-    public void started(Supplier<PeerStatus> status) {
+    public void onEvent(PeerEvent event) {
+        if (event instanceof PeerEvent.Started started) {
+            started(started.status());
+        } else if (event instanceof PeerEvent.Closed) {
+            publish(false);
+        } else if (event instanceof PeerEvent.Dropped drop) {
+            String lane = drop.lane().label();
+            String reason = drop.reason().label();
+            counter(Metric.DROPPED_MESSAGES, local, peer, label(drop.direction()), lane, drop.type(), reason)
+                    .increment();
+            counter(drop.direction() == Direction.OUTBOUND ? Metric.SEND_FAILURES : Metric.RECEIVE_FAILURES, peer)
+                    .increment();
+        } else if (event instanceof PeerEvent.InDoubt doubt) {
+            counter(Metric.SEND_FAILURES, peer).add(doubt.messages());
+        } else if (event instanceof PeerEvent.ProcessFailed failed) {
+            laneCounter(Metric.PROCESS_FAILURES, failed.lane()).increment();
+        } else if (event instanceof PeerEvent.StreamClosed stream && stream.direction() == Direction.OUTBOUND) {
+            laneCounter(Metric.CLOSED_STREAMS, stream.type().lane()).increment();
+        } else if (event instanceof PeerEvent.StreamFailed stream && stream.direction() == Direction.OUTBOUND) {
+            laneCounter(Metric.FAILED_STREAMS, stream.type().lane()).increment();
+        } else if (event instanceof PeerEvent.StreamFailed stream && stream.direction() == Direction.INBOUND) {
+            laneCounter(Metric.CORRUPT_STREAMS, stream.type().lane()).increment();
+            counter(Metric.RECEIVE_FAILURES, peer).increment();
+        } else if (event instanceof PeerEvent.ActiveChanged change && !change.active()) {
+            counter(Metric.DISCONNECTS, local, peer).increment();
+        } else if (event instanceof PeerEvent.Unreachable) {
+            counter(Metric.UNREACHABLE_REPORTS, local, peer).increment();
+        } else if (event instanceof PeerEvent.SnapshotEnded snapshot) {
+            snapshotEnded(snapshot.direction(), snapshot.succeeded(), snapshot.bytes(), snapshot.nanos());
+        } else if (event instanceof PeerEvent.SnapshotRetried retry) {
+            counter(Metric.SNAPSHOT_RETRIES, local, peer, label(retry.direction()), retry.reason().label())
+                    .increment();
+        } else if (event instanceof PeerEvent.RoundTrip trip) {
+            Objects.requireNonNull(roundTrips.get(trip.lane())).record(trip.nanos());
+        }
+    }
+
+    private void started(Supplier<PeerStatus> status) {
         StatusSeries series = new StatusSeries(status);
         if (!status.get().remote()) {
             series.add(Metric.ACTIVE_PEERS, now -> flag(now.activeSince().isPresent()), local, peer);
@@ -142,11 +179,6 @@ final class PeerMeters implements PeerListener {
     }
 
     @Override
-    public void closed() {
-        publish(false);
-    }
-
-    @Override
     public void sent(Lane lane, MessageType type, int messages, long bytes) {
         sentMessages.add(lane, type, messages);
         sentBytes.add(lane, type, bytes);
@@ -159,56 +191,7 @@ final class PeerMeters implements PeerListener {
         allReceivedBytes.add(bytes);
     }
 
-    @Override
-    public void dropped(Direction direction, Lane lane, long group, MessageType type, DropReason reason) {
-        counter(Metric.DROPPED_MESSAGES, local, peer, label(direction), lane.label(), type, reason.label())
-                .increment();
-        counter(direction == Direction.OUTBOUND ? Metric.SEND_FAILURES : Metric.RECEIVE_FAILURES, peer)
-                .increment();
-    }
-
-    @Override
-    public void inDoubt(Lane lane, long messages) {
-        counter(Metric.SEND_FAILURES, peer).add(messages);
-    }
-
-    @Override
-    public void processFailed(Lane lane, MessageType type) {
-        laneCounter(Metric.PROCESS_FAILURES, lane).increment();
-    }
-
-    @Override
-    public void streamClosed(StreamType type, Direction direction, Throwable cause) {
-        if (direction == Direction.OUTBOUND) {
-            laneCounter(Metric.CLOSED_STREAMS, type.lane()).increment();
-        }
-    }
-
-    @Override
-    public void streamFailed(Lane lane) {
-        laneCounter(Metric.FAILED_STREAMS, lane).increment();
-    }
-
-    @Override
-    public void streamCorrupted(Lane lane) {
-        laneCounter(Metric.CORRUPT_STREAMS, lane).increment();
-        counter(Metric.RECEIVE_FAILURES, peer).increment();
-    }
-
-    @Override
-    public void activeChanged(boolean active) {
-        if (!active) {
-            counter(Metric.DISCONNECTS, local, peer).increment();
-        }
-    }
-
-    @Override
-    public void unreachable() {
-        counter(Metric.UNREACHABLE_REPORTS, local, peer).increment();
-    }
-
-    @Override
-    public void snapshotEnded(Direction direction, boolean succeeded, long bytes, long nanos) {
+    private void snapshotEnded(Direction direction, boolean succeeded, long bytes, long nanos) {
         boolean sent = direction == Direction.OUTBOUND;
         (sent ? allSentBytes : allReceivedBytes).add(bytes);
         if (succeeded) {
@@ -219,17 +202,6 @@ final class PeerMeters implements PeerListener {
             counter(sent ? Metric.SNAPSHOT_SEND_FAILURES : Metric.SNAPSHOT_RECEIVE_FAILURES, peer)
                     .increment();
         }
-    }
-
-    @Override
-    public void snapshotRetried(Direction direction, RetryReason reason) {
-        counter(Metric.SNAPSHOT_RETRIES, local, peer, label(direction), reason.label())
-                .increment();
-    }
-
-    @Override
-    public void roundTrip(Lane lane, long nanos) {
-        Objects.requireNonNull(roundTrips.get(lane)).record(nanos);
     }
 
     private LongAdder laneCounter(Metric metric, Lane lane) {

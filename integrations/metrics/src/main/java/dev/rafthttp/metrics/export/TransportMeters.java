@@ -1,10 +1,6 @@
 package dev.rafthttp.metrics.export;
 
-import dev.rafthttp.Direction;
-import dev.rafthttp.DropReason;
-import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
 import java.util.concurrent.atomic.LongAdder;
@@ -36,12 +32,7 @@ final class TransportMeters implements TransportListener {
      */
     @Override
     public PeerListener forUnknown(MemberId id) {
-        return new PeerListener() {
-            @Override
-            public void dropped(Direction direction, Lane lane, long group, MessageType type, DropReason reason) {
-                toUnknown.increment();
-            }
-        };
+        return drop -> toUnknown.increment();
     }
 
     private synchronized void countPeers(int change) {

@@ -7,6 +7,7 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.concurrent.TimeUnit;
@@ -21,8 +22,8 @@ class MicrometerMetricsTest {
     void shouldExportCountersGaugesAndTimers() {
         b.sent(Lane.MSGAPP, MessageType.MsgApp, 1, 100);
         b.sent(Lane.MSGAPP, MessageType.MsgApp, 1, 50);
-        b.dropped(Direction.OUTBOUND, Lane.MESSAGE, 0, MessageType.MsgProp, DropReason.QUEUE_FULL);
-        b.roundTrip(Lane.MESSAGE, 3_000_000);
+        b.onEvent(Statuses.drop(Direction.OUTBOUND, Lane.MESSAGE, MessageType.MsgProp, DropReason.QUEUE_FULL));
+        b.onEvent(new PeerEvent.RoundTrip(Lane.MESSAGE, 3_000_000));
 
         assertThat(registry.get("rafthttp_sent_messages")
                         .tags("local", "a", "peer", "b", "lane", "msgapp", "type", "MsgApp")
@@ -51,7 +52,7 @@ class MicrometerMetricsTest {
         b.sent(Lane.MSGAPP, MessageType.MsgApp, 1, 100);
         assertThat(registry.getMeters()).isNotEmpty();
 
-        b.closed();
+        b.onEvent(new PeerEvent.Closed());
 
         assertThat(registry.getMeters())
                 .extracting(meter -> meter.getId().getTag("peer"))

@@ -12,6 +12,7 @@ import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.SnapshotProgress.RetryReason;
 import dev.rafthttp.SnapshotProgress.State;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
@@ -91,10 +92,10 @@ class PrometheusMetricsTest {
     @Test
     void shouldLabelDropsWithDirectionAndReason() {
         PeerListener b = Statuses.start(ofA, B);
-        b.dropped(Direction.OUTBOUND, Lane.MESSAGE, 0, MessageType.MsgProp, DropReason.CLOSED);
-        b.dropped(Direction.INBOUND, Lane.MESSAGE, 0, MessageType.MsgProp, DropReason.CLOSED);
-        b.dropped(Direction.INBOUND, Lane.MESSAGE, 0, MessageType.MsgProp, DropReason.CLOSED);
-        b.inDoubt(Lane.MSGAPP, 5);
+        b.onEvent(Statuses.drop(Direction.OUTBOUND, Lane.MESSAGE, MessageType.MsgProp, DropReason.CLOSED));
+        b.onEvent(Statuses.drop(Direction.INBOUND, Lane.MESSAGE, MessageType.MsgProp, DropReason.CLOSED));
+        b.onEvent(Statuses.drop(Direction.INBOUND, Lane.MESSAGE, MessageType.MsgProp, DropReason.CLOSED));
+        b.onEvent(new PeerEvent.InDoubt(Lane.MSGAPP, 5));
 
         assertThat(series("rafthttp_dropped_messages"))
                 .containsExactly(
@@ -110,7 +111,7 @@ class PrometheusMetricsTest {
         b.sent(Lane.MESSAGE, MessageType.MsgVote, 1, 1);
         assertThat(series("rafthttp_sent_messages")).hasSize(1);
 
-        b.closed();
+        b.onEvent(new PeerEvent.Closed());
         ofA.forPeer(C).sent(Lane.MESSAGE, MessageType.MsgVote, 1, 1);
 
         assertThat(registry.scrape())
@@ -122,7 +123,7 @@ class PrometheusMetricsTest {
         Statuses.start(ofA, B);
         for (long id = 100; id < 200; id++) {
             ofA.forUnknown(new MemberId(id))
-                    .dropped(Direction.OUTBOUND, Lane.MESSAGE, 0, MessageType.MsgVote, DropReason.UNKNOWN_PEER);
+                    .onEvent(Statuses.drop(Direction.OUTBOUND, Lane.MESSAGE, MessageType.MsgVote, DropReason.UNKNOWN_PEER));
         }
 
         assertThat(value("rafthttp_unknown_peer_messages", "local", "a")).isEqualTo(100);
@@ -135,7 +136,7 @@ class PrometheusMetricsTest {
         PeerListener fromC = Statuses.start(metrics.of(C), B);
         for (PeerListener b : List.of(fromA, fromC)) {
             b.sent(Lane.MESSAGE, MessageType.MsgVote, 1, 10);
-            b.roundTrip(Lane.PIPELINE, 250_000);
+            b.onEvent(new PeerEvent.RoundTrip(Lane.PIPELINE, 250_000));
         }
 
         assertThat(value("etcd_network_peer_sent_bytes", "To", "b")).isEqualTo(20);
@@ -149,15 +150,15 @@ class PrometheusMetricsTest {
         assertThat(probes.getClassicBuckets().getUpperBound(2)).isEqualTo(0.0004);
         assertThat(probes.getClassicBuckets().getCount(2)).isEqualTo(2);
 
-        fromC.closed();
+        fromC.onEvent(new PeerEvent.Closed());
         assertThat(value("etcd_network_peer_sent_bytes", "To", "b")).isEqualTo(10);
     }
 
     @Test
     void shouldExportEtcdSnapshotMetrics() {
         PeerListener b = Statuses.start(ofA, B, snapshot(true, State.TRANSFERRING, 400, 100));
-        b.snapshotEnded(Direction.OUTBOUND, true, 1_000, 200_000_000);
-        b.snapshotEnded(Direction.OUTBOUND, false, 500, 0);
+        b.onEvent(new PeerEvent.SnapshotEnded(Direction.OUTBOUND, true, 1_000, 200_000_000));
+        b.onEvent(new PeerEvent.SnapshotEnded(Direction.OUTBOUND, false, 500, 0));
 
         assertThat(value("etcd_network_snapshot_send_success", "To", "b")).isEqualTo(1);
         assertThat(value("etcd_network_snapshot_send_failures", "To", "b")).isEqualTo(1);
@@ -179,7 +180,7 @@ class PrometheusMetricsTest {
                 snapshot(true, State.TRANSFERRING, 400, 100),
                 snapshot(true, State.QUEUED, 0, 0),
                 snapshot(false, State.RESUMING, 7, 0));
-        b.snapshotRetried(Direction.OUTBOUND, RetryReason.DAMAGED);
+        b.onEvent(new PeerEvent.SnapshotRetried(Direction.OUTBOUND, RetryReason.DAMAGED, snapshot(true, State.RESUMING, 0, 0)));
         String[] to = {"local", "a", "peer", "b", "direction", "to"};
         String[] from = {"local", "a", "peer", "b", "direction", "from"};
 
@@ -212,7 +213,7 @@ class PrometheusMetricsTest {
             Thread thread = new Thread(() -> {
                 for (int message = 0; message < each; message++) {
                     b.sent(Lane.PIPELINE, MessageType.MsgSnap, 1, 3);
-                    b.dropped(Direction.OUTBOUND, Lane.PIPELINE, 0, MessageType.MsgSnap, DropReason.REFUSED);
+                    b.onEvent(Statuses.drop(Direction.OUTBOUND, Lane.PIPELINE, MessageType.MsgSnap, DropReason.REFUSED));
                 }
             });
             thread.start();

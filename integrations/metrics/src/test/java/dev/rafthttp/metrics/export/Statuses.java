@@ -1,6 +1,9 @@
 package dev.rafthttp.metrics.export;
 
 import dev.rafthttp.Dialect;
+import dev.rafthttp.Direction;
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
@@ -8,6 +11,9 @@ import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.PeerStatus.ProbeStatus;
 import dev.rafthttp.SnapshotProgress;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
 import java.time.Instant;
@@ -38,7 +44,12 @@ final class Statuses {
                 List.of(snapshots),
                 Optional.empty());
         PeerListener peer = transport.forPeer(id);
-        peer.started(() -> status);
+        peer.onEvent(new PeerEvent.Started(() -> status));
         return peer;
+    }
+
+    static PeerEvent drop(Direction direction, Lane lane, MessageType type, DropReason reason) {
+        Envelope envelope = Envelope.of(Message.newBuilder().setType(type).setTo(0xb).build());
+        return new PeerEvent.Dropped(direction, lane, envelope, reason, "");
     }
 }

@@ -2,9 +2,7 @@ package dev.rafthttp.system.stress;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Direction;
-import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
-import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.RaftCallback;
@@ -12,6 +10,7 @@ import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
 import dev.rafthttp.system.stress.Scenario.Stall;
@@ -134,25 +133,18 @@ final class LibraryMember extends Member {
         };
 
         @Override
-        public void started(Supplier<PeerStatus> status) {
-            this.status = status;
-        }
-
-        @Override
-        public void streamOpened(StreamType type, Direction direction) {
-            open.add(new Slot(type, direction));
-        }
-
-        @Override
-        public void streamClosed(StreamType type, Direction direction, Throwable cause) {
-            open.remove(new Slot(type, direction));
-            closed.add(new ClosedStream(id, type, direction, cause));
-        }
-
-        @Override
-        public void dropped(Direction direction, Lane lane, long group, MessageType type, DropReason reason) {
-            if (direction == Direction.OUTBOUND) {
-                dropReasons.add(reason.label());
+        public void onEvent(PeerEvent event) {
+            if (event instanceof PeerEvent.Started started) {
+                this.status = started.status();
+            } else if (event instanceof PeerEvent.StreamOpened stream) {
+                open.add(new Slot(stream.type(), stream.direction()));
+            } else if (event instanceof PeerEvent.StreamClosed stream) {
+                open.remove(new Slot(stream.type(), stream.direction()));
+                closed.add(new ClosedStream(id, stream.type(), stream.direction(), stream.cause()));
+            } else if (event instanceof PeerEvent.Dropped drop) {
+                if (drop.direction() == Direction.OUTBOUND) {
+                    dropReasons.add(drop.reason().label());
+                }
             }
         }
     }

@@ -1,0 +1,176 @@
+package dev.rafthttp.internal.stats;
+
+import dev.rafthttp.Direction;
+import dev.rafthttp.Lane;
+import dev.rafthttp.PeerStatus.LinkStatus;
+import dev.rafthttp.PeerStatus.ProbeStatus;
+import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.util.Clock;
+import dev.rafthttp.spi.PeerEvent;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Derives from a peer's events whether it is active, whether it is slow, and its timeouts. As in etcd's {@code
+ * peerStatus}, a peer is active while a stream is attached. Without a stream, the outcome of the last post decides.
+ *
+ * <p>Thread-safe. Changes of activity are emitted in order and outside the lock. If another thread is already emitting
+ * one, that thread also emits the next.
+ */
+public final class PeerHealth {
+    private final Direction dialed;
+    private final Clock clock;
+    private final Consumer<PeerEvent> events;
+    private final SlowPeerDetector delay;
+    private final FailureDetector detector;
+    private volatile @Nullable ProbeStatus probe;
+    private volatile boolean hasStreamRoundTrips;
+    private volatile boolean closed;
+
+    // Guarded by this.
+    private final Set<PeerEvent.StreamOpened> streams = new HashSet<>();
+    private final Queue<PeerEvent> changes = new ArrayDeque<>();
+    private boolean isEmitting;
+    private @Nullable Instant activeSince;
+
+    /** @param dialed the direction of the streams that this member dials */
+    PeerHealth(TransportConfig config, Direction dialed, Clock clock, Consumer<PeerEvent> events) {
+        this.dialed = dialed;
+        this.clock = clock;
+        this.events = events;
+        this.delay = new SlowPeerDetector(config, clock.nanoTime());
+        this.detector = new FailureDetector(config);
+    }
+
+    void onEvent(PeerEvent event) {
+        if (event instanceof PeerEvent.RoundTrip trip) {
+            measured(trip.lane(), trip.nanos());
+        } else if (event instanceof PeerEvent.InDoubt doubt && doubt.lane() != Lane.PIPELINE) {
+            delay.lost(clock.nanoTime());
+        } else if (event instanceof PeerEvent.StreamOpened stream && provesReachable(stream)) {
+            // The peer may have restarted with a version that does not acknowledge link heartbeats.
+            hasStreamRoundTrips = false;
+            updateActive(active -> streams.add(stream) || active);
+        } else if (event instanceof PeerEvent.StreamClosed stream) {
+            if (stream.isOutboundLoss()) {
+                delay.detached(stream.type().lane());
+            }
+            var opened = new PeerEvent.StreamOpened(stream.type(), stream.direction());
+            updateActive(active -> !(streams.remove(opened) && streams.isEmpty()) && active);
+        } else if (event instanceof PeerEvent.Posted) {
+            updateActive(active -> true);
+        } else if (event instanceof PeerEvent.PostFailed) {
+            updateActive(active -> active && !streams.isEmpty());
+        } else if (event instanceof PeerEvent.Unresponsive) {
+            updateActive(active -> false);
+        } else if (event instanceof PeerEvent.Responsive) {
+            updateActive(active -> active || !streams.isEmpty());
+        } else if (event instanceof PeerEvent.Closed) {
+            closed = true;
+            updateActive(active -> false);
+        }
+    }
+
+    /** Returns whether this member dials the streams in a direction. */
+    boolean dials(Direction direction) {
+        return direction == dialed;
+    }
+
+    /** Returns false for a stream that the peer dials and writes, which also opens if only the peer can connect. */
+    boolean provesReachable(PeerEvent.StreamOpened stream) {
+        return stream.direction() == Direction.OUTBOUND || dials(stream.direction());
+    }
+
+    boolean isClosed() {
+        return closed;
+    }
+
+    /** @param next maps the current activity to the new one. Runs with the lock held */
+    private void updateActive(Predicate<Boolean> next) {
+        synchronized (this) {
+            boolean wasActive = activeSince != null;
+            boolean isActive = next.test(wasActive) && !closed;
+            if (isActive == wasActive) {
+                return;
+            }
+            activeSince = isActive ? clock.now() : null;
+            changes.add(new PeerEvent.ActiveChanged(isActive));
+            if (isEmitting) {
+                return;
+            }
+            isEmitting = true;
+        }
+        for (PeerEvent change = nextChange(); change != null; change = nextChange()) {
+            events.accept(change);
+        }
+    }
+
+    private synchronized @Nullable PeerEvent nextChange() {
+        isEmitting = !changes.isEmpty();
+        return changes.poll();
+    }
+
+    /** Returns when the peer became active, or empty if it is inactive. */
+    public synchronized Optional<Instant> activeSince() {
+        return Optional.ofNullable(activeSince);
+    }
+
+    /** Records a round trip. Those of probes are used only while link heartbeats provide none. */
+    private void measured(Lane lane, long nanos) {
+        if (lane != Lane.PIPELINE && !hasStreamRoundTrips) {
+            hasStreamRoundTrips = true;
+            delay.detached(Lane.PIPELINE);
+        }
+        if (lane != Lane.PIPELINE || !hasStreamRoundTrips) {
+            delay.roundTrip(lane, nanos);
+            if (lane != Lane.MSGAPP) {
+                detector.measured(nanos);
+            }
+        }
+    }
+
+    /** Returns whether link heartbeats measure the round trip, which makes probes unnecessary. */
+    public boolean hasStreamRoundTrips() {
+        return hasStreamRoundTrips;
+    }
+
+    /** Records the result of a probe. */
+    public void probed(ProbeStatus status) {
+        probe = status;
+        if (status.healthy()) {
+            events.accept(new PeerEvent.RoundTrip(Lane.PIPELINE, status.roundTripNanos()));
+        }
+    }
+
+    /** Returns the result of the last probe, or empty if there is none yet. */
+    public Optional<ProbeStatus> probe() {
+        return Optional.ofNullable(probe);
+    }
+
+    /** Records the age of a lane's oldest queued message. */
+    public void waited(StreamType type, long nanos) {
+        delay.waited(type.lane(), nanos);
+    }
+
+    /** Reevaluates whether the peer is slow, and emits any change. Call several times per second. */
+    public void evaluate() {
+        delay.evaluate(clock.nanoTime()).map(PeerEvent.SlowChanged::new).ifPresent(events);
+    }
+
+    /** Returns the link's delay statistics, or empty before the first evaluation. */
+    public Optional<LinkStatus> link() {
+        return delay.status();
+    }
+
+    public FailureDetector detector() {
+        return detector;
+    }
+}

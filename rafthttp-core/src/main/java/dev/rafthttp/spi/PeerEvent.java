@@ -1,0 +1,160 @@
+package dev.rafthttp.spi;
+
+import dev.rafthttp.Direction;
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.Lane;
+import dev.rafthttp.PeerStatus;
+import dev.rafthttp.PeerStatus.LinkStatus;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.ServerVersion;
+import dev.rafthttp.SnapshotProgress;
+import dev.rafthttp.StreamType;
+import dev.rafthttp.raftpb.MessageType;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * Something that happened on the link to one peer. The transport emits each event once, and derives its own counters,
+ * logs and reports from the same events that a {@link PeerListener} receives. Later versions may add events.
+ */
+public interface PeerEvent {
+    /**
+     * The peer was started. Other events may precede this one.
+     *
+     * @param status supplies the current values of gauges, such as queue lengths
+     */
+    record Started(Supplier<PeerStatus> status) implements PeerEvent {}
+
+    /** The peer was removed, or the transport closed. May be repeated, and events for pending work may still follow. */
+    record Closed() implements PeerEvent {}
+
+    /**
+     * A message was dropped. An inbound message may be invalid, and a listener should not retain a large one.
+     *
+     * @param detail the cause and the remedy in human-readable form, or empty if the reason says everything
+     */
+    record Dropped(Direction direction, Lane lane, Envelope envelope, DropReason reason, String detail)
+            implements PeerEvent {
+        /** Returns the type of the message. */
+        public MessageType type() {
+            return envelope.message().getType();
+        }
+
+        /** Returns the unsigned group ID, or 0 for an ungrouped message. */
+        public long group() {
+            return envelope.group();
+        }
+
+        /** Returns the reason and the detail as one error message. */
+        public String error() {
+            if (reason != DropReason.TOO_LARGE) {
+                return detail.isEmpty() ? reason.label() : detail;
+            }
+            return "message of " + envelope.message().getSerializedSize() + " bytes is too large"
+                    + (detail.isEmpty() ? "" : "; " + detail);
+        }
+    }
+
+    /**
+     * The peer reported that it dropped messages from a stream. Only the peer counts them.
+     *
+     * @param group the group whose backlog was full, or 0 if the peer rejected the messages
+     */
+    record DroppedByPeer(long group) implements PeerEvent {}
+
+    /** A stream or post failed, and the transport cannot determine whether the peer received these messages. */
+    record InDoubt(Lane lane, long messages) implements PeerEvent {}
+
+    /** Raft failed to process a received message. */
+    record ProcessFailed(Lane lane, MessageType type, Throwable cause) implements PeerEvent {}
+
+    /** The peer accepted a message that was posted, or uploaded with a snapshot. */
+    record Posted(Envelope envelope) implements PeerEvent {}
+
+    /**
+     * A post or snapshot upload failed.
+     *
+     * @param responded whether the peer or a proxy responded
+     * @param inDoubt whether the message is {@link InDoubt} rather than {@link Dropped}
+     */
+    record PostFailed(Envelope envelope, Throwable cause, boolean responded, boolean inDoubt) implements PeerEvent {}
+
+    /** A stream opened. */
+    record StreamOpened(StreamType type, Direction direction) implements PeerEvent {}
+
+    /** A stream closed. An inbound stream may close without having been reported as open. */
+    record StreamClosed(StreamType type, Direction direction, Throwable cause, StreamEnd end) implements PeerEvent {
+        /** Returns whether messages to the peer may have been lost with the stream. */
+        public boolean isOutboundLoss() {
+            return direction == Direction.OUTBOUND && end == StreamEnd.LOST;
+        }
+    }
+
+    /** How a stream closed. */
+    enum StreamEnd {
+        /** The stream ended without loss, for a renewal or a shutdown. */
+        GRACEFUL,
+        /** This member stopped reading, because a newer stream opened or its Raft node detached. */
+        CANCELED,
+        /** The stream closed for any other reason. */
+        LOST
+    }
+
+    /** An inbound stream contained an invalid frame, or local code threw an exception on an outbound stream. */
+    record StreamFailed(StreamType type, Direction direction, Throwable cause) implements PeerEvent {}
+
+    /**
+     * A dial did not open a stream.
+     *
+     * @param canceled whether this member canceled the dial, which says nothing about the peer
+     */
+    record DialFailed(StreamType type, RaftTransportException cause, boolean canceled) implements PeerEvent {}
+
+    /** The peer announced its version in a stream request or response. */
+    record VersionAnnounced(ServerVersion version) implements PeerEvent {}
+
+    /** The round-trip time of a link heartbeat was measured, or on the pipeline lane that of a probe. */
+    record RoundTrip(Lane lane, long nanos) implements PeerEvent {}
+
+    /** The peer's open streams have been silent for long enough to report it to Raft. */
+    record Silent() implements PeerEvent {}
+
+    /** A {@link Silent} peer has been silent for long enough to count as inactive. */
+    record Unresponsive(long silenceNanos) implements PeerEvent {}
+
+    /** A {@link Silent} peer is responding again. */
+    record Responsive() implements PeerEvent {}
+
+    /** The peer became active or inactive. */
+    record ActiveChanged(boolean active) implements PeerEvent {}
+
+    /** The peer became slow or recovered. */
+    record SlowChanged(LinkStatus link) implements PeerEvent {}
+
+    /** The peer is about to be reported to Raft as unreachable. */
+    record Unreachable() implements PeerEvent {}
+
+    /** A snapshot transfer is in progress. Emitted at most once per second for each transfer. */
+    record SnapshotProgressed(SnapshotProgress progress) implements PeerEvent {}
+
+    /** An interrupted snapshot transfer is being retried. */
+    record SnapshotRetried(Direction direction, SnapshotProgress.RetryReason reason, SnapshotProgress progress)
+            implements PeerEvent {}
+
+    /**
+     * The transfer of a snapshot with data ended.
+     *
+     * @param succeeded whether the receiver stored the data and its Raft node accepted the message
+     * @param bytes the bytes transferred, including the message
+     * @param nanos the duration of the transfer
+     */
+    record SnapshotEnded(Direction direction, boolean succeeded, long bytes, long nanos) implements PeerEvent {}
+
+    /**
+     * The result of sending a MsgSnap, with or without separate data, is about to be reported to Raft.
+     *
+     * @param failure the cause of the failure in human-readable form, or empty on success
+     */
+    record SnapshotReported(Envelope snapshot, Optional<String> failure) implements PeerEvent {}
+}
