@@ -5,6 +5,7 @@ import dev.rafthttp.internal.client.PeerManager;
 import dev.rafthttp.internal.eventloop.EventLoop;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.net.PeerUrls;
+import dev.rafthttp.internal.peer.Incarnation;
 import dev.rafthttp.internal.server.RaftHttpServer;
 import dev.rafthttp.internal.server.RaftServlets;
 import dev.rafthttp.internal.server.TransportInternals;
@@ -16,7 +17,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.UUID;
 import java.util.concurrent.Executor;
 import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
 import org.slf4j.Logger;
@@ -70,8 +70,8 @@ final class ListeningTransport extends PeerManager implements JettyRaftTransport
     }
 
     @Override
-    public UUID instance() {
-        return peers().instance();
+    public Incarnation incarnation() {
+        return runtime.environment().node().incarnation();
     }
 
     @Override

@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -125,9 +126,11 @@ class RepeatedRequestsIT {
 
     private void sendAndAwait(Route route, int count) {
         Lane lane = route == Route.POSTS ? Lane.PIPELINE : Lane.MESSAGE;
-        long before = lane(lane).delivered();
+        // The response to a repeated post does not state the outcome. The response to a repeated batch does.
+        ToLongFunction<LaneStatus> completed = route == Route.POSTS ? LaneStatus::inDoubt : LaneStatus::delivered;
+        long before = completed.applyAsLong(lane(lane));
         IntStream.range(0, count).forEach(i -> sender.send(TestMember.message(MessageType.MsgHeartbeat, 1, 2, i)));
-        await().until(() -> lane(lane).delivered() == before + count);
+        await().until(() -> completed.applyAsLong(lane(lane)) == before + count);
     }
 
     @ParameterizedTest
@@ -175,7 +178,7 @@ class RepeatedRequestsIT {
             throw new IOException("delayed");
         };
         sender.send(TestMember.message(MessageType.MsgProp, 1, 2, 1));
-        await().until(() -> lane(Lane.PIPELINE).inDoubt() == 1);
+        await().until(() -> lane(Lane.PIPELINE).inDoubt() == 2);
         TransportInternals.of(receiver).stopReceiving();
         TransportInternals.of(receiver).startReceiving();
 
@@ -187,6 +190,7 @@ class RepeatedRequestsIT {
     @Test
     void shouldNeverDeliverPostReportedAsDropped() throws IOException {
         connect(Route.POSTS);
+        proxy.filter = (headers, body) -> recorded.add(request(headers, body));
         receiver.removePeer(SENDER);
         sender.send(TestMember.message(MessageType.MsgHeartbeat, 1, 2, 1));
         await().until(() -> lane(Lane.PIPELINE).dropped().containsKey(DropReason.REFUSED));

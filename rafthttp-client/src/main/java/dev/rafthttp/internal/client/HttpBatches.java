@@ -10,6 +10,7 @@ import dev.rafthttp.internal.peer.Acknowledgement;
 import dev.rafthttp.internal.peer.Batch;
 import dev.rafthttp.internal.peer.BatchSender;
 import dev.rafthttp.internal.peer.Extensions;
+import dev.rafthttp.internal.peer.Incarnation;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.StreamLimits;
 import dev.rafthttp.internal.protocol.Protocol;
@@ -21,6 +22,7 @@ import java.net.URI;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
@@ -49,7 +51,7 @@ final class HttpBatches implements BatchSender.Transport {
     private final String id = UUID.randomUUID().toString();
 
     /** The peer incarnation that accepted the stream, or null if the stream has not been accepted yet. */
-    private volatile @Nullable String incarnation;
+    private volatile @Nullable Incarnation reader;
 
     HttpBatches(
             HttpClient http,
@@ -78,10 +80,11 @@ final class HttpBatches implements BatchSender.Transport {
                 .headers(fields -> {
                     fields.put(Protocol.RAFT_TO, peer.id().toString())
                             .put(Protocol.STREAM_ID, id)
-                            .put(Protocol.INCARNATION, incarnation)
+                            .put(Protocol.TO_INCARNATION, Objects.toString(reader, null))
                             .put(Protocol.OFFSET, batch.offset());
                     if (batch.position() == Batch.Position.FIRST) {
-                        fields.put(Protocol.DIAL, headers.nextDial());
+                        // Later batches need no number, because their offsets identify repeats.
+                        headers.addSequence(fields);
                         offer.header().ifPresent(tokens -> fields.put(Protocol.EXTENSIONS, tokens));
                     }
                     if (batch.position() != Batch.Position.MIDDLE) {
@@ -107,6 +110,11 @@ final class HttpBatches implements BatchSender.Transport {
         return () -> request.abort(new PeerUnreachableException("stream closed"));
     }
 
+    @Override
+    public @Nullable Incarnation reader() {
+        return reader;
+    }
+
     private boolean isAccepted(Response response) {
         return ResponseErrors.isSuccess(headers.cluster(), response, HttpStatus.NO_CONTENT_204)
                 || (response.getHeaders().contains(Protocol.ACK)
@@ -128,7 +136,7 @@ final class HttpBatches implements BatchSender.Transport {
                 }
                 ResponseErrors.announcedVersion(response).map(PeerEvent.VersionAnnounced::new).ifPresent(peer.events()::emit);
                 peer.limitsAnnounced(StreamLimits.parse(response.getHeaders()::get));
-                incarnation = response.getHeaders().get(Protocol.INCARNATION);
+                reader = Incarnation.of(response.getHeaders()::get);
 
                 outcome.negotiated(agreed);
             }

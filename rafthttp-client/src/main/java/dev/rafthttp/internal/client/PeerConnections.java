@@ -134,9 +134,9 @@ final class PeerConnections {
         }
     }
 
-    /** Resumes receiving from the peer. In etcd's dialect, this redials the inbound streams. */
-    void startReceiving(boolean isRunning) {
-        peer.inbox().startReceiving();
+    /** Discards what waits for the previous node. In etcd's dialect, also dials the streams of the next one. */
+    void nodeReplaced(boolean isRunning) {
+        peer.nodeReplaced();
         if (isRunning && peer.dialect() == Dialect.ETCD && !peer.isRemote()) {
             dialers.start();
         }

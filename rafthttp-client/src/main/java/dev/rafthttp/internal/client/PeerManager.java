@@ -285,11 +285,11 @@ public class PeerManager implements RaftTransport {
     }
 
     public void stopReceiving() {
-        peers.stopReceiving();
+        peers.replaceNode(null);
     }
 
     public void startReceiving() {
-        peers.startReceiving();
+        peers.replaceNode(environment.callback());
     }
 
     public boolean isRemote(MemberId member) {

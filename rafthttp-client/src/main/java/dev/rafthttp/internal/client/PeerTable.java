@@ -3,6 +3,7 @@ package dev.rafthttp.internal.client;
 import dev.rafthttp.Checksums;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.net.PeerUrls;
 import dev.rafthttp.internal.peer.Peer;
@@ -23,11 +24,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -54,7 +53,6 @@ public final class PeerTable implements PeerRegistry {
     private final SnapshotScheduler snapshotScheduler;
     private final RequestHeaders headers;
     private final RateLimitedLogger remoteLog;
-    private final UUID instance = UUID.randomUUID();
     private final Map<MemberId, PeerConnections> peers = new ConcurrentHashMap<>();
 
     /**
@@ -65,10 +63,8 @@ public final class PeerTable implements PeerRegistry {
     /** Explicitly removed members, which the default remote policy rejects. */
     private final Set<MemberId> removed = ConcurrentHashMap.newKeySet();
 
-    private final AtomicInteger receiveEpoch = new AtomicInteger();
     private volatile State state = State.NEW;
     private volatile List<URI> advertisedUrls = List.of();
-    private boolean receiving = true;
 
     private enum State {
         NEW,
@@ -81,7 +77,7 @@ public final class PeerTable implements PeerRegistry {
         this.http = http;
         this.snapshotScheduler = snapshotScheduler;
         config = environment.config();
-        headers = new RequestHeaders(environment, instance);
+        headers = new RequestHeaders(environment);
         remoteLog = new RateLimitedLogger(PeerTable.class, environment.scheduler()::nanoTime);
         advertise(config.peerUrls());
     }
@@ -201,10 +197,6 @@ public final class PeerTable implements PeerRegistry {
             environment.memory().peerAdded();
         }
         introduced.remove(peer.id());
-        if (!receiving) {
-            // This is safe under the lock. A new peer has neither streams nor a backlog, so no user code is called.
-            peer.stopReceiving();
-        }
         return new Insertion(true, state == State.RUNNING, peers.put(peer.id(), added));
     }
 
@@ -284,16 +276,6 @@ public final class PeerTable implements PeerRegistry {
     }
 
     @Override
-    public UUID instance() {
-        return instance;
-    }
-
-    @Override
-    public int receiveEpoch() {
-        return receiveEpoch.get();
-    }
-
-    @Override
     public List<URI> advertisedUrls() {
         return advertisedUrls;
     }
@@ -303,22 +285,10 @@ public final class PeerTable implements PeerRegistry {
         headers.advertise(urls);
     }
 
-    void stopReceiving() {
-        receiveEpoch.incrementAndGet();
-        setReceiving(false).forEach(each -> each.peer().stopReceiving());
-    }
-
-    void startReceiving() {
-        setReceiving(true).forEach(each -> each.startReceiving(isRunning()));
-    }
-
-    /**
-     * Sets whether messages are received, and returns the existing peers. Peers that are added later inherit the new
-     * value.
-     */
-    private synchronized List<PeerConnections> setReceiving(boolean value) {
-        receiving = value;
-        return List.copyOf(peers.values());
+    /** See {@link LocalNode#replace}. */
+    void replaceNode(@Nullable RaftCallback next) {
+        environment.node().replace(next);
+        peers.values().forEach(each -> each.nodeReplaced(isRunning()));
     }
 
     /** Closes the outbound streams gracefully, so that peers do not log this member's shutdown as a failure. */

@@ -2,6 +2,7 @@ package dev.rafthttp.internal.client;
 
 import dev.rafthttp.PeerStatus.ProbeStatus;
 import dev.rafthttp.internal.client.connector.AnyHostClient;
+import dev.rafthttp.internal.peer.Incarnation;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Protocol;
@@ -145,9 +146,8 @@ final class Prober {
                                     : Optional.empty();
                             if (peerTime.isPresent()) {
                                 peer.duplicates()
-                                        .probed(result.getResponse()
-                                                .getHeaders()
-                                                .get(Protocol.INSTANCE_DIGEST));
+                                        .probed(Incarnation.of(
+                                                result.getResponse().getHeaders()::get));
                             }
                             recordResult(roundTrip, peerTime);
                         } finally {

@@ -12,6 +12,7 @@ import dev.rafthttp.internal.jetty.ContentReader;
 import dev.rafthttp.internal.peer.DialedStream;
 import dev.rafthttp.internal.peer.Extensions;
 import dev.rafthttp.internal.peer.InboundStream;
+import dev.rafthttp.internal.peer.LocalNode.Recipient;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.StreamReceiver;
@@ -48,6 +49,7 @@ final class PullStream implements DialedStream, InboundStream, ContentReader.Sin
 
     private final PeerEnvironment environment;
     private final Peer peer;
+    private final Recipient recipient;
     private final StreamType type;
     private final URI url;
     private final Listener listener;
@@ -84,15 +86,14 @@ final class PullStream implements DialedStream, InboundStream, ContentReader.Sin
             CompletionStage<Void> previousClosed) {
         this.environment = environment;
         this.peer = peer;
+        this.recipient = environment.node().recipient();
         this.type = type;
         this.url = url;
         this.listener = listener;
         this.previousClosed = previousClosed;
         this.bytesUntilRenewal = HttpScheme.HTTPS.is(url.getScheme()) ? KeyLimit.BYTES / 4 : Long.MAX_VALUE;
-        request = new AbortableRequest(http.newRequest(url)
-                .tag(peer.id())
+        request = new AbortableRequest(headers.prepare(http.newRequest(url), peer)
                 .path(Protocol.pullPath(type, environment.config().memberId()))
-                .headers(headers)
                 .headers(fields -> fields.put(Protocol.RAFT_TO, peer.id().toString()))
                 .headers(fields -> peer.ownLimits().writeTo(fields::put, Extensions.NONE))
                 // Disable Jetty's idle timeout. The receiver enforces its own read timeout, which it suspends during
@@ -150,7 +151,7 @@ final class PullStream implements DialedStream, InboundStream, ContentReader.Sin
         }
         try {
             StreamReceiver receiver = peer.inbound(type)
-                    .accept(this, environment.config().timers().readTimeout());
+                    .accept(recipient, this, environment.config().timers().readTimeout());
             accepted = receiver;
             Throwable closed = closeCause.get();
             if (closed != null) {

@@ -9,6 +9,7 @@ import dev.rafthttp.internal.peer.AcknowledgementReader;
 import dev.rafthttp.internal.peer.Connector.Passage;
 import dev.rafthttp.internal.peer.DialedStream;
 import dev.rafthttp.internal.peer.Extensions;
+import dev.rafthttp.internal.peer.Incarnation;
 import dev.rafthttp.internal.peer.OutboundStream;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
@@ -62,6 +63,7 @@ final class PushStream implements DialedStream, StreamSink {
     private final AtomicReference<@Nullable Throwable> closeCause = new AtomicReference<>();
     private final AbortableRequest request;
     private volatile @Nullable OutboundStream attached;
+    private volatile @Nullable Incarnation reader;
 
     // Whether the request has been sent. Tracked here because the response may arrive before Jetty reports the request
     // as sent.
@@ -97,13 +99,11 @@ final class PushStream implements DialedStream, StreamSink {
         this.listener = listener;
         this.trial = timeoutNanos -> new StreamTrial(environment, http, headers, peer, url, timeoutNanos);
 
-        request = new AbortableRequest(http.newRequest(url)
-                .tag(peer.id())
+        request = new AbortableRequest(headers.prepare(http.newRequest(url), peer)
                 .method(HttpMethod.POST)
                 .path(Protocol.pushPath(type))
-                .headers(headers::addNumbered)
+                .headers(headers::addSequence)
                 .headers(fields -> fields.put(Protocol.RAFT_TO, peer.id().toString())
-                        .put(Protocol.DIAL, headers.nextDial())
                         .put(Protocol.EXTENSIONS, offer.header().orElse(""))
                         .put(HttpHeader.EXPECT, HttpHeaderValue.CONTINUE.asString()))
                 // WIRE: the body is not sent until the peer responds with 200; a 100 response is not enough. The Expect
@@ -123,10 +123,10 @@ final class PushStream implements DialedStream, StreamSink {
                 .onResponseSuccess(this::responseEnded));
     }
 
-    private void read(AcknowledgementReader reader, ByteBuffer content) {
+    private void read(AcknowledgementReader acks, ByteBuffer content) {
         try {
             if (closeCause.get() == null) {
-                reader.read(content);
+                acks.read(content);
             }
         } catch (PeerUnreachableException e) {
             close(e);
@@ -175,7 +175,7 @@ final class PushStream implements DialedStream, StreamSink {
         if (response.getHeaders().contains(Protocol.CLUSTER_ID)) {
             hasMemberResponded = true;
         }
-        RequestHeaders.learnIncarnation(cluster, peer, response);
+        reader = Incarnation.of(response.getHeaders()::get);
         ResponseErrors.closeUnlessSuccess(cluster, response, HttpStatus.OK_200);
         if (response.getStatus() != HttpStatus.OK_200 || closeCause.get() != null) {
             return;
@@ -244,6 +244,11 @@ final class PushStream implements DialedStream, StreamSink {
                 closeCause.get() instanceof RaftTransportException transportError
                         ? transportError
                         : ResponseErrors.ofStream(cluster, peer.id(), url, result, errorBody));
+    }
+
+    @Override
+    public @Nullable Incarnation reader() {
+        return reader;
     }
 
     @Override

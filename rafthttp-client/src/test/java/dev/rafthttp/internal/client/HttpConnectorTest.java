@@ -10,7 +10,6 @@ import dev.rafthttp.internal.protocol.Protocol;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -47,7 +46,7 @@ class HttpConnectorTest {
                 (to, message, outcome) -> outcome.failed(new IllegalStateException("unexpected post")));
         CompletableFuture<Boolean> found = new CompletableFuture<>();
 
-        new HttpConnector(environment, client.jetty(), new RequestHeaders(environment, UUID.randomUUID()), peer)
+        new HttpConnector(environment, client.jetty(), new RequestHeaders(environment), peer)
                 .findPeer(url, found::complete);
 
         assertThat(found).succeedsWithin(Duration.ofSeconds(30)).isEqualTo(expected);

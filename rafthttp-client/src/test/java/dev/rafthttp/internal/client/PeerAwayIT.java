@@ -15,7 +15,6 @@ import dev.rafthttp.testkit.LogLines;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
-import java.util.UUID;
 import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.client.transport.HttpDestination;
 import org.junit.jupiter.api.Test;
@@ -40,7 +39,7 @@ class PeerAwayIT {
             PeerConnections peer = new PeerConnections(
                     environment,
                     http,
-                    new RequestHeaders(environment, UUID.randomUUID()),
+                    new RequestHeaders(environment),
                     new SnapshotScheduler(environment.config(), environment.scheduler()),
                     new MemberId(TestMessages.REMOTE),
                     List.of(url),

@@ -100,7 +100,7 @@ class PullStreamTest {
                                     "X-Server-Version: 3.6.0",
                                     "X-Min-Cluster-Version: 3.0.0",
                                     "X-Etcd-Cluster-ID: c1",
-                                    "X-Rafthttp-Instance: (a UUID)",
+                                    "X-Rafthttp-Incarnation: (a UUID)",
                                     "X-PeerURLs: http://10.0.0.1:2380,http://10.0.0.2:2380",
                                     "X-Rafthttp-Max-Message-Bytes: " + maxMessageBytes,
                                     "X-Raft-To: b2"));

@@ -65,12 +65,11 @@ class PushStreamTest {
                                     "Content-Type: application/octet-stream",
                                     "Expect: 100-continue",
                                     "X-Rafthttp-Extensions: full-acks, quiet, groups, crc32c",
-                                    "X-Rafthttp-Dial: " + (request.equals(STREAM_MSGAPP) ? 1 : 2),
                                     "X-Server-From: a1",
                                     "X-Server-Version: 3.6.0",
                                     "X-Min-Cluster-Version: 3.0.0",
                                     "X-Etcd-Cluster-ID: c1",
-                                    "X-Rafthttp-Instance: (a UUID)",
+                                    "X-Rafthttp-Incarnation: (a UUID)",
                                     "X-Rafthttp-Sequence: (a number)",
                                     "X-PeerURLs: http://10.0.0.1:2380,http://10.0.0.2:2380",
                                     "X-Raft-To: b2"));

@@ -50,7 +50,7 @@ record ReceivedHeaders(String requestLine, List<String> fields) {
      */
     List<String> knownFields() {
         return fields.stream()
-                .map(field -> field.replaceFirst("(X-Rafthttp-Instance: )[0-9a-f-]{36}$", "$1(a UUID)"))
+                .map(field -> field.replaceFirst("(X-Rafthttp-Incarnation: )[0-9a-f-]{36}$", "$1(a UUID)"))
                 .map(field -> field.replaceFirst("(X-Rafthttp-Sequence: )\\d+$", "$1(a number)"))
                 .toList();
     }

@@ -11,7 +11,6 @@ import dev.rafthttp.testkit.LogLines;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
-import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.client.Request;
@@ -102,7 +101,7 @@ class RequestFailureTest {
     @ParameterizedTest
     @FieldSource("FAILURES")
     void shouldRedialWhenDialThrows(Throwable failure) {
-        RequestHeaders headers = new RequestHeaders(environment, UUID.randomUUID());
+        RequestHeaders headers = new RequestHeaders(environment);
         try (LogLines log = LogLines.named("dev.rafthttp.internal.peer.StreamDialer")) {
             new Dialers(environment, new HttpConnector(environment, throwing(failure), headers, peer), peer).start();
             assertThat(requests).hasValue(2);

@@ -64,6 +64,11 @@ public final class BatchSender implements DialedStream, StreamSink {
          * @return a handle that aborts the post
          */
         Cancellable post(Batch batch, Outcome outcome);
+
+        /** Implements {@link StreamSink#reader}. Valid once the first batch has been accepted. */
+        default @Nullable Incarnation reader() {
+            return null;
+        }
     }
 
     /** Receives the outcome of a post. */
@@ -144,6 +149,11 @@ public final class BatchSender implements DialedStream, StreamSink {
                         "peer " + peer.id() + " did not accept the stream within " + timeoutMillis + " ms"));
             }
         });
+    }
+
+    @Override
+    public @Nullable Incarnation reader() {
+        return transport.reader();
     }
 
     @Override

@@ -56,6 +56,11 @@ final class BlockSink implements StreamSink, StreamSink.WriteCompletion {
     }
 
     @Override
+    public @Nullable Incarnation reader() {
+        return sink.reader();
+    }
+
+    @Override
     public void write(ByteBuffer piece, WriteCompletion done) {
         boolean compresses = policy != null && policy.compresses(piece.remaining(), now());
         if (compresses && BlockEncoder.isLarge(piece.remaining())) {

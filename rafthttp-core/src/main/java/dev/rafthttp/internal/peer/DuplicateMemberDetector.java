@@ -30,7 +30,7 @@ public final class DuplicateMemberDetector {
     /** The process that was last accepted on each lane. */
     private final Map<StreamType, StreamOrigin> accepted = new EnumMap<>(StreamType.class);
 
-    private @Nullable String probedDigest;
+    private @Nullable Incarnation probed;
     private @Nullable StreamOrigin lastReplaced;
     private @Nullable StreamOrigin lastReturned;
     private @Nullable StreamOrigin lastRejected;
@@ -44,9 +44,9 @@ public final class DuplicateMemberDetector {
         this.isMessageStreamAlive = isMessageStreamAlive;
     }
 
-    /** Records the {@code X-Rafthttp-Instance-Digest} header of a probe response, or null if the header was absent. */
-    public synchronized void probed(@Nullable String instanceDigest) {
-        probedDigest = instanceDigest;
+    /** Records the incarnation that responded to a probe, or null if the response stated none. */
+    public synchronized void probed(@Nullable Incarnation responder) {
+        probed = responder;
     }
 
     /**
@@ -86,10 +86,10 @@ public final class DuplicateMemberDetector {
                 : Optional.empty();
     }
 
-    /** Returns whether a lane's stream is open and was dialed by a process without an instance ID, such as etcd. */
+    /** Returns whether a lane's stream is open and was dialed by a process without an incarnation, such as etcd. */
     synchronized boolean isDialedByEtcd(StreamType type) {
         StreamOrigin holder = accepted.get(type);
-        return holder != null && isOpen.test(type) && holder.instance().isEmpty();
+        return holder != null && isOpen.test(type) && holder.incarnation() == null;
     }
 
     private @Nullable StreamOrigin otherHolder(StreamType type, StreamOrigin origin) {
@@ -98,6 +98,6 @@ public final class DuplicateMemberDetector {
     }
 
     private boolean isProbed(StreamOrigin origin) {
-        return probedDigest != null && probedDigest.equals(StreamOrigin.digestOf(origin.instance()));
+        return probed != null && probed.isSameProcessAs(origin.incarnation());
     }
 }

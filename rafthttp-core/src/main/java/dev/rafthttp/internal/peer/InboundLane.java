@@ -3,6 +3,7 @@ package dev.rafthttp.internal.peer;
 import dev.rafthttp.Direction;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.peer.LocalNode.Recipient;
 import dev.rafthttp.internal.stats.PeerEvents;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.spi.PeerEvent;
@@ -46,7 +47,7 @@ public final class InboundLane {
     /** The current stream. Volatile because the threads that validate requests also read it. */
     private volatile @Nullable StreamReceiver current;
 
-    private DialNumber lastDial = DialNumber.NONE;
+    private @Nullable RequestId lastDial;
     private @Nullable Throwable closeCause;
 
     InboundLane(
@@ -64,25 +65,33 @@ public final class InboundLane {
         this.limits = limits;
     }
 
-    /** Accepts a stream that has neither a dial number nor extensions. */
-    public StreamReceiver accept(InboundStream stream, Duration timeout) {
-        return accept(stream, timeout, DialNumber.NONE, Extensions.NONE);
+    /** Accepts a stream that has neither a sequence number nor extensions. */
+    public StreamReceiver accept(Recipient recipient, InboundStream stream, Duration timeout) {
+        return accept(recipient, stream, timeout, null, Extensions.NONE);
     }
 
     /**
      * Accepts a stream and replaces the current one. If a stream from a later dial has already been accepted, closes
      * the new stream instead.
      *
+     * @param recipient the recipient at the time when the stream was requested
      * @param timeout the idle timeout of the stream
+     * @param dial the request that opens the stream. Streams without one replace each other in arrival order
      * @throws PeerUnreachableException if the peer has been removed
      */
-    public StreamReceiver accept(InboundStream stream, Duration timeout, DialNumber dial, Extensions extensions) {
+    public StreamReceiver accept(
+            Recipient recipient,
+            InboundStream stream,
+            Duration timeout,
+            @Nullable RequestId dial,
+            Extensions extensions) {
         if (inbox.isClosed()) {
             throw new PeerUnreachableException("peer " + events.peer() + " has been removed");
         }
         StreamReceiver receiver = new StreamReceiver(
                 environment,
                 inbox,
+                recipient,
                 events,
                 this,
                 mailbox,
@@ -97,16 +106,17 @@ public final class InboundLane {
                 timeout.toNanos());
         mailbox.execute(() -> {
             accepted(receiver, dial);
-            closeIfNotReceiving();
+            closeIfStale();
         });
         return receiver;
     }
 
     /** Accepts a batched stream, whose later posts refer to it by {@code id}. */
-    public BatchReceiver acceptBatches(String id, DialNumber dial, Extensions extensions) {
+    public BatchReceiver acceptBatches(
+            Recipient recipient, String id, @Nullable RequestId dial, Extensions extensions) {
         Duration timeout = environment.config().timers().streamTimeout();
-        BatchReceiver receiver =
-                new BatchReceiver(environment, extensions, stream -> accept(stream, timeout, dial, extensions));
+        BatchReceiver receiver = new BatchReceiver(
+                environment, extensions, stream -> accept(recipient, stream, timeout, dial, extensions));
         batches.values().removeIf(BatchReceiver::isClosed);
         batches.put(id, receiver);
         return receiver;
@@ -128,10 +138,10 @@ public final class InboundLane {
                 && receiver.isAlive(environment.scheduler().nanoTime(), MAX_MISSED_HEARTBEATS * interval);
     }
 
-    /** Closes the open stream if no Raft node is attached. Thread-safe. */
-    void closeIfNotReceiving() {
+    /** Closes the open stream if its Raft node has detached. Thread-safe. */
+    void closeIfStale() {
         StreamReceiver receiver = open();
-        if (receiver != null && !inbox.isReceiving()) {
+        if (receiver != null && !receiver.recipient().isAttached()) {
             receiver.close(new PeerUnreachableException("the local Raft node has detached"));
         }
     }
@@ -175,8 +185,8 @@ public final class InboundLane {
     }
 
     /** Replaces the current stream, or closes the new one if a later dial has superseded it. */
-    private void accepted(StreamReceiver receiver, DialNumber dial) {
-        if (dial.isSupersededBy(lastDial)) {
+    private void accepted(StreamReceiver receiver, @Nullable RequestId dial) {
+        if (dial != null && dial.precedes(lastDial)) {
             receiver.close(new PeerUnreachableException("stream superseded by a newer connection attempt"));
             return;
         }
@@ -210,7 +220,7 @@ public final class InboundLane {
     void ended(StreamReceiver receiver, Throwable cause, boolean isGraceful) {
         if (receiver.equals(current)) {
             current = null;
-            StreamEnd abrupt = inbox.isReceiving() ? StreamEnd.LOST : StreamEnd.CANCELED;
+            StreamEnd abrupt = receiver.recipient().isAttached() ? StreamEnd.LOST : StreamEnd.CANCELED;
             StreamEnd end = isGraceful ? StreamEnd.GRACEFUL : abrupt;
             events.emit(new PeerEvent.StreamClosed(type, Direction.INBOUND, cause, end));
         }

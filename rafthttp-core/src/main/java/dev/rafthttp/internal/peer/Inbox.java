@@ -6,7 +6,9 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.error.NodeDetachedException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.peer.LocalNode.Recipient;
 import dev.rafthttp.internal.protocol.MessageRules;
 import dev.rafthttp.internal.protocol.RemovalCheck;
 import dev.rafthttp.internal.queue.GroupDispatcher;
@@ -21,7 +23,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -29,39 +30,37 @@ import org.jspecify.annotations.Nullable;
  * Validates the messages from one peer and delivers them to Raft. Drops all messages while the peer is paused.
  * Thread-safe.
  *
+ * <p>Each message is delivered to the {@link Recipient} of its stream, post or upload, or not at all; see {@link
+ * #nodeOf}.
+ *
  * <p>Backpressure from Raft normally pauses the stream or post that carried the message. Group messages and proposals
  * wait in a bounded backlog instead, so that reading continues. The proposal backlog corresponds to etcd's {@code
  * propc}. Raft does not accept proposals while there is no leader, so waiting proposals must not block the votes that
  * would elect one.
  */
 public final class Inbox {
-    private final RaftCallback callback;
+    private final PeerEnvironment environment;
     private final MemberId peer;
     private final PeerEvents events;
     private final MessageRules rules;
-    private final GroupDispatcher dispatcher;
     private final Consumer<Envelope> backlogFull;
     private final PendingPosts pendingPosts;
-    private final AtomicInteger epoch = new AtomicInteger();
     private volatile boolean paused;
     private volatile boolean closed;
-    private volatile boolean receiving = true;
+
+    /** The backlog of the last node that needed one. Replaced with this object's lock held. */
+    private volatile @Nullable Backlog backlog;
 
     /** @param backlogFull receives each group message that does not fit in the backlog */
     Inbox(MemberId peer, PeerEnvironment environment, PeerEvents events, Consumer<Envelope> backlogFull) {
         TransportConfig config = environment.config();
-        this.callback = environment.callback();
+        this.environment = environment;
         this.peer = peer;
         this.events = events;
-        this.rules = new MessageRules(config.memberId(), new RemovalCheck(callback), config.unknownTypes());
+        this.rules =
+                new MessageRules(config.memberId(), new RemovalCheck(environment.callback()), config.unknownTypes());
         this.backlogFull = backlogFull;
         this.pendingPosts = new PendingPosts(environment.memory());
-        this.dispatcher = new GroupDispatcher(
-                environment.memory(),
-                config.capacities().queueMessages(),
-                environment.scheduler()::nanoTime,
-                environment.executor(),
-                new BacklogHandler());
     }
 
     public PendingPosts pendingPosts() {
@@ -78,7 +77,7 @@ public final class Inbox {
      * @return a stage that completes when reading may continue, or fails if Raft throws a fatal error; null if the
      *     message was rejected and counted as dropped
      */
-    @Nullable CompletionStage<Void> take(Lane lane, Envelope envelope) {
+    @Nullable CompletionStage<Void> take(Recipient recipient, Lane lane, Envelope envelope) {
         // Messages are also rejected once this peer has been closed. A closed peer's streams stay open until its
         // mailbox processes the close, and a replacement peer may already have delivered newer messages by then.
         DropReason rejected = rejection(lane, envelope);
@@ -86,24 +85,67 @@ public final class Inbox {
             dropped(lane, envelope, rejected);
             return null;
         }
-        if (envelope.group() != Envelope.NO_GROUP) {
-            // Always treat the message as accepted. The backlog counts its own drops, which can occur long after the
-            // message has been acknowledged.
-            dispatcher.dispatch(envelope);
-            return RaftCallback.ACCEPTED;
+        boolean isInGroup = envelope.group() != Envelope.NO_GROUP;
+        if (!isInGroup && envelope.message().getType() != MessageType.MsgProp) {
+            return process(recipient, lane, envelope);
         }
-        if (envelope.message().getType() == MessageType.MsgProp) {
-            return dispatcher.dispatch(envelope) ? RaftCallback.ACCEPTED : null;
+        Backlog current = backlog;
+        if (current == null || !current.recipient.equals(recipient)) {
+            current = openBacklog(recipient);
         }
-        return process(lane, envelope);
+        // Always treat a group's message as accepted. The backlog counts its own drops, which can occur long after the
+        // message has been acknowledged.
+        return current.dispatcher.dispatch(envelope) || isInGroup ? RaftCallback.ACCEPTED : null;
+    }
+
+    /** Returns the recipient's backlog, which is closed if the node has detached or the peer is closed. */
+    private Backlog openBacklog(Recipient recipient) {
+        Backlog opened = new Backlog(recipient);
+        Backlog stale = opened;
+        synchronized (this) {
+            Backlog current = backlog;
+            if (current != null && current.recipient.equals(recipient)) {
+                return current;
+            }
+            if (recipient.isAttached() && !closed) {
+                stale = current;
+                backlog = opened;
+            }
+        }
+        if (stale != null) {
+            stale.dispatcher.close();
+        }
+        return opened;
+    }
+
+    /**
+     * Returns the node to which a message is about to be delivered. If that node has detached, counts the message as
+     * dropped and returns null. Every delivery passes this check; earlier ones only avoid needless work.
+     */
+    private @Nullable RaftCallback nodeOf(Recipient recipient, Lane lane, Envelope envelope) {
+        RaftCallback node = recipient.node();
+        if (node == null) {
+            dropped(lane, envelope, DropReason.NO_NODE);
+        }
+        return node;
+    }
+
+    /**
+     * Returns the node to which a post or snapshot is about to be delivered.
+     *
+     * @throws NodeDetachedException if that node has detached. The message has been counted as dropped
+     */
+    public RaftCallback requireNode(Recipient recipient, Envelope posted) {
+        RaftCallback node = nodeOf(recipient, Lane.PIPELINE, posted);
+        if (node == null) {
+            throw new NodeDetachedException();
+        }
+        return node;
     }
 
     private @Nullable DropReason rejection(Lane lane, Envelope envelope) {
         if (closed) {
             return DropReason.CLOSED;
-        }
-        if (!receiving) {
-            return DropReason.NO_NODE;
         }
         return paused ? DropReason.PAUSED : check(lane, envelope);
     }
@@ -118,21 +160,26 @@ public final class Inbox {
         events.droppedReceived(lane, envelope, reason);
     }
 
-    private CompletionStage<Void> callRaft(Envelope envelope) throws Exception {
-        return Objects.requireNonNull(callback.process(envelope), "RaftCallback.process returned null");
+    private static CompletionStage<Void> callRaft(RaftCallback node, Envelope envelope) throws Exception {
+        return Objects.requireNonNull(node.process(envelope), "RaftCallback.process returned null");
     }
 
-    private CompletionStage<Void> process(Lane lane, Envelope envelope) {
+    /** Passes a message to Raft. Returns null if it was dropped instead. */
+    private @Nullable CompletionStage<Void> process(Recipient recipient, Lane lane, Envelope envelope) {
+        RaftCallback node = nodeOf(recipient, lane, envelope);
+        if (node == null) {
+            return null;
+        }
         MessageType type = envelope.message().getType();
         CompletionStage<Void> accepted;
         try {
-            accepted = callRaft(envelope);
+            accepted = callRaft(node, envelope);
         } catch (Exception | Error e) {
-            return failed(lane, type, e);
+            return failed(recipient, lane, type, e);
         }
         return Stages.isDone(accepted)
                 ? RaftCallback.ACCEPTED
-                : accepted.exceptionallyCompose(failure -> failed(lane, type, Failures.cause(failure)));
+                : accepted.exceptionallyCompose(failure -> failed(recipient, lane, type, Failures.cause(failure)));
     }
 
     /**
@@ -140,7 +187,7 @@ public final class Inbox {
      *
      * @throws Error if the failure is fatal, so that the stream is closed
      */
-    private CompletionStage<Void> failed(Lane lane, MessageType type, Throwable failure) {
+    private CompletionStage<Void> failed(Recipient recipient, Lane lane, MessageType type, Throwable failure) {
         if (failure instanceof Error error && FatalErrors.isFatal(error)) {
             FatalErrors.report(error);
             throw error;
@@ -150,21 +197,35 @@ public final class Inbox {
         }
         // Do not count the failure if the Raft node has detached. In that case, the sidecar fails the pending messages
         // and counts them itself.
-        if (receiving) {
+        if (recipient.isAttached()) {
             events.emit(new PeerEvent.ProcessFailed(lane, type, failure));
         }
         return RaftCallback.ACCEPTED;
     }
 
-    /** Handles messages from the backlog. Failures never close the stream, because other groups share it. */
-    private final class BacklogHandler implements GroupDispatcher.Handler {
+    /** The messages that wait for one node. Failures never close the stream, because other groups share it. */
+    private final class Backlog implements GroupDispatcher.Handler {
+        private final Recipient recipient;
+        private final GroupDispatcher dispatcher;
+
+        Backlog(Recipient recipient) {
+            this.recipient = recipient;
+            this.dispatcher = new GroupDispatcher(
+                    environment.memory(),
+                    environment.config().capacities().queueMessages(),
+                    environment.scheduler()::nanoTime,
+                    environment.executor(),
+                    this);
+        }
+
         @Override
         public CompletionStage<Void> process(Envelope envelope) {
             Lane lane = laneOf(envelope);
             MessageType type = envelope.message().getType();
             CompletionStage<Void> accepted;
             try {
-                accepted = Inbox.this.process(lane, envelope);
+                accepted = Objects.requireNonNullElse(
+                        Inbox.this.process(recipient, lane, envelope), RaftCallback.ACCEPTED);
             } catch (Error reported) {
                 accepted = CompletableFuture.failedStage(reported);
             }
@@ -179,7 +240,7 @@ public final class Inbox {
         @Override
         public void dropped(Envelope envelope, DropReason reason) {
             if (reason != DropReason.BACKLOG_FULL) {
-                Inbox.this.dropped(laneOf(envelope), envelope, reason);
+                Inbox.this.dropped(laneOf(envelope), envelope, closed ? reason : DropReason.NO_NODE);
             } else if (envelope.group() == Envelope.NO_GROUP) {
                 // Do not report the drop to Raft, because the peer is still reachable.
                 Inbox.this.dropped(Lane.MESSAGE, envelope, DropReason.PROPOSALS_FULL);
@@ -199,12 +260,14 @@ public final class Inbox {
      * Delivers a posted message.
      *
      * @return the result of {@link RaftCallback#process}
-     * @throws Exception if the callback throws, or the peer is paused
+     * @throws Exception if the callback throws, the node has detached, or the peer is paused
      */
-    public CompletionStage<Void> deliverPost(Message m) throws Exception {
+    public CompletionStage<Void> deliverPost(Recipient recipient, Message m) throws Exception {
+        Envelope envelope = new Envelope(peer, Envelope.NO_GROUP, m);
+        RaftCallback node = requireNode(recipient, envelope);
         acceptPost(m);
         try {
-            CompletionStage<Void> accepted = callRaft(new Envelope(peer, Envelope.NO_GROUP, m));
+            CompletionStage<Void> accepted = callRaft(node, envelope);
             return Stages.isDone(accepted)
                     ? RaftCallback.ACCEPTED
                     : accepted.whenComplete((done, failure) -> {
@@ -268,36 +331,33 @@ public final class Inbox {
         this.paused = paused;
     }
 
-    public boolean isReceiving() {
-        return receiving;
+    /** Returns the recipient of a stream or upload that begins now. */
+    public Recipient recipient() {
+        return environment.node().recipient();
     }
 
-    /**
-     * Returns the current epoch, which is incremented whenever receiving stops. A snapshot may be delivered only if the
-     * epoch has not changed since its transfer began.
-     */
-    public int epoch() {
-        return epoch.get();
+    public boolean isReceiving() {
+        return recipient().isAttached();
     }
 
     boolean isClosed() {
         return closed;
     }
 
-    public void startReceiving() {
-        receiving = true;
-    }
-
-    /** Drops the backlog, and drops all further stream messages until {@link #startReceiving} is called. */
-    void stopReceiving() {
-        epoch.incrementAndGet();
-        receiving = false;
-        dispatcher.discard(DropReason.NO_NODE);
+    /** Drops the backlog if its node has detached or the peer is closed. */
+    void discardStaleBacklog() {
+        Backlog current;
+        synchronized (this) {
+            current = backlog;
+        }
+        if (current != null && (closed || !current.recipient.isAttached())) {
+            current.dispatcher.close();
+        }
     }
 
     /** Drops the backlog and all later messages from streams. */
     void close() {
         closed = true;
-        dispatcher.close();
+        discardStaleBacklog();
     }
 }

@@ -1,43 +1,45 @@
 package dev.rafthttp.internal.peer;
 
-import dev.rafthttp.Dialect;
 import dev.rafthttp.internal.protocol.Protocol;
-import java.net.ConnectException;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the peer's last known {@link Protocol#INCARNATION}. Each post includes this value, so that the peer rejects
- * posts that were sent before it restarted. Thread-safe.
+ * Identifies one Raft node in one process. See "Incarnations" in docs/reference/protocol.md.
+ *
+ * @param process an ID that is new for each transport
+ * @param node the number of Raft nodes that have detached from that transport
  */
-public final class Incarnation {
-    private final Dialect dialect;
-    private volatile @Nullable String value;
-
-    Incarnation(Dialect dialect) {
-        this.dialect = dialect;
-    }
+public record Incarnation(String process, long node) {
+    private static final Pattern SYNTAX = Pattern.compile("([A-Za-z0-9-]{1,64})(?:\\.([1-9]\\d{0,17}))?");
 
     /**
-     * Returns the incarnation, or null if it is unknown. A post without an incarnation is accepted even after a
-     * restart.
+     * Returns the incarnation that sent a request or response, or null if it states no valid one, as with etcd.
+     *
+     * @param header returns the value of a header, or null
      */
-    public @Nullable String get() {
-        // Streams in etcd's dialect do not announce the incarnation, so a stored value would be stale after the peer
-        // restarts.
-        return dialect == Dialect.PUSH ? value : null;
+    public static @Nullable Incarnation of(Function<String, @Nullable String> header) {
+        Matcher parts = SYNTAX.matcher(Objects.requireNonNullElse(header.apply(Protocol.INCARNATION), ""));
+        return parts.matches()
+                ? new Incarnation(parts.group(1), parts.group(2) == null ? 0 : Long.parseLong(parts.group(2)))
+                : null;
     }
 
-    public void set(@Nullable String value) {
-        this.value = value;
+    public boolean isSameProcessAs(@Nullable Incarnation other) {
+        return other != null && process.equals(other.process);
     }
 
-    /**
-     * Clears the stored incarnation if the connection was refused, because the peer may be restarting. A restarted peer
-     * would reject posts that include its old incarnation.
-     */
-    public void requestFailed(Throwable failure) {
-        if (failure instanceof ConnectException || failure.getCause() instanceof ConnectException) {
-            value = null;
-        }
+    /** Returns whether {@code other} is a later node of the same process. */
+    boolean precedes(@Nullable Incarnation other) {
+        return other != null && isSameProcessAs(other) && node < other.node;
+    }
+
+    /** Returns the header value. */
+    @Override
+    public String toString() {
+        return node == 0 ? process : process + "." + node;
     }
 }

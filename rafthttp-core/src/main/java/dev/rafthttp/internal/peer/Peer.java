@@ -87,7 +87,6 @@ public final class Peer {
 
     private final Watchdog watchdog;
     private final DuplicateMemberDetector duplicates;
-    private final Incarnation incarnation;
     private final TrustChecks trustChecks = new TrustChecks();
 
     private final AtomicReference<State> state = new AtomicReference<>(State.RUNNING);
@@ -130,7 +129,6 @@ public final class Peer {
         this.watchdog = new Watchdog(environment, this);
         this.duplicates = new DuplicateMemberDetector(
                 this::hasStreamDialedByPeer, () -> dialect == Dialect.PUSH && inboundMessage.isAlive());
-        this.incarnation = new Incarnation(dialect);
     }
 
     /** Queues a message and flushes its lane. Never blocks or throws. */
@@ -315,7 +313,6 @@ public final class Peer {
 
     /** Detaches a lane after a failed dial, and switches to the peer's next URL. */
     void dialFailed(StreamType type, URI url, RaftTransportException cause, boolean isCanceled) {
-        incarnation.requestFailed(cause);
         urls.dialFailed(url);
         writer(type).dialFailed();
         events.emit(new PeerEvent.DialFailed(type, cause, isCanceled));
@@ -350,14 +347,11 @@ public final class Peer {
         inbox.setPaused(paused);
     }
 
-    /**
-     * Closes the inbound streams and discards the backlog before returning. Call {@link Inbox#startReceiving} to
-     * resume.
-     */
-    public void stopReceiving() {
-        inbox.stopReceiving();
-        inboundMsgApp.closeIfNotReceiving();
-        inboundMessage.closeIfNotReceiving();
+    /** Closes the inbound streams and discards the backlog, if their Raft node has detached. */
+    public void nodeReplaced() {
+        inbox.discardStaleBacklog();
+        inboundMsgApp.closeIfStale();
+        inboundMessage.closeIfStale();
     }
 
     /** Closes all streams and drops all queued messages. */
@@ -467,8 +461,14 @@ public final class Peer {
         return duplicates;
     }
 
-    public Incarnation incarnation() {
-        return incarnation;
+    /** Returns the peer's last known incarnation, to which posts are addressed, or null if it is unknown. */
+    public @Nullable Incarnation incarnation() {
+        return pipeline.addressee();
+    }
+
+    /** Records the incarnation that a response stated, or null if the peer states none or is not running. */
+    public void incarnationAnnounced(@Nullable Incarnation incarnation) {
+        pipeline.address(incarnation);
     }
 
     public TrustChecks trustChecks() {

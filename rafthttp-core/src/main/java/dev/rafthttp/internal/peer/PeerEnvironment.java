@@ -10,6 +10,7 @@ import dev.rafthttp.internal.stats.RaftReports;
 import dev.rafthttp.internal.util.Scheduler;
 import dev.rafthttp.spi.TransportListener;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
@@ -18,7 +19,8 @@ import org.slf4j.event.Level;
 /**
  * The dependencies shared by all peers of a transport.
  *
- * @param callback delivers messages to the Raft node
+ * @param callback the application's callback. Messages are delivered through {@code node} instead
+ * @param node tracks the attached Raft node
  * @param reports delivers all other events to the Raft node
  * @param executor runs reports, backlogged proposals and the write scheduler. It must start a task even while others
  *     block, and must never reject one. During shutdown it may run tasks on the caller's thread
@@ -28,6 +30,7 @@ import org.slf4j.event.Level;
 public record PeerEnvironment(
         TransportConfig config,
         RaftCallback callback,
+        LocalNode node,
         RaftReports reports,
         Scheduler scheduler,
         Executor executor,
@@ -48,6 +51,7 @@ public record PeerEnvironment(
         this(
                 config,
                 callback,
+                new LocalNode(UUID.randomUUID().toString(), callback),
                 new RaftReports(callback, executor, scheduler, hooks),
                 scheduler,
                 executor,

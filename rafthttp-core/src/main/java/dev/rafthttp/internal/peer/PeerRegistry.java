@@ -5,7 +5,6 @@ import dev.rafthttp.MemberId;
 import java.net.URI;
 import java.util.List;
 import java.util.Optional;
-import java.util.UUID;
 
 /** The server's view of the current peers. Implemented by the client module's peer manager. Thread-safe. */
 public interface PeerRegistry {
@@ -25,9 +24,6 @@ public interface PeerRegistry {
      */
     boolean introduced(MemberId id, List<URI> urls, Dialect dialect);
 
-    /** Returns how many times this member has stopped receiving because its Raft node detached. */
-    int receiveEpoch();
-
     /**
      * Records the valid URLs that a peer advertises. If the remote policy allows these URLs, they are used as a
      * fallback in case the peer has moved.
@@ -39,7 +35,4 @@ public interface PeerRegistry {
 
     /** Returns whether the transport is started and not closed. */
     boolean isRunning();
-
-    /** Returns the ID that distinguishes this process from others with the same member ID. */
-    UUID instance();
 }

@@ -21,6 +21,7 @@ import java.net.URI;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -48,6 +49,9 @@ final class Pipeline {
 
     /** Atomic because status queries read it outside the mailbox. */
     private final AtomicInteger inFlight = new AtomicInteger();
+
+    /** The incarnation to which the queued messages were sent, or null if it is unknown. Written in the mailbox. */
+    private volatile @Nullable Incarnation addressee;
 
     private int bulkInFlight;
 
@@ -78,6 +82,24 @@ final class Pipeline {
         }
         flusher.signal();
         return true;
+    }
+
+    @Nullable Incarnation addressee() {
+        return addressee;
+    }
+
+    /** Addresses later posts to an incarnation, and drops the messages that were queued for another one. */
+    void address(@Nullable Incarnation next) {
+        mailbox.execute(() -> {
+            // A slow response may state an incarnation that has since been replaced.
+            if (next != null && next.precedes(addressee)) {
+                return;
+            }
+            if (addressee != null && !addressee.equals(next)) {
+                queue.clear(DropReason.STREAM_LOST);
+            }
+            addressee = next;
+        });
     }
 
     /** Drops the queued messages and any that are offered later. Posts in flight end when the HTTP client is closed. */

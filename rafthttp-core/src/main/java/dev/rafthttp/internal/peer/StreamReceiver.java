@@ -13,6 +13,7 @@ import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.memory.DecoderMemory;
+import dev.rafthttp.internal.peer.LocalNode.Recipient;
 import dev.rafthttp.internal.stats.BatchCounter;
 import dev.rafthttp.internal.stats.PeerEvents;
 import dev.rafthttp.internal.util.Clock;
@@ -78,6 +79,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     }
 
     private final Inbox inbox;
+    private final Recipient recipient;
     private final PeerEvents events;
     private final InboundLane lane;
     private final Mailbox mailbox;
@@ -126,6 +128,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     StreamReceiver(
             PeerEnvironment environment,
             Inbox inbox,
+            Recipient recipient,
             PeerEvents events,
             InboundLane lane,
             Mailbox mailbox,
@@ -134,6 +137,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
             InboundStream stream,
             long timeoutNanos) {
         this.inbox = inbox;
+        this.recipient = recipient;
         this.events = events;
         this.lane = lane;
         this.mailbox = mailbox;
@@ -261,7 +265,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     public boolean envelope(Envelope envelope, int encodedBytes) {
         failIfClosed();
         memory.beginDelivery();
-        CompletionStage<Void> stage = inbox.take(type().lane(), envelope);
+        CompletionStage<Void> stage = inbox.take(recipient, type().lane(), envelope);
         if (stage == null) {
             increment(rejected);
         } else {
@@ -404,6 +408,10 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         if (!decoder.isAtFrameBoundary()) {
             decoder = new MessageDecoder(FrameLimits.DEFAULT);
         }
+    }
+
+    Recipient recipient() {
+        return recipient;
     }
 
     boolean isClosed() {

@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.peer;
 
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /** The destination of an outbound stream: a request body or a response body. */
 public interface StreamSink {
@@ -18,6 +19,11 @@ public interface StreamSink {
 
     /** Closes the stream and its connection, failing any write in flight. Thread-safe, idempotent and non-blocking. */
     void close(Throwable cause);
+
+    /** Returns the incarnation that reads the stream, or null if it stated none, as with etcd. */
+    default @Nullable Incarnation reader() {
+        return null;
+    }
 
     /** Receives the outcome of a write. */
     interface WriteCompletion {

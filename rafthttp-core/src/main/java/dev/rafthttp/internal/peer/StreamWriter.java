@@ -90,6 +90,9 @@ final class StreamWriter {
     private Phase unattached;
     private @Nullable OutboundStream current;
 
+    /** The incarnation to which the queued messages were sent, or null if it is unknown. */
+    private @Nullable Incarnation addressee;
+
     /** The reason why the lane was closed, or null while it is open. */
     private @Nullable Throwable closeCause;
 
@@ -236,6 +239,7 @@ final class StreamWriter {
     }
 
     private void dropQueued() {
+        addressee = null;
         queue.clear(closeCause == null ? DropReason.STREAM_LOST : DropReason.CLOSED);
     }
 
@@ -253,19 +257,25 @@ final class StreamWriter {
             StreamSink sink, FrameEncoder encoder, boolean acknowledged, Extensions extensions, StreamLimits limits) {
         OutboundStream stream = new OutboundStream(
                 new Events(), mailbox, type, events, config, clock, sink, encoder, acknowledged, extensions, limits);
-        mailbox.execute(() -> adopt(stream));
+        mailbox.execute(() -> adopt(stream, sink.reader()));
         return stream;
     }
 
-    private void adopt(OutboundStream stream) {
+    private void adopt(OutboundStream stream, @Nullable Incarnation reader) {
         if (closeCause != null) {
             stream.closeSink(closeCause);
             return;
         }
+        // WIRE: etcd states no incarnation. It never renews a stream, so if it replaces one, it may have restarted.
+        boolean hasRestarted = addressee == null ? current != null : !addressee.equals(reader);
         if (current != null) {
             // Use CONNECTING so that messages do not fall back to another lane while the stream is being replaced.
             end(current, new PeerUnreachableException("replaced by a newer stream"), Phase.CONNECTING);
         }
+        if (hasRestarted) {
+            dropQueued();
+        }
+        addressee = reader;
         current = stream;
         lastAckNanos = clock.nanoTime();
         idleAllowanceNanos = stream.idleAllowanceNanos();

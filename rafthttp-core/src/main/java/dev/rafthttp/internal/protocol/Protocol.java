@@ -49,9 +49,6 @@ public final class Protocol {
     /** Maximum number of bytes echoed. */
     public static final int MAX_ECHO_BYTES = 16;
 
-    /** Push stream request header: a decimal number that increases with each dial of the same {@link #INSTANCE}. */
-    public static final String DIAL = "X-Rafthttp-Dial";
-
     /** Batch request header: the stream ID, which consists of 1 to 64 letters, digits or hyphens. */
     public static final String STREAM_ID = "X-Rafthttp-Stream";
 
@@ -87,29 +84,18 @@ public final class Protocol {
     /** The sender's own URLs, comma-separated. */
     public static final String PEER_URLS = "X-PeerURLs";
     /**
-     * A UUID that identifies the sender's process and changes on each restart.
+     * The incarnation of the member that sends the request or response.
      *
      * <p>WIRE: an extension, which etcd neither sends nor reads.
-     */
-    public static final String INSTANCE = "X-Rafthttp-Instance";
-    /**
-     * Probe response header: the hex SHA-256 of the responder's {@link #INSTANCE}. Identifies the process at a member's
-     * URL without revealing the value needed to impersonate it.
-     *
-     * <p>WIRE: an extension, which etcd neither sends nor reads.
-     */
-    public static final String INSTANCE_DIGEST = "X-Rafthttp-Instance-Digest";
-
-    /**
-     * Response header for requests with a sequence number: an opaque value that changes when the responder's process or
-     * Raft node restarts. Posts and batches include the last value that the sender has seen. If that value is outdated,
-     * the receiver rejects the request, because it may be stale or a duplicate.
      */
     public static final String INCARNATION = "X-Rafthttp-Incarnation";
 
+    /** Request header of posts and batches: the only {@link #INCARNATION} that may accept the request. */
+    public static final String TO_INCARNATION = "X-Rafthttp-To-Incarnation";
+
     /**
-     * Request header of push streams, batches, posts and uploads: a decimal number that increases with each request
-     * from the same {@link #INSTANCE}. The receiver processes a request with a given number at most once.
+     * Request header: a decimal number that increases with each request from the same process. The receiver handles a
+     * number at most once, and uses it to order the dials of a lane.
      */
     public static final String SEQUENCE = "X-Rafthttp-Sequence";
 

@@ -5,6 +5,7 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.internal.error.ClusterMismatchException;
 import dev.rafthttp.internal.error.IncompatibleVersionException;
+import dev.rafthttp.internal.error.NodeDetachedException;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
@@ -215,6 +216,9 @@ public enum RejectionReason {
      * reported by the next hop.
      */
     public static RejectionReason ofSnapshot(Throwable cause) {
+        if (cause instanceof NodeDetachedException) {
+            return NODE_DETACHED;
+        }
         RejectionReason own = cause instanceof RejectedExecutionException ? SNAPSHOT_CLOSING : SNAPSHOT_NOT_PROCESSED;
         return of(RequestKind.POST, cause).orElse(own);
     }

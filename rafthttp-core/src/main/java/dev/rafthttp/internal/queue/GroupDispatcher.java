@@ -33,7 +33,7 @@ public final class GroupDispatcher {
         /**
          * Reports a message that will not be processed.
          *
-         * @param reason {@link DropReason#BACKLOG_FULL}, {@link DropReason#CLOSED}, or the argument of {@link #discard}
+         * @param reason {@link DropReason#BACKLOG_FULL} or {@link DropReason#CLOSED}
          */
         void dropped(Envelope envelope, DropReason reason);
     }
@@ -132,11 +132,6 @@ public final class GroupDispatcher {
                 resumeAfter(processed, flow);
             }
         }
-    }
-
-    /** Drops the queued messages. */
-    public void discard(DropReason reason) {
-        backlog.clear(reason);
     }
 
     /** Drops all queued messages. Messages that are dispatched afterward are dropped as well. */

@@ -9,7 +9,9 @@ import dev.rafthttp.SnapshotProgress.RetryReason;
 import dev.rafthttp.SnapshotProgress.State;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.MemoryLimitException;
+import dev.rafthttp.internal.error.NodeDetachedException;
 import dev.rafthttp.internal.memory.Quota;
+import dev.rafthttp.internal.peer.LocalNode.Recipient;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.SnapshotReceipt;
@@ -74,7 +76,7 @@ final class InboundUpload {
     private final long group;
     private final long term;
     private final long index;
-    private final int epoch;
+    private final Recipient recipient;
     private final Path path;
     private final PartialFile file;
     private final SnapshotReceipt receipt;
@@ -125,7 +127,7 @@ final class InboundUpload {
         group = offer.group();
         term = offer.term();
         index = offer.index();
-        epoch = sender.inbox().epoch();
+        recipient = sender.inbox().recipient();
         path = directory.pathOf(sender.id(), offer);
         directory.acquire(path);
         try {
@@ -338,11 +340,8 @@ final class InboundUpload {
         CompletionStage<Void> outcome;
         try {
             Message message = extract(charge, staged.file());
-            if (sender.inbox().epoch() != epoch) {
-                throw nodeDetached();
-            }
             sender.inbox().acceptPost(message);
-            outcome = staged.deliver(new Envelope(sender.id(), group, message), inline);
+            outcome = staged.deliver(sender.inbox(), recipient, new Envelope(sender.id(), group, message), inline);
         } catch (IOException | RuntimeException | Error e) {
             outcome = CompletableFuture.failedStage(e);
         }
@@ -423,14 +422,9 @@ final class InboundUpload {
      * resume.
      */
     void abortIfNodeDetached() {
-        if (phase != Phase.COMPLETING && sender.inbox().epoch() != epoch) {
-            end(rejectionFor(nodeDetached()), false);
+        if (phase != Phase.COMPLETING && !recipient.isAttached()) {
+            end(rejectionFor(new NodeDetachedException()), false);
         }
-    }
-
-    private static SnapshotRejectedException nodeDetached() {
-        return new SnapshotRejectedException(
-                RejectionReason.NODE_DETACHED, "the snapshot was sent to a Raft node that has since detached");
     }
 
     private void fail(Throwable cause) {

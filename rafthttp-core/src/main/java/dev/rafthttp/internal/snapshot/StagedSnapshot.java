@@ -1,6 +1,8 @@
 package dev.rafthttp.internal.snapshot;
 
 import dev.rafthttp.Envelope;
+import dev.rafthttp.internal.peer.Inbox;
+import dev.rafthttp.internal.peer.LocalNode.Recipient;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.SafeFiles;
@@ -63,12 +65,14 @@ public final class StagedSnapshot {
     }
 
     /** Passes the complete file to the receiver. Never throws. Call {@link #discard} when the stage completes. */
-    public CompletionStage<Void> deliver(Envelope snapshot, boolean inline) {
+    public CompletionStage<Void> deliver(Inbox inbox, Recipient recipient, Envelope snapshot, boolean inline) {
         try {
+            inbox.requireNode(recipient, snapshot);
             SnapshotReceiver target =
                     inline ? environment.hooks().inlineSnapshots().orElseThrow() : receiver;
             return Objects.requireNonNull(
-                    target.receive(snapshot, file, this::process), "SnapshotReceiver.receive returned null");
+                    target.receive(snapshot, file, stored -> process(inbox, recipient, stored)),
+                    "SnapshotReceiver.receive returned null");
         } catch (IOException e) {
             return CompletableFuture.failedStage(SnapshotRejectedException.notSaved(e));
         } catch (RuntimeException | Error e) {
@@ -76,9 +80,10 @@ public final class StagedSnapshot {
         }
     }
 
-    private CompletionStage<Void> process(Envelope snapshot) {
+    /** Passes the message to Raft. The node may have detached while the receiver was storing the data. */
+    private static CompletionStage<Void> process(Inbox inbox, Recipient recipient, Envelope snapshot) {
         try {
-            return environment.callback().processSnapshot(snapshot);
+            return inbox.requireNode(recipient, snapshot).processSnapshot(snapshot);
         } catch (Exception | Error e) {
             return CompletableFuture.failedStage(e);
         }

@@ -19,7 +19,7 @@ class BatchReceiverTest {
 
     private final PeerBench bench = new PeerBench();
     private final BatchReceiver receiver =
-            bench.peer.inbound(StreamType.MESSAGE).acceptBatches("one", new DialNumber("process", 2), Extensions.NONE);
+            bench.peer.inbound(StreamType.MESSAGE).acceptBatches(bench.peer.inbox().recipient(), "one", new RequestId("process", 2), Extensions.NONE);
 
     /**
      * Posts a batch and returns a list that collects its outcomes. Each outcome is either a response with the number of
@@ -139,7 +139,7 @@ class BatchReceiverTest {
 
         BatchReceiver newer = bench.peer
                 .inbound(StreamType.MESSAGE)
-                .acceptBatches("two", new DialNumber("process", 3), Extensions.NONE);
+                .acceptBatches(bench.peer.inbox().recipient(), "two", new RequestId("process", 3), Extensions.NONE);
         bench.raft.backpressure().release();
         bench.pass(1000);
 
@@ -162,13 +162,13 @@ class BatchReceiverTest {
 
     @Test
     void shouldKeepStreamWhenStaleDialsArrive() {
-        DialNumber earlier = new DialNumber("process", 1);
+        RequestId earlier = new RequestId("process", 1);
         List<Throwable> closed = new ArrayList<>();
 
         bench.peer
                 .inbound(StreamType.MESSAGE)
-                .accept(new ScriptedInbound(closed::add), PeerBench.MAX_SILENCE, earlier, Extensions.NONE);
-        BatchReceiver late = bench.peer.inbound(StreamType.MESSAGE).acceptBatches("late", earlier, Extensions.NONE);
+                .accept(bench.peer.inbox().recipient(), new ScriptedInbound(closed::add), PeerBench.MAX_SILENCE, earlier, Extensions.NONE);
+        BatchReceiver late = bench.peer.inbound(StreamType.MESSAGE).acceptBatches(bench.peer.inbox().recipient(), "late", earlier, Extensions.NONE);
 
         assertThat(closed).hasSize(1);
         assertThat(late.isClosed()).isTrue();
@@ -178,7 +178,7 @@ class BatchReceiverTest {
 
     @Test
     void shouldReplaceStreamWhenRestartedPeerUsesLowerDialNumber() {
-        bench.peer.inbound(StreamType.MESSAGE).acceptBatches("new", new DialNumber("restarted", 1), Extensions.NONE);
+        bench.peer.inbound(StreamType.MESSAGE).acceptBatches(bench.peer.inbox().recipient(), "new", new RequestId("restarted", 1), Extensions.NONE);
 
         assertThat(receiver.isClosed()).isTrue();
     }

@@ -100,7 +100,7 @@ class BlockStreamTest {
         closed.close(LOST);
         assertThat(deflate.nativeBytes()).as("after close").isZero();
 
-        bench.peer.inbound(StreamType.MESSAGE).acceptBatches("id", DialNumber.NONE, extensions);
+        bench.peer.inbound(StreamType.MESSAGE).acceptBatches(bench.peer.inbox().recipient(), "id", null, extensions);
         bench.pass(2_000);
         assertThat(deflate.nativeBytes()).as("after the idle timeout").isZero();
 
@@ -137,7 +137,7 @@ class BlockStreamTest {
 
         bench.peer
                 .inbound(StreamType.MESSAGE)
-                .acceptBatches("id", DialNumber.NONE, extensions)
+                .acceptBatches(bench.peer.inbox().recipient(), "id", null, extensions)
                 .receive(new Batch(0, Batch.Position.MIDDLE, body), new BatchReceiver.Responder() {
                     @Override
                     public void respond(Batch.Response response) {
@@ -164,7 +164,7 @@ class BlockStreamTest {
     private StreamReceiver accept(InboundStream stream) {
         return bench.peer
                 .inbound(StreamType.MESSAGE)
-                .accept(stream, PeerBench.MAX_SILENCE, DialNumber.NONE, extensions);
+                .accept(bench.peer.inbox().recipient(), stream, PeerBench.MAX_SILENCE, null, extensions);
     }
 
     private byte[] written(Message... messages) {

@@ -11,8 +11,8 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class DuplicateMemberDetectorTest {
-    private static final StreamOrigin ETCD = new StreamOrigin("10.0.0.1", 1000, "http://10.0.0.1:2380", "");
-    private static final StreamOrigin OTHER_ETCD = new StreamOrigin("10.0.0.2", 2000, "http://10.0.0.2:2380", "");
+    private static final StreamOrigin ETCD = new StreamOrigin("10.0.0.1", 1000, "http://10.0.0.1:2380", null);
+    private static final StreamOrigin OTHER_ETCD = new StreamOrigin("10.0.0.2", 2000, "http://10.0.0.2:2380", null);
     private static final StreamOrigin FIRST = instance("first");
     private static final StreamOrigin SECOND = instance("second");
 
@@ -22,7 +22,7 @@ class DuplicateMemberDetectorTest {
             new DuplicateMemberDetector(open::containsKey, () -> alive.contains(open.get(StreamType.MESSAGE)));
 
     private static StreamOrigin instance(String id) {
-        return new StreamOrigin("10.0.0.1", 1, "http://10.0.0.1:2380", id);
+        return new StreamOrigin("10.0.0.1", 1, "http://10.0.0.1:2380", new Incarnation(id, 0));
     }
 
     private Optional<StreamOrigin> dial(StreamType type, StreamOrigin origin) {
@@ -147,7 +147,7 @@ class DuplicateMemberDetectorTest {
         alive.add(ETCD);
         for (int port = 0; port < 100; port++) {
             assertAccepted(ETCD);
-            assertAccepted(new StreamOrigin(ETCD.host(), port, ETCD.urls(), ""));
+            assertAccepted(new StreamOrigin(ETCD.host(), port, ETCD.urls(), null));
         }
     }
 
@@ -165,7 +165,7 @@ class DuplicateMemberDetectorTest {
         assertAccepted(FIRST);
         assertRejected(SECOND, FIRST);
 
-        detector.probed(StreamOrigin.digestOf("second"));
+        detector.probed(new Incarnation("second", 1));
 
         assertThat(detector.checkPost(SECOND)).isEmpty();
         assertAccepted(SECOND);
@@ -174,11 +174,11 @@ class DuplicateMemberDetectorTest {
 
     @Test
     void shouldAcceptRestartedProcessAfterProbe() {
-        detector.probed(StreamOrigin.digestOf("first"));
+        detector.probed(new Incarnation("first", 1));
         assertAccepted(FIRST);
         assertRejected(SECOND, FIRST);
 
-        detector.probed(StreamOrigin.digestOf("second"));
+        detector.probed(new Incarnation("second", 1));
 
         assertAccepted(SECOND);
     }

@@ -168,7 +168,7 @@ class FailureTest {
         List<Throwable> causes = new ArrayList<>();
 
         peer.inbound(StreamType.MESSAGE)
-                .accept(new ScriptedInbound(causes::add), Duration.ofSeconds(3))
+                .accept(peer.inbox().recipient(), new ScriptedInbound(causes::add), Duration.ofSeconds(3))
                 .begin();
 
         assertThat(causes).containsExactly(failure);
@@ -196,7 +196,7 @@ class FailureTest {
             send(peer, heartbeat(i));
         }
         assertThat(poster.posts()).hasSize(40);
-        StreamReceiver receiver = peer.inbound(StreamType.MESSAGE).accept(new ScriptedInbound(), Duration.ofSeconds(3));
+        StreamReceiver receiver = peer.inbound(StreamType.MESSAGE).accept(peer.inbox().recipient(), new ScriptedInbound(), Duration.ofSeconds(3));
         receiver.receive(PeerBench.frames(heartbeat(7), heartbeat(8)));
         receiver.close(new IOException("reset"));
         assertThat(fixture.raft.processed()).hasSize(2);

@@ -80,7 +80,7 @@ final class PeerBench {
 
     /** Accepts an inbound stream. */
     StreamReceiver accept(StreamType type, InboundStream stream) {
-        return peer.inbound(type).accept(stream, MAX_SILENCE);
+        return peer.inbound(type).accept(peer.inbox().recipient(), stream, MAX_SILENCE);
     }
 
     StreamReceiver accept(StreamType type) {

@@ -280,7 +280,7 @@ class PeerReceiveTest {
 
     @Test
     void shouldDeliverPostOnCallerThread() throws Exception {
-        bench.peer.inbox().deliverPost(heartbeat(1));
+        bench.peer.inbox().deliverPost(bench.peer.inbox().recipient(), heartbeat(1));
 
         assertThat(bench.processed()).containsExactly("MsgHeartbeat 1");
         assertThat(bench.peer.status().received()).isEqualTo(1);
@@ -295,7 +295,7 @@ class PeerReceiveTest {
             throw full;
         });
 
-        assertThatThrownBy(() -> bench.peer.inbox().deliverPost(heartbeat(1))).isSameAs(full);
+        assertThatThrownBy(() -> bench.peer.inbox().deliverPost(bench.peer.inbox().recipient(), heartbeat(1))).isSameAs(full);
         assertThat(bench.metrics.count("processFailed", Lane.PIPELINE, MessageType.MsgHeartbeat))
                 .isEqualTo(1);
     }
@@ -304,7 +304,7 @@ class PeerReceiveTest {
     void shouldRejectPostWhilePaused() {
         bench.peer.setPaused(true);
 
-        assertThatThrownBy(() -> bench.peer.inbox().deliverPost(heartbeat(1))).hasMessage("peer 2 is paused");
+        assertThatThrownBy(() -> bench.peer.inbox().deliverPost(bench.peer.inbox().recipient(), heartbeat(1))).hasMessage("peer 2 is paused");
         assertThat(bench.status(Lane.PIPELINE).dropped()).containsExactly(entry(DropReason.PAUSED, 1L));
     }
 
@@ -312,7 +312,7 @@ class PeerReceiveTest {
     void shouldNotReportDroppedInboundSnapshot() {
         bench.peer.setPaused(true);
 
-        assertThatThrownBy(() -> bench.peer.inbox().deliverPost(snapshot(1))).hasMessage("peer 2 is paused");
+        assertThatThrownBy(() -> bench.peer.inbox().deliverPost(bench.peer.inbox().recipient(), snapshot(1))).hasMessage("peer 2 is paused");
         bench.settle();
 
         assertThat(bench.raft.snapshots()).isEmpty();
@@ -335,8 +335,8 @@ class PeerReceiveTest {
 
     @Test
     void shouldRejectOtherProcessWhileStreamIsActive() {
-        StreamOrigin one = new StreamOrigin("10.0.0.1", 1, "", "one");
-        StreamOrigin other = new StreamOrigin("10.0.0.1", 2, "", "");
+        StreamOrigin one = new StreamOrigin("10.0.0.1", 1, "", new Incarnation("one", 0));
+        StreamOrigin other = new StreamOrigin("10.0.0.1", 2, "", null);
         assertThat(conflictingOrigin(one)).isEmpty();
         StreamReceiver stream = bench.accept(StreamType.MESSAGE);
         stream.receive(frames(heartbeat(1)));
@@ -396,7 +396,7 @@ class PeerReceiveTest {
     void shouldDeliverUnknownMessageTypeOnlyWhenEnabled(boolean enabled) throws Exception {
         PeerBench bench = new PeerBench(config -> config.unknownTypes(enabled), false);
         Peer peer = bench.peer;
-        StreamReceiver receiver = peer.inbound(StreamType.MESSAGE).accept(new ScriptedInbound(), PeerBench.MAX_SILENCE);
+        StreamReceiver receiver = peer.inbound(StreamType.MESSAGE).accept(peer.inbox().recipient(), new ScriptedInbound(), PeerBench.MAX_SILENCE);
         // Message type 99 is undefined.
         Message unknown = Message.parseFrom(new byte[] {0x08, 99});
 

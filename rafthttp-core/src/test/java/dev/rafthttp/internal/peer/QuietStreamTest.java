@@ -182,7 +182,7 @@ class QuietStreamTest {
             OutboundStream stream = bench.peer.writer(type).attach(sink, encoder, true, QUIET, StreamLimits.UNSTATED);
             receiver = bench.peer
                     .inbound(type)
-                    .accept(new ScriptedInbound(), config.timers().streamTimeout(), DialNumber.NONE, QUIET);
+                    .accept(bench.peer.inbox().recipient(), new ScriptedInbound(), config.timers().streamTimeout(), null, QUIET);
             AckWriter.Output output = (bytes, completion) -> {
                 acks++;
                 if (!isSilent) {

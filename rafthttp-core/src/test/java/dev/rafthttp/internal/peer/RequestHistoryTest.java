@@ -8,50 +8,33 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class RequestHistoryTest {
     private static final MemberId SENDER = new MemberId(1);
 
-    private final RequestHistory<String> history = new RequestHistory<>("unknown");
+    private static final int MAX_SENDERS = RequestHistory.SPARE_SENDERS + 4;
 
-    /** Records a request. Returns "new" if it has not been seen before, and the original response otherwise. */
-    private String receive(String instance, long sequence) {
-        return history.putIfAbsent(
-                        new RequestHistory.RequestId(SENDER, instance, sequence),
-                        CompletableFuture.completedStage("response " + sequence))
-                .map(original -> original.toCompletableFuture().join())
-                .orElse("new");
+    private final RequestHistory history = new RequestHistory(() -> 2);
+
+    private boolean isNew(String process, long sequence) {
+        return history.add(SENDER, new RequestId(process, sequence));
     }
 
     @Test
-    void shouldReturnOriginalResponseWhenRequestIsRepeated() {
-        assertThat(List.of(receive("a", 7), receive("a", 3), receive("a", 7), receive("a", 3), receive("b", 7)))
-                .containsExactly("new", "new", "response 7", "response 3", "new");
+    void shouldDetectRepeatedRequestOfSameProcess() {
+        assertThat(List.of(isNew("a", 7), isNew("a", 3), isNew("a", 7), isNew("a", 3), isNew("b", 7)))
+                .containsExactly(true, true, false, false, true);
     }
 
     @Test
-    void shouldTrackFewSendersInRelay() {
-        RequestHistory<String> small = RequestHistory.forRelay("unknown", () -> 2);
-        CompletionStage<String> response = CompletableFuture.completedStage("response");
-        for (int instance = 0; instance <= 20; instance++) {
-            small.putIfAbsent(new RequestHistory.RequestId(SENDER, "i" + instance, 1), response);
+    void shouldEvictLeastRecentlyActiveSender() {
+        for (int process = 0; process <= MAX_SENDERS; process++) {
+            isNew("p" + process, 1);
         }
 
-        assertThat(small.putIfAbsent(new RequestHistory.RequestId(SENDER, "i1", 1), response))
-                .isPresent();
-        assertThat(small.putIfAbsent(new RequestHistory.RequestId(SENDER, "i0", 1), response))
-                .isEmpty();
-    }
-
-    @Test
-    void shouldDetectDuplicateRequestAfterResponseIsEvicted() {
-        LongStream.rangeClosed(0, RequestHistory.MAX_RESPONSES).forEach(sequence -> receive("a", sequence));
-
-        assertThat(receive("a", 0)).isEqualTo("unknown");
+        assertThat(isNew("p1", 1)).isFalse();
+        assertThat(isNew("p0", 1)).isTrue();
     }
 
     @Test
@@ -65,7 +48,7 @@ class RequestHistoryTest {
             highest = Math.max(highest, sequence);
             boolean isNew = highest - sequence < RequestHistory.WINDOW && seen.add(sequence);
 
-            assertThat(receive("a", sequence).equals("new"))
+            assertThat(isNew("a", sequence))
                     .as("number %d", sequence)
                     .isEqualTo(isNew);
         }
@@ -73,11 +56,11 @@ class RequestHistoryTest {
 
     @Test
     void shouldNotEvictActiveSender() {
-        receive("a", 1);
-        for (int i = 0; i < 2 * RequestHistory.MAX_SENDERS; i++) {
-            receive("other-" + i, 1);
+        isNew("a", 1);
+        for (int i = 0; i < 2 * MAX_SENDERS; i++) {
+            isNew("other-" + i, 1);
 
-            assertThat(receive("a", 1)).isEqualTo("response 1");
+            assertThat(isNew("a", 1)).isFalse();
         }
     }
 }

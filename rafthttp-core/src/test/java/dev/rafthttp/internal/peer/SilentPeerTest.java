@@ -28,7 +28,7 @@ class SilentPeerTest {
     private StreamReceiver pull(PeerBench bench) {
         bench.peer.attach(StreamType.MESSAGE, sink, false);
         StreamReceiver receiver =
-                bench.peer.inbound(StreamType.MESSAGE).accept(new ScriptedInbound(closed::add), Duration.ofSeconds(5));
+                bench.peer.inbound(StreamType.MESSAGE).accept(bench.peer.inbox().recipient(), new ScriptedInbound(closed::add), Duration.ofSeconds(5));
         receiveHeartbeat(bench, receiver);
         return receiver;
     }

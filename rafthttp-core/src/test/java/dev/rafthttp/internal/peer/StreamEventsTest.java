@@ -66,7 +66,7 @@ class StreamEventsTest {
     }
 
     private StreamReceiver accept() {
-        return peer.inbound(StreamType.MESSAGE).accept(new ScriptedInbound(), Duration.ofSeconds(3));
+        return peer.inbound(StreamType.MESSAGE).accept(peer.inbox().recipient(), new ScriptedInbound(), Duration.ofSeconds(3));
     }
 
     @Test
@@ -81,7 +81,7 @@ class StreamEventsTest {
             @Override
             public void close(Throwable cause) {}
         };
-        StreamReceiver receiver = peer.inbound(StreamType.MESSAGE).accept(connection, Duration.ofSeconds(3));
+        StreamReceiver receiver = peer.inbound(StreamType.MESSAGE).accept(peer.inbox().recipient(), connection, Duration.ofSeconds(3));
         ByteBuffer frames = PeerBench.frames(heartbeat(1));
 
         assertThat(receiver.receive(frames)).isFalse();

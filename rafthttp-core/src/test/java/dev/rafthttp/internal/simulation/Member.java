@@ -8,10 +8,11 @@ import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.memory.MemoryBudget;
-import dev.rafthttp.internal.peer.DialNumber;
+import dev.rafthttp.internal.peer.LocalNode;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.RequestHistory;
+import dev.rafthttp.internal.peer.RequestId;
 import dev.rafthttp.internal.peer.WriteScheduler;
 import dev.rafthttp.internal.snapshot.SnapshotScheduler;
 import dev.rafthttp.internal.snapshot.Uploads;
@@ -25,7 +26,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -46,8 +46,8 @@ final class Member implements RaftCallback {
     final World.Host host;
     final TransportConfig config;
     final MemoryBudget received;
-    final String instance;
-    final RequestHistory<Optional<Runnable>> history = new RequestHistory<>(Optional.empty());
+    final LocalNode node;
+    final RequestHistory history = new RequestHistory(() -> links().size());
 
     CompletableFuture<Void> stall = CompletableFuture.completedFuture(null);
 
@@ -94,7 +94,7 @@ final class Member implements RaftCallback {
         this.checker = checker;
         this.config = config;
         this.id = config.memberId();
-        this.instance = "started at " + world.now();
+        this.node = new LocalNode("started-at-" + world.now(), this);
         this.host = world.new Host();
         this.received = config.memory();
         this.reports = new RaftReports(this, host, host, TransportHooks.NONE);
@@ -122,6 +122,7 @@ final class Member implements RaftCallback {
         return new PeerEnvironment(
                 config,
                 this,
+                node,
                 reports,
                 host,
                 host,
@@ -131,12 +132,8 @@ final class Member implements RaftCallback {
                 TransportHooks.NONE);
     }
 
-    DialNumber nextDial() {
-        return new DialNumber(instance, ++sequence);
-    }
-
-    RequestHistory.RequestId nextRequest() {
-        return new RequestHistory.RequestId(id, instance, ++sequence);
+    RequestId nextRequest() {
+        return new RequestId(node.incarnation().process(), ++sequence);
     }
 
     boolean isRunning() {
@@ -202,7 +199,7 @@ final class Member implements RaftCallback {
         try {
             return peer == null
                     ? CompletableFuture.failedStage(new IOException("sender not found"))
-                    : peer.inbox().deliverPost(message);
+                    : peer.inbox().deliverPost(peer.inbox().recipient(), message);
         } catch (Exception paused) {
             return CompletableFuture.failedStage(paused);
         }

@@ -13,13 +13,14 @@ import dev.rafthttp.internal.peer.Batch;
 import dev.rafthttp.internal.peer.BatchReceiver;
 import dev.rafthttp.internal.peer.BatchSender;
 import dev.rafthttp.internal.peer.Connector;
-import dev.rafthttp.internal.peer.DialNumber;
 import dev.rafthttp.internal.peer.DialedStream;
 import dev.rafthttp.internal.peer.Extensions;
 import dev.rafthttp.internal.peer.InboundStream;
+import dev.rafthttp.internal.peer.Incarnation;
 import dev.rafthttp.internal.peer.OutboundStream;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.Poster;
+import dev.rafthttp.internal.peer.RequestId;
 import dev.rafthttp.internal.peer.StreamReceiver;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectionReason;
@@ -188,12 +189,13 @@ final class Network {
             }
             outcome.begun();
             ReplayingProxy.Exchange exchange = new ReplayingProxy.Exchange(
+                    client.id,
                     client.nextRequest(),
-                    link.peer.incarnation().get(),
+                    link.peer.incarnation(),
                     (receiver, respond) -> receiver.deliverPost(client, message).whenComplete((taken, failure) -> {
                         link.acceptedPosts += failure == null ? 1 : 0;
                         respond.accept(() -> {
-                            link.peer.incarnation().set(receiver.instance);
+                            link.peer.incarnationAnnounced(receiver.node.incarnation());
                             if (failure == null) {
                                 outcome.delivered();
                             } else {
@@ -374,7 +376,7 @@ final class Network {
     }
 
     private final class Push extends Dial {
-        private final DialNumber dial = client.nextDial();
+        private final RequestId dial = client.nextRequest();
         private @Nullable OutboundStream stream;
 
         Push(Member client, Peer peer, StreamType type, Listener listener) {
@@ -391,7 +393,7 @@ final class Network {
                 });
             }
             far.send(() -> {
-                peer.incarnation().set(far.owner.instance);
+                peer.incarnationAnnounced(far.owner.node.incarnation());
                 attach(agreed);
             });
             // After the stream ends gracefully, the connection remains open so that the final acknowledgement can be
@@ -411,7 +413,7 @@ final class Network {
                 }
             };
             StreamReceiver receiver = sender.inbound(type)
-                    .accept(connection, far.owner.config.timers().streamTimeout(), dial, agreed);
+                    .accept(sender.inbox().recipient(), connection, far.owner.config.timers().streamTimeout(), dial, agreed);
             AckWriter acks = receiver.acknowledgeTo(far::write, far.owner.config);
             far.onClose(receiver::close);
             receive(far, receiver, () -> {
@@ -469,18 +471,23 @@ final class Network {
         private final StreamType type;
         private final DialedStream.Listener listener;
         private final BatchSender sender;
-        private final DialNumber dial;
+        private final RequestId dial;
         private final String id = Long.toHexString(world.random.nextLong());
         private Extensions agreed = Extensions.NONE;
-        private @Nullable String receiver;
+        private @Nullable Incarnation receiver;
 
         Batches(Member client, Peer peer, StreamType type, DialedStream.Listener listener) {
             this.client = client;
             this.peer = peer;
             this.type = type;
             this.listener = listener;
-            this.dial = client.nextDial();
+            this.dial = client.nextRequest();
             this.sender = new BatchSender(client.environment(TransportListener.NONE), peer, type, this, this);
+        }
+
+        @Override
+        public @Nullable Incarnation reader() {
+            return receiver;
         }
 
         @Override
@@ -490,7 +497,8 @@ final class Network {
                 return Cancellable.NONE;
             }
             ReplayingProxy.Exchange exchange = new ReplayingProxy.Exchange(
-                    client.nextRequest(),
+                    client.id,
+                    batch.position() == Batch.Position.FIRST ? dial : null,
                     receiver,
                     (server, respond) -> serve(server, respond, batch, outcome),
                     outcome::failed);
@@ -512,8 +520,8 @@ final class Network {
                 public void respond(Batch.Response response) {
                     send.accept(() -> {
                         if (batch.position() == Batch.Position.FIRST) {
-                            receiver = server.instance;
-                            peer.incarnation().set(receiver);
+                            receiver = server.node.incarnation();
+                            peer.incarnationAnnounced(receiver);
                             outcome.negotiated(agreed);
                         }
 
@@ -532,7 +540,7 @@ final class Network {
                     .or(() -> from.filter(known -> batch.position() == Batch.Position.FIRST)
                             .map(known -> {
                                 agreed = negotiate(client, server);
-                                return known.inbound(type).acceptBatches(id, dial, agreed);
+                                return known.inbound(type).acceptBatches(known.inbox().recipient(), id, dial, agreed);
                             }))
                     .ifPresentOrElse(
                             stream -> stream.receive(maybeCorrupt(batch), responder),
@@ -590,6 +598,7 @@ final class Network {
             far.ignoreFin();
             far.send(() -> {
                 granted = true;
+                peer.incarnationAnnounced(far.owner.node.incarnation());
                 near().pause();
                 turn.thenRun(this::accept);
             });
@@ -603,7 +612,7 @@ final class Network {
             }
             try {
                 StreamReceiver receiver =
-                        peer.inbound(type).accept(near(), client.config.timers().readTimeout());
+                        peer.inbound(type).accept(peer.inbox().recipient(), near(), client.config.timers().readTimeout());
                 receive(near(), receiver, () -> close(new EOFException("the peer ended the stream")));
                 receiver.begin();
                 opened(receiver::close);

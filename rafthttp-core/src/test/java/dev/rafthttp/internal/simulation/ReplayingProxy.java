@@ -3,15 +3,13 @@ package dev.rafthttp.internal.simulation;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.peer.RequestHistory;
+import dev.rafthttp.internal.peer.Incarnation;
+import dev.rafthttp.internal.peer.RequestId;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.protocol.RejectionResponse;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -19,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Forwards non-streaming requests to a member. While faults are enabled, it also delays and duplicates requests and
- * returns gateway errors. The receiving side mirrors the server module's {@code ReplayGuard}.
+ * returns gateway errors. The receiving side mirrors the server module's {@code ClusterGuard}.
  */
 final class ReplayingProxy {
     /**
@@ -35,13 +33,15 @@ final class ReplayingProxy {
     /**
      * One request. A response is modeled as a task that runs on the sender.
      *
-     * @param expectedInstance the only process allowed to accept the request, or null for any
+     * @param id null if the request is not numbered
+     * @param addressee the only incarnation allowed to accept the request, or null for any
      * @param handler handles the request on a member and supplies the response
      * @param inDoubt handles an error response that leaves the outcome unknown
      */
     record Exchange(
-            RequestHistory.RequestId id,
-            @Nullable String expectedInstance,
+            MemberId sender,
+            @Nullable RequestId id,
+            @Nullable Incarnation addressee,
             BiConsumer<Member, Consumer<Runnable>> handler,
             Consumer<RaftTransportException> inDoubt) {}
 
@@ -79,9 +79,9 @@ final class ReplayingProxy {
 
     private void serveLater(Exchange exchange, Member first) {
         world.after(world.random.nextLong(world.chance(2) ? 20 * World.MILLIS : MAX_DELAY), () -> {
-            // Forward the request to a restarted process only if the request names an instance ID. Without that ID, the
+            // Forward the request to a restarted process only if the request names an incarnation. Without one, the
             // new process cannot detect that the request is a duplicate.
-            Member server = exchange.expectedInstance == null ? first : members.apply(first.id);
+            Member server = exchange.addressee == null ? first : members.apply(first.id);
             server.host.execute(() -> {
                 if (server.isRunning()) {
                     serve(exchange, server, lost -> {});
@@ -96,18 +96,16 @@ final class ReplayingProxy {
                 RejectionReason.OUTCOME_UNKNOWN.status(),
                 Map.of(Protocol.CLUSTER_ID, List.of("1")),
                 RejectionReason.OUTCOME_UNKNOWN.text());
-        if (exchange.expectedInstance != null && !exchange.expectedInstance.equals(server.instance)) {
+        if (exchange.addressee != null && !exchange.addressee.equals(server.node.incarnation())) {
             checker.saw("request for a previous process");
             respond.accept(unknown);
             return;
         }
-        CompletableFuture<Optional<Runnable>> response = new CompletableFuture<>();
-        Optional<CompletionStage<Optional<Runnable>>> original = server.history.putIfAbsent(exchange.id, response);
-        original.orElse(response).thenAccept(known -> respond.accept(known.orElse(unknown)));
-        if (original.isPresent()) {
+        if (exchange.id != null && !server.history.add(exchange.sender, exchange.id)) {
             checker.saw("repeated request");
+            respond.accept(unknown);
         } else {
-            exchange.handler.accept(server, result -> response.complete(Optional.of(result)));
+            exchange.handler.accept(server, respond);
         }
     }
 

@@ -5,7 +5,7 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Peer;
-import dev.rafthttp.internal.peer.RequestHistory;
+import dev.rafthttp.internal.peer.RequestId;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.snapshot.SnapshotClient;
@@ -69,7 +69,7 @@ final class SnapshotRequests implements SnapshotClient {
         private boolean isDone;
         private boolean isCorrupted;
         private boolean isResponded;
-        private final RequestHistory.RequestId id = client.nextRequest();
+        private final RequestId id = client.nextRequest();
 
         Exchange(UploadRequest request, Outcome outcome) {
             this.outcome = outcome;
@@ -133,6 +133,7 @@ final class SnapshotRequests implements SnapshotClient {
             network.pass(
                     far,
                     new ReplayingProxy.Exchange(
+                            client.id,
                             id,
                             null,
                             (member, send) -> handle(member, request, send),

@@ -3,6 +3,7 @@ package dev.rafthttp.internal.simulation;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.error.CorruptFrameException;
 import dev.rafthttp.internal.peer.InboundStream;
+import dev.rafthttp.internal.peer.Incarnation;
 import dev.rafthttp.internal.peer.StreamReceiver;
 import dev.rafthttp.internal.peer.StreamSink;
 import java.io.EOFException;
@@ -126,6 +127,11 @@ final class Socket implements StreamSink, InboundStream {
             other.incoming.add(new Segment(other.lastDue, bytes, bytes.remaining(), event));
             other.owner.host.schedule(other::read, other.lastDue - world.now());
         }
+    }
+
+    @Override
+    public @Nullable Incarnation reader() {
+        return other.owner.node.incarnation();
     }
 
     @Override

@@ -13,9 +13,13 @@ import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.net.PeerUrls;
+import dev.rafthttp.internal.peer.Incarnation;
+import dev.rafthttp.internal.peer.LocalNode.Recipient;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.PeerRegistry;
+import dev.rafthttp.internal.peer.RequestHistory;
+import dev.rafthttp.internal.peer.RequestId;
 import dev.rafthttp.internal.peer.StreamOrigin;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectionReason;
@@ -47,7 +51,7 @@ import org.slf4j.event.Level;
 
 /**
  * Validates the headers of incoming requests and the messages in posts. The checks and their order match etcd's {@code
- * checkClusterCompatibilityFromHeader} and its handlers. Thread-safe; the only mutable state is in the log limiters.
+ * checkClusterCompatibilityFromHeader} and its handlers. Thread-safe.
  */
 final class ClusterGuard {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterGuard.class);
@@ -64,6 +68,7 @@ final class ClusterGuard {
     private final MemberBinding binding;
 
     private final ClientTrust trust;
+    private final RequestHistory history;
 
     private final RateLimitedLogger log;
 
@@ -73,6 +78,7 @@ final class ClusterGuard {
         this.config = environment.config();
         this.removed = new RemovalCheck(environment.callback());
         this.registry = registry;
+        this.history = new RequestHistory(() -> registry.all().size());
         this.binding = config.tls()
                 .filter(PeerTls::clientCertAuth)
                 .map(PeerTls::binding)
@@ -200,7 +206,7 @@ final class ClusterGuard {
      * Returns the sender ID from the request headers, provided that the cluster ID matches and the client certificate
      * is acceptable for that sender. The returned member may be unknown or removed.
      */
-    Optional<MemberId> authenticate(HttpServletRequest request) {
+    private Optional<MemberId> authenticate(HttpServletRequest request) {
         ConnectionMetaData connection = Exchanges.metaData(request);
         if (!RejectionReason.isFromMember(config.clusterId(), request::getHeader)
                 || trust.rejectionReason(connection).isPresent()) {
@@ -212,8 +218,39 @@ final class ClusterGuard {
                         .isEmpty());
     }
 
-    void addClusterId(HttpServletResponse response) {
-        response.setHeader(Protocol.CLUSTER_ID, config.clusterId().toString());
+    /**
+     * Binds a request to the Raft node that is attached now, and states that node's incarnation in the response. Call
+     * once, when the request begins.
+     */
+    Recipient bind(HttpServletRequest request, HttpServletResponse response) {
+        Recipient recipient = environment.node().recipient();
+        // WIRE: etcd receives only etcd's headers.
+        if (request.getHeader(Protocol.INCARNATION) != null
+                && authenticate(request).isPresent()) {
+            response.setHeader(Protocol.INCARNATION, recipient.incarnation().toString());
+        }
+        return recipient;
+    }
+
+    /** Rejects a request that is addressed to another incarnation, which may have accepted a copy of it. */
+    static void checkIncarnation(Recipient recipient, HttpServletRequest request) throws RejectedException {
+        String addressee = request.getHeader(Protocol.TO_INCARNATION);
+        if (addressee != null && !addressee.equals(recipient.incarnation().toString())) {
+            throw outcomeUnknown("request was sent to a previous incarnation of this member");
+        }
+    }
+
+    /** Records the sequence number of an authenticated request, and rejects the request if it is a repeat. */
+    void checkNotRepeated(HttpServletRequest request) throws RejectedException {
+        RequestId id = RequestId.of(request::getHeader);
+        if (id != null
+                && !authenticate(request).map(sender -> history.add(sender, id)).orElse(true)) {
+            throw outcomeUnknown("duplicate request");
+        }
+    }
+
+    private static RejectedException outcomeUnknown(String reason) {
+        return new RejectedException(RejectionReason.OUTCOME_UNKNOWN, reason, reason);
     }
 
     /** Rejects a sender whose certificate does not match its member ID. */
@@ -274,8 +311,8 @@ final class ClusterGuard {
     }
 
     /** Rejects a request that carries messages if no Raft node is attached to receive them. */
-    static void checkReceiving(Peer peer) throws RejectedException {
-        if (!peer.inbox().isReceiving()) {
+    static void checkReceiving(Recipient recipient) throws RejectedException {
+        if (!recipient.isAttached()) {
             throw new RejectedException(RejectionReason.NO_NODE, "no Raft node is attached");
         }
     }
@@ -299,7 +336,7 @@ final class ClusterGuard {
                 request.getRemoteAddr(),
                 request.getRemotePort(),
                 truncate(request.getHeader(Protocol.PEER_URLS)),
-                truncate(request.getHeader(Protocol.INSTANCE)));
+                Incarnation.of(request::getHeader));
     }
 
     private static void rejectIfDuplicate(Peer peer, StreamOrigin origin, Optional<StreamOrigin> existing)
@@ -339,17 +376,21 @@ final class ClusterGuard {
      *
      * @return the sender, or empty if the headers do not identify it
      */
-    Optional<Peer> checkPost(HttpServletRequest request, HttpServletResponse response) throws RejectedException {
+    Optional<Peer> checkPost(Recipient recipient, HttpServletRequest request, HttpServletResponse response)
+            throws RejectedException {
         if (!request.getMethod().equals("POST")) {
             response.setHeader("Allow", "POST");
             throw new RejectedException(RejectionReason.METHOD_NOT_ALLOWED, "allowed method: POST");
         }
-        addClusterId(response);
+        response.setHeader(Protocol.CLUSTER_ID, config.clusterId().toString());
+        // These checks come first, because any other rejection tells the sender that no copy is ever delivered.
+        checkIncarnation(recipient, request);
+        checkNotRepeated(request);
         checkCluster(request);
         Optional<Peer> sender = postSender(request);
         if (sender.isPresent()) {
             checkConnectionLimit(sender.get(), request);
-            checkReceiving(sender.get());
+            checkReceiving(recipient);
         }
         checkNotEncoded(request);
         return sender;
@@ -440,7 +481,6 @@ final class ClusterGuard {
                             + Long.toHexString(m.getTo()) + ", local member " + config.memberId() + "): "
                             + reason.label());
         }
-        checkReceiving(sender);
         return sender;
     }
 
@@ -460,7 +500,7 @@ final class ClusterGuard {
             return;
         }
         checkCertificate(id, urls, request);
-        Dialect guessed = request.getHeader(Protocol.INSTANCE) == null ? Dialect.ETCD : config.peerDialect();
+        Dialect guessed = request.getHeader(Protocol.INCARNATION) == null ? Dialect.ETCD : config.peerDialect();
         Dialect dialect = config.checksums() == Checksums.ON ? Dialect.PUSH : requestDialect.orElse(guessed);
         if (!registry.introduced(id, urls, dialect)) {
             throw new RejectedException(

@@ -66,7 +66,6 @@ final class Exchanges {
 
     /** Writes a complete response with a binary body asynchronously. */
     static void respond(AsyncContext exchange, ByteBuffer body, Runnable then) {
-        RecordedResponse.record(exchange, body);
         write(exchange, true, body, then);
     }
 
@@ -139,7 +138,6 @@ final class Exchanges {
     /** Aborts and completes a request. May be called from any thread. */
     static void abort(AsyncContext exchange) {
         try {
-            RecordedResponse.recordNone(exchange);
             aborter(exchange).run();
         } catch (IllegalStateException e) {
             LOG.debug("request already completed after a connection failure", e);
@@ -151,7 +149,6 @@ final class Exchanges {
     /** Completes a request. May be called from any thread. */
     static void complete(AsyncContext exchange) {
         try {
-            RecordedResponse.record(exchange, BufferUtil.EMPTY_BUFFER);
             exchange.complete();
         } catch (IllegalStateException e) {
             LOG.debug("request already completed after a connection failure", e);

@@ -5,7 +5,6 @@ import dev.rafthttp.ServerVersion;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.PeerRegistry;
-import dev.rafthttp.internal.peer.StreamOrigin;
 import dev.rafthttp.internal.protocol.Protocol;
 import jakarta.servlet.http.HttpServletResponse;
 import java.net.URI;
@@ -39,8 +38,7 @@ final class MemberEndpoints {
         response.setHeader(Protocol.CLUSTER_ID, config.clusterId().toString());
         response.setHeader(Protocol.SERVER_FROM, config.memberId().toString());
         response.setHeader(
-                Protocol.INSTANCE_DIGEST,
-                StreamOrigin.digestOf(registry.instance().toString()));
+                Protocol.INCARNATION, environment.node().incarnation().toString());
         response.setContentType("application/json");
         // WIRE: Instant.toString() is RFC 3339 in UTC, which Go's time.Time can parse.
         return "{\"OK\":true,\"Now\":\"" + environment.scheduler().now() + "\"}\n";

@@ -8,8 +8,10 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.internal.config.PostForwarder;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.MemoryLimitException;
+import dev.rafthttp.internal.error.NodeDetachedException;
 import dev.rafthttp.internal.jetty.ContentReader;
 import dev.rafthttp.internal.memory.Quota;
+import dev.rafthttp.internal.peer.LocalNode.Recipient;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Messages;
@@ -33,6 +35,7 @@ final class MessagePost implements ContentReader.Sink {
 
     private final PeerEnvironment environment;
     private final ClusterGuard guard;
+    private final Recipient recipient;
     private final Optional<Peer> sender;
     private final AsyncContext exchange;
     private final Quota.Charge charge;
@@ -51,12 +54,14 @@ final class MessagePost implements ContentReader.Sink {
     MessagePost(
             PeerEnvironment environment,
             ClusterGuard guard,
+            Recipient recipient,
             Optional<Peer> sender,
             AsyncContext exchange,
             Quota.Charge charge,
             long contentLength) {
         this.environment = environment;
         this.guard = guard;
+        this.recipient = recipient;
         this.sender = sender;
         this.exchange = exchange;
         this.charge = charge;
@@ -122,6 +127,8 @@ final class MessagePost implements ContentReader.Sink {
             });
         } catch (RejectedException e) {
             reject(e);
+        } catch (NodeDetachedException e) {
+            reject(new RejectedException(RejectionReason.NODE_DETACHED, String.valueOf(e.getMessage()), e));
         } catch (RuntimeException | Error e) {
             reject(new RejectedException(
                     RejectionReason.POST_NOT_PROCESSED, "failed to process message: " + Failures.brief(e), e));
@@ -200,6 +207,7 @@ final class MessagePost implements ContentReader.Sink {
         Message message = envelope.message();
         Optional<PostForwarder> forwarder = environment.hooks().forwarder();
         if (forwarder.isPresent()) {
+            peer.inbox().requireNode(recipient, envelope);
             peer.inbox().acceptPost(message);
             try {
                 return forwarder.get().forward(envelope);
@@ -208,7 +216,9 @@ final class MessagePost implements ContentReader.Sink {
             }
         }
         try {
-            return peer.inbox().deliverPost(message);
+            return peer.inbox().deliverPost(recipient, message);
+        } catch (NodeDetachedException e) {
+            throw e;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw rejection(message, e);

@@ -2,6 +2,7 @@ package dev.rafthttp.internal.server;
 
 import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.peer.Incarnation;
 import dev.rafthttp.internal.peer.StreamSink;
 import dev.rafthttp.internal.peer.StreamSink.WriteCompletion;
 import jakarta.servlet.AsyncContext;
@@ -25,6 +26,7 @@ final class OutboundPullStream implements StreamSink, Callback {
     private final AsyncContext exchange;
     private final Response response;
     private final Runnable aborter;
+    private final @Nullable Incarnation reader;
     private final AtomicReference<State> state = new AtomicReference<>(State.IDLE);
     private final AtomicReference<@Nullable WriteCompletion> write = new AtomicReference<>();
 
@@ -45,10 +47,16 @@ final class OutboundPullStream implements StreamSink, Callback {
      * @param response a committed response
      * @param aborter aborts the request; see {@link Exchanges#aborter}
      */
-    OutboundPullStream(AsyncContext exchange, Response response, Runnable aborter) {
+    OutboundPullStream(AsyncContext exchange, Response response, Runnable aborter, @Nullable Incarnation reader) {
         this.exchange = exchange;
         this.response = response;
         this.aborter = aborter;
+        this.reader = reader;
+    }
+
+    @Override
+    public @Nullable Incarnation reader() {
+        return reader;
     }
 
     @Override

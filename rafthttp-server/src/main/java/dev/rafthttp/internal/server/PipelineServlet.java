@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.server;
 
 import dev.rafthttp.internal.jetty.ContentReader;
+import dev.rafthttp.internal.peer.LocalNode.Recipient;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.util.LimitedExecutor;
@@ -33,12 +34,14 @@ final class PipelineServlet extends HttpServlet {
     @Override
     protected void service(HttpServletRequest request, HttpServletResponse response) throws IOException {
         try {
-            Optional<Peer> sender = guard.checkPost(request, response);
+            Recipient recipient = guard.bind(request, response);
+            Optional<Peer> sender = guard.checkPost(recipient, request, response);
             BodyBuffer.checkLength(
                     request.getContentLengthLong(), environment.config().maxMessageBytes());
             MessagePost post = new MessagePost(
                     environment,
                     guard,
+                    recipient,
                     sender,
                     Exchanges.open(request),
                     guard.charge(sender),

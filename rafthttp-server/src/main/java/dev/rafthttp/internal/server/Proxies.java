@@ -31,8 +31,8 @@ final class Proxies {
     }
 
     private static boolean hasRewrittenHeaderNames(HttpFields headers) {
-        HttpField instance = headers.getField(Protocol.INSTANCE);
-        return instance != null && !instance.getName().equals(Protocol.INSTANCE);
+        HttpField field = headers.getField(Protocol.INCARNATION);
+        return field != null && !field.getName().equals(Protocol.INCARNATION);
     }
 
     /**

@@ -2,8 +2,6 @@ package dev.rafthttp.internal.server;
 
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.PeerRegistry;
-import dev.rafthttp.internal.peer.RequestHistory;
-import dev.rafthttp.internal.peer.StreamOrigin;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.server.connector.ClientTrust;
 import dev.rafthttp.internal.snapshot.Uploads;
@@ -11,7 +9,6 @@ import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import jakarta.servlet.http.HttpServlet;
 import java.util.Optional;
-import java.util.function.UnaryOperator;
 import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
 import org.eclipse.jetty.ee11.servlet.ServletHolder;
 
@@ -40,18 +37,10 @@ public final class RaftServlets {
     public RaftServlets(
             PeerEnvironment environment, PeerRegistry registry, Optional<Uploads> uploads, Optional<TlsReloader> tls) {
         this.guard = new ClusterGuard(environment, registry, ClientTrust.of(environment.config(), tls));
-        RequestHistory<Optional<RecordedResponse>> history =
-                environment.hooks().forwarder().isPresent()
-                        ? RequestHistory.forRelay(
-                                Optional.empty(), () -> registry.all().size())
-                        : new RequestHistory<>(Optional.empty());
-        String digest = StreamOrigin.digestOf(registry.instance().toString());
-        UnaryOperator<HttpServlet> atMostOnce = servlet ->
-                new ReplayGuard(servlet, environment, guard, history, () -> digest + "-" + registry.receiveEpoch());
-        this.pipeline = atMostOnce.apply(new PipelineServlet(environment, guard));
-        this.streams = atMostOnce.apply(new StreamServlet(environment, guard));
-        this.snapshots = atMostOnce.apply(new SnapshotServlet(environment, guard, uploads));
-        this.uploads = atMostOnce.apply(new UploadServlet(environment, guard, uploads));
+        this.pipeline = new PipelineServlet(environment, guard);
+        this.streams = new StreamServlet(environment, guard);
+        this.snapshots = new SnapshotServlet(environment, guard, uploads);
+        this.uploads = new UploadServlet(environment, guard, uploads);
         this.endpoints = new MemberEndpoints(environment, registry);
         this.errors = new RateLimitedLogger(ErrorGuard.class, environment.scheduler()::nanoTime);
     }

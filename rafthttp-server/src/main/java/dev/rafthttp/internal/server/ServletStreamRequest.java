@@ -8,10 +8,12 @@ import dev.rafthttp.internal.config.TransportHooks.StreamRequest;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Batch;
 import dev.rafthttp.internal.peer.BatchReceiver;
-import dev.rafthttp.internal.peer.DialNumber;
 import dev.rafthttp.internal.peer.Extensions;
+import dev.rafthttp.internal.peer.Incarnation;
+import dev.rafthttp.internal.peer.LocalNode.Recipient;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.peer.RequestId;
 import dev.rafthttp.internal.peer.StreamLimits;
 import dev.rafthttp.internal.peer.StreamReceiver;
 import dev.rafthttp.internal.protocol.Protocol;
@@ -33,6 +35,7 @@ final class ServletStreamRequest implements StreamRequest {
     private final PeerEnvironment environment;
     private final ClusterGuard guard;
 
+    private final Recipient recipient;
     private final Peer peer;
     private final StreamType type;
     private final Direction direction;
@@ -50,6 +53,7 @@ final class ServletStreamRequest implements StreamRequest {
     ServletStreamRequest(
             PeerEnvironment environment,
             ClusterGuard guard,
+            Recipient recipient,
             Peer peer,
             StreamType type,
             Direction direction,
@@ -59,6 +63,7 @@ final class ServletStreamRequest implements StreamRequest {
         this.environment = environment;
         this.guard = guard;
 
+        this.recipient = recipient;
         this.peer = peer;
         this.type = type;
         this.direction = direction;
@@ -98,9 +103,10 @@ final class ServletStreamRequest implements StreamRequest {
         try {
             receiver = peer.inbound(type)
                     .accept(
+                            recipient,
                             stream,
                             environment.config().timers().streamTimeout(),
-                            DialNumber.of(core.getHeaders()::get),
+                            RequestId.of(core.getHeaders()::get),
                             extensions);
         } catch (PeerUnreachableException removed) {
             reject(guard.peerClosed(removed));
@@ -131,7 +137,7 @@ final class ServletStreamRequest implements StreamRequest {
         try {
             Extensions extensions = extensions();
             BatchReceiver stream =
-                    peer.inbound(type).acceptBatches(id, DialNumber.of(core.getHeaders()::get), extensions);
+                    peer.inbound(type).acceptBatches(recipient, id, RequestId.of(core.getHeaders()::get), extensions);
             announce(peer, extensions, response());
             stream.receive(
                     new Batch(0, Batch.Position.FIRST, ByteBuffer.allocate(0)), BatchPost.responder(guard, exchange));
@@ -166,7 +172,8 @@ final class ServletStreamRequest implements StreamRequest {
                 .setHeader(
                         Protocol.SERVER_VERSION, environment.announcedVersion().toString());
         peer.limitsAnnounced(StreamLimits.parse(core.getHeaders()::get));
-        OutboundPullStream sink = new OutboundPullStream(exchange, Exchanges.response(exchange), aborter);
+        OutboundPullStream sink = new OutboundPullStream(
+                exchange, Exchanges.response(exchange), aborter, Incarnation.of(core.getHeaders()::get));
         // WIRE: the peer waits for the response headers, so flush them before the first frame. If the flush fails, the
         // first write also fails and closes the stream.
         Exchanges.commit(exchange, () -> {

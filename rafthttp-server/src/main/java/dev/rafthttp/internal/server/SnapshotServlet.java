@@ -7,6 +7,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.jetty.MinDataRate;
 import dev.rafthttp.internal.memory.Quota;
+import dev.rafthttp.internal.peer.LocalNode.Recipient;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.SnapshotReceipt;
@@ -52,8 +53,9 @@ final class SnapshotServlet extends HttpServlet {
     @Override
     protected void service(HttpServletRequest request, HttpServletResponse response) throws IOException {
         try {
-            Optional<Peer> sender = guard.checkPost(request, response);
-            CompletionStage<Void> delivery = receive(request, sender);
+            Recipient recipient = guard.bind(request, response);
+            Optional<Peer> sender = guard.checkPost(recipient, request, response);
+            CompletionStage<Void> delivery = receive(recipient, request, sender);
             AsyncContext exchange = Exchanges.open(request);
             delivery.whenComplete((done, failure) -> respond(exchange, failure));
         } catch (RejectedException e) {
@@ -80,7 +82,7 @@ final class SnapshotServlet extends HttpServlet {
     }
 
     /** Stores the snapshot data and delivers the message to Raft. */
-    private CompletionStage<Void> receive(HttpServletRequest request, Optional<Peer> sender)
+    private CompletionStage<Void> receive(Recipient recipient, HttpServletRequest request, Optional<Peer> sender)
             throws RejectedException, IOException {
         Optional<MemberId> peer = sender.map(Peer::id);
         Optional<String> noSlot = slots.acquire(peer);
@@ -95,7 +97,8 @@ final class SnapshotServlet extends HttpServlet {
             slots.release(peer);
         };
         try {
-            return receive(newBody(request), charge, sender, request).whenComplete((done, failure) -> release.run());
+            return receive(recipient, newBody(request), charge, sender, request)
+                    .whenComplete((done, failure) -> release.run());
         } catch (Throwable e) {
             release.run();
             throw e;
@@ -109,10 +112,15 @@ final class SnapshotServlet extends HttpServlet {
     }
 
     private CompletionStage<Void> receive(
-            SnapshotBody body, Quota.Charge charge, Optional<Peer> sender, HttpServletRequest request)
+            Recipient recipient,
+            SnapshotBody body,
+            Quota.Charge charge,
+            Optional<Peer> sender,
+            HttpServletRequest request)
             throws RejectedException {
         Message message = body.readMessage(environment.config().maxMessageBytes(), charge);
         Peer peer = guard.checkSnapshot(message, sender, request);
+        ClusterGuard.checkReceiving(recipient);
         if (peer.dialect() == Dialect.PUSH && environment.config().checksums() == Checksums.ON) {
             throw notSaved(new IOException("checksums require a resumable upload"));
         }
@@ -125,7 +133,7 @@ final class SnapshotServlet extends HttpServlet {
         try {
             receipt.meter().setTotal(request.getContentLengthLong());
             body.reportTo(receipt.meter()::add);
-            delivery = store(snapshot, body, peer, sender, request);
+            delivery = store(recipient, snapshot, body, peer, sender, request);
         } catch (RejectedException | RuntimeException | Error e) {
             receipt.failed(body.bytes());
             throw e;
@@ -141,18 +149,20 @@ final class SnapshotServlet extends HttpServlet {
     }
 
     private CompletionStage<Void> store(
-            Envelope snapshot, SnapshotBody body, Peer peer, Optional<Peer> sender, HttpServletRequest request)
+            Recipient recipient,
+            Envelope snapshot,
+            SnapshotBody body,
+            Peer peer,
+            Optional<Peer> sender,
+            HttpServletRequest request)
             throws RejectedException {
-        int epoch = peer.inbox().epoch();
         StagedSnapshot staged = uploads.orElseThrow().stage();
         try {
             write(body, staged);
             // Validate the sender again, because it may have been removed or updated while the data was being read.
             guard.checkSnapshot(snapshot.message(), sender, request);
-            if (peer.inbox().epoch() != epoch) {
-                throw new RejectedException(RejectionReason.NODE_DETACHED, "Raft node restarted during the transfer");
-            }
-            return staged.deliver(snapshot, false).whenComplete((done, failure) -> staged.discard());
+            return staged.deliver(peer.inbox(), recipient, snapshot, false)
+                    .whenComplete((done, failure) -> staged.discard());
         } catch (RejectedException | RuntimeException | Error e) {
             staged.discard();
             throw e;

@@ -10,6 +10,7 @@ import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.Batch;
 import dev.rafthttp.internal.peer.BatchReceiver;
 import dev.rafthttp.internal.peer.Extensions;
+import dev.rafthttp.internal.peer.LocalNode.Recipient;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Protocol;
@@ -61,6 +62,7 @@ final class StreamServlet extends HttpServlet {
         response.setHeader(Protocol.CLUSTER_ID, config.clusterId().toString());
         response.setHeader(Protocol.ACCEL_BUFFERING, "no");
         try {
+            Recipient recipient = guard.bind(request, response);
             String path = request.getRequestURI();
             checkMethod(request.getMethod(), path, response);
             ServerVersion version = guard.checkCluster(request);
@@ -77,12 +79,14 @@ final class StreamServlet extends HttpServlet {
                 return;
             }
             if (spec.direction == Direction.INBOUND) {
-                ClusterGuard.checkReceiving(peer);
+                ClusterGuard.checkReceiving(recipient);
+                ClusterGuard.checkIncarnation(recipient, request);
             }
             BatchPost.Headers batch = path.startsWith(Protocol.BATCH_PATH) ? BatchPost.Headers.of(request) : null;
             if (batch != null && dispatchBatch(peer, spec.type, batch, request, response)) {
                 return;
             }
+            guard.checkNotRepeated(request);
             guard.checkNotDuplicate(peer, spec.type, request);
             Extensions extensions =
                     ServletStreamRequest.extensions(config, ServletContextRequest.getServletContextRequest(request));
@@ -94,6 +98,7 @@ final class StreamServlet extends HttpServlet {
                     new ServletStreamRequest(
                             environment,
                             guard,
+                            recipient,
                             peer,
                             spec.type,
                             spec.direction,

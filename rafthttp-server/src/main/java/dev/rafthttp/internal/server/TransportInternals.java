@@ -12,12 +12,11 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.eventloop.EventLoop;
 import dev.rafthttp.internal.jetty.TransportRuntime;
-import dev.rafthttp.internal.peer.PeerRegistry;
+import dev.rafthttp.internal.peer.Incarnation;
 import dev.rafthttp.internal.protocol.RejectionResponse;
 import java.net.URI;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
@@ -139,6 +138,5 @@ public interface TransportInternals extends RaftTransport {
     /** Logs a warning at the next dial of a remote peer if such a peer cannot reach the listen URLs. */
     void checkListener(List<URI> listen, List<URI> advertised);
 
-    /** Returns {@link PeerRegistry#instance}. */
-    UUID instance();
+    Incarnation incarnation();
 }

@@ -2,6 +2,7 @@ package dev.rafthttp.internal.server;
 
 import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.internal.memory.Quota;
+import dev.rafthttp.internal.peer.LocalNode.Recipient;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Protocol;
@@ -58,6 +59,7 @@ final class UploadServlet extends HttpServlet {
     protected void service(HttpServletRequest request, HttpServletResponse response) {
         response.setHeader(Protocol.CLUSTER_ID, environment.config().clusterId().toString());
         try {
+            Recipient recipient = guard.bind(request, response);
             Uploads uploads = configured.orElseThrow(
                     () -> new RejectedException(RejectionReason.NOT_FOUND, "no snapshot receiver is configured"));
             String id = Objects.requireNonNullElse(request.getPathInfo(), "/").substring(1);
@@ -66,7 +68,7 @@ final class UploadServlet extends HttpServlet {
             Peer sender = guard.uploadSender(request);
             guard.checkConnectionLimit(sender, request);
             if (id.isEmpty()) {
-                ClusterGuard.checkReceiving(sender);
+                ClusterGuard.checkReceiving(recipient);
             }
             if (!isCompressed(request)) {
                 ClusterGuard.checkNotEncoded(request);

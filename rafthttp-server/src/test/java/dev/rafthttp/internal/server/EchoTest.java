@@ -86,8 +86,8 @@ class EchoTest {
         "X-Forwarded-For, true",
         "Forwarded, true",
         "Via, true",
-        "x-rafthttp-instance, true",
-        "X-Rafthttp-Instance,"
+        "x-rafthttp-incarnation, true",
+        "X-Rafthttp-Incarnation,"
     })
     void shouldReportProxiedStream(String header, @Nullable String proxied) throws IOException {
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
@@ -104,7 +104,7 @@ class EchoTest {
     @ValueSource(strings = {Protocol.ECHO_PATH, Protocol.PUSH_MESSAGE_PATH})
     void shouldOmit100ContinueForHaproxy(String path) throws IOException {
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
-            peer.send(Request.stream(path).with("x-rafthttp-instance", "a").bytes());
+            peer.send(Request.stream(path).with("x-rafthttp-incarnation", "a").bytes());
 
             ResponseHeaders first = peer.readHeaders();
             assertThat(first.status()).isEqualTo(200);

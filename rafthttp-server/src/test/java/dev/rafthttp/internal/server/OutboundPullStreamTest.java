@@ -31,7 +31,8 @@ class OutboundPullStreamTest {
             () -> {
                 onAbort.run();
                 events.add("cut");
-            });
+            },
+            null);
 
     private final StreamSink.WriteCompletion completion = new StreamSink.WriteCompletion() {
         @Override

@@ -335,41 +335,23 @@ class PipelineServletTest {
     }
 
     @Test
-    void shouldRejectDuplicatesBeyondWaitingLimit() throws Exception {
-        Request post = post().with(Protocol.INSTANCE, "a").with(Protocol.SEQUENCE, "1");
+    void shouldRejectRepeatWhileOriginalWaitsForRaft() throws Exception {
+        Request post = post().with(Protocol.INCARNATION, "a").with(Protocol.SEQUENCE, "1");
         member.backpressure.holdWhen(message -> true);
-        List<ScriptedPeer> clients = new ArrayList<>();
-        try {
-            // Send the original request, the maximum number of waiting duplicates, and one more duplicate.
-            for (int i = 0; i < ReplayGuard.MAX_WAITING + 2; i++) {
-                ScriptedPeer client = new ScriptedPeer(member.url());
-                clients.add(client);
-                client.send(post.bytes());
-                client.send(BODY);
-            }
-            await().until(() -> hasAnyResponse(clients) && member.backpressure.held() == 1);
-            member.backpressure.release();
+        try (ScriptedPeer original = new ScriptedPeer(member.url());
+                ScriptedPeer repeat = new ScriptedPeer(member.url())) {
+            original.send(post.bytes());
+            original.send(BODY);
+            await().until(() -> member.backpressure.held() == 1);
 
-            List<Integer> statuses = new ArrayList<>();
-            for (ScriptedPeer client : clients) {
-                statuses.add(client.readResponse().status());
-            }
-            assertThat(statuses).filteredOn(status -> status != 204).hasSize(1);
-        } finally {
-            member.backpressure.release();
-            for (ScriptedPeer client : clients) {
-                client.close();
-            }
-        }
-    }
+            repeat.send(post.bytes());
+            repeat.send(BODY);
 
-    private static boolean hasAnyResponse(List<ScriptedPeer> clients) throws IOException {
-        for (ScriptedPeer client : clients) {
-            if (client.hasResponse()) {
-                return true;
-            }
+            assertThat(repeat.readResponse().status()).isEqualTo(409);
+            member.backpressure.release();
+            assertThat(original.readResponse().status()).isEqualTo(204);
         }
-        return false;
+        assertThat(member.processed).containsExactly(VOTE);
     }
 
     @Test

@@ -38,7 +38,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
-import java.util.UUID;
 import org.eclipse.jetty.ee11.servlet.ServletChannel;
 import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
 import org.eclipse.jetty.ee11.servlet.ServletContextRequest;
@@ -150,6 +149,7 @@ public class PostFuzzTest {
             MessagePost post = new MessagePost(
                     ENVIRONMENT,
                     GUARD,
+                    ENVIRONMENT.node().recipient(),
                     sender,
                     Stubs.of(AsyncContext.class, this::stubExchange),
                     BUDGET.open(),
@@ -241,8 +241,7 @@ public class PostFuzzTest {
             case "find" -> Optional.of(KNOWN).filter(peer -> peer.id().equals(args[0]));
             case "isRunning" -> true;
             case "introduced" -> true;
-            case "receiveEpoch" -> 0;
-            case "instance" -> new UUID(0, 0);
+            case "all" -> List.of(KNOWN);
             default -> throw new AssertionError(method);
         });
     }

@@ -37,7 +37,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -82,7 +81,6 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
     volatile @Nullable SnapshotReceiver snapshots;
 
     private final TransportRuntime runtime;
-    private final UUID instance = UUID.randomUUID();
     private final Dialect dialect;
     private final PeerEnvironment environment;
     private final RaftHttpServer server;
@@ -224,11 +222,6 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
     }
 
     @Override
-    public int receiveEpoch() {
-        return 0;
-    }
-
-    @Override
     public boolean introduced(MemberId id, List<URI> urls, Dialect dialect) {
         introduced.put(id, urls.stream().map(URI::toString).collect(Collectors.joining(",")));
         if (joining) {
@@ -241,11 +234,6 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
     public boolean isRunning() {
         throwInjectedError();
         return running;
-    }
-
-    @Override
-    public UUID instance() {
-        return instance;
     }
 
     private void throwInjectedError() {

@@ -35,7 +35,7 @@ class RestartedMemberTest {
     void shouldReassignLaneToProcessAtMemberUrl() throws Exception {
         URI url = FreeUrls.next();
         RecordingCallback raft = new RecordingCallback();
-        Request stream = Request.stream(StreamType.MESSAGE).without("Expect").with(Protocol.INSTANCE, "another client");
+        Request stream = Request.stream(StreamType.MESSAGE).without("Expect").with(Protocol.INCARNATION, "another");
         byte[] alive = new Frames(StreamType.MESSAGE).linkHeartbeats(1);
         try (JettyRaftTransport one = started(ReceivingMember.ID, raft, 0);
                 ScriptedPeer other = new ScriptedPeer(one.urls().get(0))) {

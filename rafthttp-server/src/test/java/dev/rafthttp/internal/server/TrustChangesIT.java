@@ -108,7 +108,7 @@ class TrustChangesIT {
         Request stream = dialect == Dialect.PUSH
                 ? Request.stream(StreamType.MESSAGE).without("Expect")
                 : Request.pull(StreamType.MESSAGE);
-        try (ScriptedPeer before = send(old, stream.with(Protocol.INSTANCE, "old"))) {
+        try (ScriptedPeer before = send(old, stream.with(Protocol.INCARNATION, "old"))) {
             assertThat(before.readHeaders().status()).isEqualTo(200);
 
             apply(Change.MOVED);
@@ -116,7 +116,7 @@ class TrustChangesIT {
             assertThat(before.isAborted()).isTrue();
             try (ScriptedPeer again = send(old, stream);
                     ScriptedPeer moved =
-                            send(ca.mutual(directory, "new", "127.0.0.1"), stream.with(Protocol.INSTANCE, "new"))) {
+                            send(ca.mutual(directory, "new", "127.0.0.1"), stream.with(Protocol.INCARNATION, "new"))) {
                 assertThat(again.readHeaders().status()).isEqualTo(412);
                 assertThat(moved.readHeaders().status()).isEqualTo(200);
             }

@@ -2,6 +2,7 @@ package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.http.Rejections;
+import dev.rafthttp.internal.peer.Incarnation;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import java.util.function.Predicate;
@@ -18,32 +19,32 @@ import org.eclipse.jetty.util.Callback;
  * Configuration checks cannot detect loops caused by NAT or DNS changes.
  *
  * <p>Forwarded requests identify the relay in {@code Via} (RFC 9110). Posts and snapshots carry the transport's
- * instance ID instead. Streams need no marker: a looped stream request finds its link already attached or pending, and
+ * incarnation instead. Streams need no marker: a looped stream request finds its link already attached or pending, and
  * fails.
  */
 final class LoopGuard extends Handler.Wrapper {
     private final RateLimitedLogger rejections = new RateLimitedLogger(LoopGuard.class);
     private final String relay;
-    private final Predicate<String> isOwnInstance;
+    private final Predicate<Incarnation> isOwn;
     private final MemberId proxied;
 
     /**
      * @param relay this relay's pseudonym in the {@code Via} header
-     * @param isOwnInstance tests whether an instance ID belongs to one of this relay's transports
+     * @param isOwn tests whether an incarnation belongs to one of this relay's transports
      * @param proxied the member that the frontend represents
      */
-    LoopGuard(String relay, Predicate<String> isOwnInstance, MemberId proxied, Handler frontend) {
+    LoopGuard(String relay, Predicate<Incarnation> isOwn, MemberId proxied, Handler frontend) {
         super(frontend);
         this.relay = relay;
-        this.isOwnInstance = isOwnInstance;
+        this.isOwn = isOwn;
         this.proxied = proxied;
     }
 
     private boolean isOwnPost(Request request) {
-        String instance = request.getHeaders().get(Protocol.INSTANCE);
-        return instance != null
+        Incarnation sender = Incarnation.of(request.getHeaders()::get);
+        return sender != null
                 && !String.valueOf(request.getHttpURI().getPath()).startsWith(Protocol.STREAM_PATH)
-                && isOwnInstance.test(instance);
+                && isOwn.test(sender);
     }
 
     @Override

@@ -247,7 +247,7 @@ public final class MemberProxies implements AutoCloseable {
                 traffic,
                 messages,
                 spool.receiverFor(member.id(), messages),
-                instance -> all().stream().anyMatch(each -> each.instance().equals(instance)),
+                sender -> all().stream().anyMatch(each -> sender.isSameProcessAs(each.incarnation())),
                 couplings,
                 events,
                 threads,

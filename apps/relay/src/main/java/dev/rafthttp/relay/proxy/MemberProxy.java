@@ -13,6 +13,7 @@ import dev.rafthttp.TransportStatus;
 import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.admin.http.CannotListenException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.peer.Incarnation;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.relay.forwarding.Forwarder;
@@ -63,7 +64,7 @@ public final class MemberProxy implements AutoCloseable {
      * @param member the proxied member
      * @param messages receives inbound messages
      * @param snapshots receives inbound snapshots
-     * @param isOwnInstance tests whether an instance ID belongs to one of this relay's transports
+     * @param isOwn tests whether an incarnation belongs to one of this relay's transports
      * @param couplings controls when streams open and close
      * @param events notified of rejected requests and finished snapshots
      * @param threads the threads shared by all member proxies
@@ -76,7 +77,7 @@ public final class MemberProxy implements AutoCloseable {
             Traffic traffic,
             MessageForwarder messages,
             SnapshotReceiver snapshots,
-            Predicate<String> isOwnInstance,
+            Predicate<Incarnation> isOwn,
             Couplings couplings,
             RelayEvents events,
             RelayThreads threads,
@@ -112,7 +113,7 @@ public final class MemberProxy implements AutoCloseable {
                 internals.runtime().tls(),
                 topology.forwardProxyTo(member.id()));
         Handler routed = new Router(paths, servlets, forwarder);
-        Handler guarded = new LoopGuard(relay, isOwnInstance, member.id(), routed);
+        Handler guarded = new LoopGuard(relay, isOwn, member.id(), routed);
         Handler watched = new RejectionReporter(
                 member.id(), paths, traffic, events, sender -> markAlive(sender, traffic), guarded);
         // The guard comes first, because the wrapper discloses the uplinks.
@@ -248,9 +249,9 @@ public final class MemberProxy implements AutoCloseable {
         return transport;
     }
 
-    /** Returns the instance ID that the transport sends in its requests. */
-    String instance() {
-        return internals.instance().toString();
+    /** Returns the incarnation that the transport sends in its requests. */
+    Incarnation incarnation() {
+        return internals.incarnation();
     }
 
     TransportInternals streams() {

@@ -29,7 +29,7 @@ import java.util.function.Consumer;
  */
 public final class Subject implements AutoCloseable {
     /** Instance ID sent with every request, so that the simulated peer is not mistaken for a duplicate member. */
-    private static final String INSTANCE = UUID.randomUUID().toString();
+    private static final String INCARNATION = UUID.randomUUID().toString();
 
     /** The initial term of test messages. It is higher than any term that the implementation reaches on its own. */
     static final long FIRST_TERM = 1_000_000;
@@ -161,7 +161,7 @@ public final class Subject implements AutoCloseable {
                 .with(Request.VERSION, SimulatedMember.VERSION)
                 .with(Request.MIN_VERSION, "3.0.0")
                 .with("X-PeerURLs", fixture.peerUrl())
-                .with("X-Rafthttp-Instance", INSTANCE);
+                .with("X-Rafthttp-Incarnation", INCARNATION);
     }
 
     /** Returns the peer's stream request in etcd's dialect. */
