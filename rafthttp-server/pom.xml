@@ -13,11 +13,6 @@
   <name>rafthttp server</name>
   <description>The inbound half of the transport (servlets on jetty-server) and the facade that combines both halves.</description>
 
-  <properties>
-    <!-- Required by FieldLimit. -->
-    <jetty.exports>--add-exports=org.eclipse.jetty.server/org.eclipse.jetty.server.internal=dev.rafthttp.server</jetty.exports>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>dev.rafthttp</groupId>
@@ -66,25 +61,4 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
-
-  <build>
-    <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <configuration>
-          <compilerArgs combine.children="append">
-            <arg>${jetty.exports}</arg>
-          </compilerArgs>
-        </configuration>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-javadoc-plugin</artifactId>
-        <configuration>
-          <additionalOptions>${jetty.exports}</additionalOptions>
-        </configuration>
-      </plugin>
-    </plugins>
-  </build>
 </project>

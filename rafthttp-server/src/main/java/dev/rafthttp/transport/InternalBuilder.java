@@ -3,7 +3,7 @@ package dev.rafthttp.transport;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.config.TransportHooks;
-import dev.rafthttp.internal.eventloop.EventLoop;
+import dev.rafthttp.internal.http.ConnectorFactory;
 import dev.rafthttp.internal.server.TransportInternals;
 
 /** Extends the builder with internal settings. */
@@ -18,8 +18,8 @@ final class InternalBuilder extends JettyRaftTransport.Builder implements Transp
     }
 
     @Override
-    public void eventLoop(EventLoop loop) {
-        eventLoop = loop;
+    public void connectors(ConnectorFactory factory) {
+        connectors = factory;
     }
 
     @Override

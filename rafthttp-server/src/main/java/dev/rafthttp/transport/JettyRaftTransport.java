@@ -18,7 +18,7 @@ import dev.rafthttp.internal.config.Timers;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.config.TransportConfig.TlsContext;
 import dev.rafthttp.internal.config.TransportHooks;
-import dev.rafthttp.internal.eventloop.EventLoop;
+import dev.rafthttp.internal.http.ConnectorFactory;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.net.PeerUrls;
@@ -89,6 +89,9 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
      * still enforces its TLS settings, and responds with status 412 to connections that violate them. With {@link
      * Builder#sslContext} and client certificates, the connector must use the same context. Over HTTP/2, closing a
      * stream resets only that stream.
+     *
+     * <p>In Jetty 12.1, a malformed request can corrupt the input of another connection. Only the transport's own
+     * server is protected from this bug, so use {@link Builder#listen} if untrusted clients can reach the port.
      *
      * @param context a context at the root path. The server's idle timeout must exceed {@link Builder#streamTimeout}
      * @throws IllegalStateException if {@link Builder#accessLimits} changes a limit other than the minimum body rate
@@ -165,7 +168,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         private AccessLimits access = AccessLimits.DEFAULT;
         private @Nullable Executor executor;
 
-        @Nullable EventLoop eventLoop;
+        ConnectorFactory connectors = ConnectorFactory.DEFAULT;
 
         private @Nullable ScheduledExecutorService scheduler;
 
@@ -493,8 +496,8 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
          * Sets the executor for all tasks. The transport never shuts it down. Defaults to a pool of up to 200 daemon
          * threads.
          *
-         * @param executor must start new tasks while others block, like a cached pool or virtual threads. The client's
-         *     and the server's selectors each occupy a thread, as do snapshot transfers
+         * @param executor must start new tasks while others block, like a cached pool or virtual threads. The client
+         *     occupies one thread, each listen address two, and each snapshot transfer one
          */
         public Builder executor(Executor executor) {
             this.executor = requireNonNull(executor, "executor");
@@ -522,7 +525,6 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
          *
          * @param callback receives messages and notifications for the Raft node
          * @throws IllegalArgumentException if settings conflict
-         * @throws IllegalStateException if the Jetty version is unsupported
          */
         public JettyRaftTransport build(RaftCallback callback) {
             requireNonNull(callback, "callback");
@@ -537,9 +539,8 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
                             + " application server's connectors");
             memory.checkPeerLimit(peers.size());
             TransportRuntime runtime = new TransportRuntime(config(), callback, listeners, hooks);
-            EventLoop loop = eventLoop != null ? eventLoop : new EventLoop(runtime.threads());
             JettyRaftTransport transport =
-                    new ListeningTransport(runtime, loop, addresses, Optional.ofNullable(snapshots));
+                    new ListeningTransport(runtime, connectors, addresses, Optional.ofNullable(snapshots));
             peers.forEach(transport::addPeer);
             return transport;
         }

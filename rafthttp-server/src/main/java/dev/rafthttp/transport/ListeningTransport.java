@@ -2,7 +2,7 @@ package dev.rafthttp.transport;
 
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.internal.client.PeerManager;
-import dev.rafthttp.internal.eventloop.EventLoop;
+import dev.rafthttp.internal.http.ConnectorFactory;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.net.PeerUrls;
 import dev.rafthttp.internal.peer.Incarnation;
@@ -33,14 +33,14 @@ final class ListeningTransport extends PeerManager implements JettyRaftTransport
 
     ListeningTransport(
             TransportRuntime runtime,
-            EventLoop loop,
+            ConnectorFactory connectors,
             List<InetSocketAddress> addresses,
             Optional<SnapshotReceiver> snapshots) {
-        super(runtime);
+        super(runtime, connectors.clientSelectors());
         this.runtime = runtime;
         uploads = snapshots.map(receiver -> new Uploads(runtime.environment(), receiver));
         servlets = new RaftServlets(runtime.environment(), peers(), uploads, runtime.tls());
-        server = new RaftHttpServer(runtime, loop, servlets, addresses);
+        server = new RaftHttpServer(runtime, connectors, servlets, addresses);
     }
 
     /**
@@ -59,7 +59,8 @@ final class ListeningTransport extends PeerManager implements JettyRaftTransport
         }
         LOG.warn(
                 "mounted member {} on the application's server; that server must enforce connection limits"
-                        + " and header timeouts",
+                        + " and header timeouts, and should admit only trusted clients, because in Jetty 12.1 a"
+                        + " malformed request can corrupt the input of another connection",
                 runtime.environment().config().memberId());
         servlets.addTo(context);
     }

@@ -163,7 +163,7 @@ class JettyRaftTransportTest {
 
                 await().during(Duration.ofMillis(200))
                         .untilAsserted(
-                                () -> assertThat(waiting).isNotEmpty().allMatch(name -> name.equals("event loop")));
+                                () -> assertThat(waiting).isNotEmpty().allMatch(name -> name.equals("server selector 0")));
             } finally {
                 released.countDown();
             }

@@ -154,7 +154,7 @@ public final class Sidecar implements Service {
                 .executor(threads.pool())
                 .closeTimeout(options.grace())
                 .snapshotReceiver(new IncomingSnapshots(store, () -> node().incoming(), false));
-        ((TransportInternals.Builder) builder).eventLoop(threads.loop());
+        ((TransportInternals.Builder) builder).connectors(threads.loop());
         ((TransportInternals.Builder) builder).hooks(new Hooks(new IncomingSnapshots(store, () -> node().incoming(), true)));
         for (URI url : cluster.self().listen()) {
             UrlHost host = UrlHost.of(url);

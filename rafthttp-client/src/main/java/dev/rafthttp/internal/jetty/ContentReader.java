@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.jetty;
 
+import dev.rafthttp.internal.util.EventLoopThread;
 import dev.rafthttp.internal.util.Yielder;
 import java.nio.ByteBuffer;
 import java.util.concurrent.Executor;
@@ -122,7 +123,11 @@ public final class ContentReader {
     }
 
     private void readAvailable() {
-        read(Thread.currentThread().equals(executorThread) ? Long.MAX_VALUE : TURN_BYTES, true);
+        if (Thread.currentThread().equals(executorThread)) {
+            read(Long.MAX_VALUE, true);
+        } else {
+            EventLoopThread.runTurn(() -> read(TURN_BYTES, true));
+        }
     }
 
     private void readRest() {

@@ -62,11 +62,9 @@ public final class TransportRuntime implements AutoCloseable {
      * Creates a runtime. Before {@link #start} is called, threads are started only to run Raft callbacks.
      *
      * @throws IllegalArgumentException if the peer TLS files are invalid
-     * @throws IllegalStateException if the Jetty version is unsupported
      */
     public TransportRuntime(
             TransportConfig config, RaftCallback callback, List<TransportListener> listeners, TransportHooks hooks) {
-        JettyVersion.check(Jetty.VERSION);
         this.config = config;
         String name = name();
         threads = config.executor()
@@ -194,7 +192,8 @@ public final class TransportRuntime implements AutoCloseable {
             throw new IllegalStateException(
                     "the executor for member " + config.memberId() + " did not run a task within "
                             + config.timers().streamTimeout().toMillis()
-                            + " ms; use a larger or cached thread pool (the client and server each occupy one thread)");
+                            + " ms; use a larger or cached thread pool (the client occupies one thread, and each"
+                            + " listen address two)");
         }
     }
 

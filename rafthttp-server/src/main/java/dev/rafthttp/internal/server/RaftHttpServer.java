@@ -1,8 +1,8 @@
 package dev.rafthttp.internal.server;
 
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.eventloop.EventLoop;
-import dev.rafthttp.internal.eventloop.EventLoopConnector;
+import dev.rafthttp.internal.http.ConnectorFactory;
+import dev.rafthttp.internal.jetty.Selectors;
 import dev.rafthttp.internal.jetty.SharedBufferPool;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.server.connector.PeerConnectors;
@@ -21,6 +21,7 @@ import java.util.concurrent.Executor;
 import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
 import org.eclipse.jetty.server.Connector;
 import org.eclipse.jetty.server.HttpConfiguration;
+import org.eclipse.jetty.server.NetworkConnector;
 import org.eclipse.jetty.server.Server;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -51,7 +52,6 @@ public final class RaftHttpServer implements AutoCloseable {
     private final TransportConfig config;
     private final RaftServlets servlets;
     private final TransportRuntime runtime;
-    private final EventLoop loop;
     private final Clock clock;
     private final List<InetSocketAddress> addresses;
 
@@ -68,8 +68,7 @@ public final class RaftHttpServer implements AutoCloseable {
      * @param addresses the listen addresses; port 0 selects an ephemeral port
      */
     public RaftHttpServer(
-            TransportRuntime runtime, EventLoop loop, RaftServlets servlets, List<InetSocketAddress> addresses) {
-        this.loop = loop;
+            TransportRuntime runtime, ConnectorFactory factory, RaftServlets servlets, List<InetSocketAddress> addresses) {
         this.runtime = runtime;
         this.config = runtime.environment().config();
         this.servlets = servlets;
@@ -78,8 +77,9 @@ public final class RaftHttpServer implements AutoCloseable {
         this.connectors = config.tlsContext()
                 .filter(context -> !config.isListenerPlain())
                 .map(context ->
-                        new PeerConnectors(http(), idleTimeout(config), config.access(), context, clock::nanoTime))
+                        new PeerConnectors(factory, http(), idleTimeout(config), config.access(), context, clock::nanoTime))
                 .orElseGet(() -> new PeerConnectors(
+                        factory,
                         http(),
                         idleTimeout(config),
                         config.access(),
@@ -153,7 +153,7 @@ public final class RaftHttpServer implements AutoCloseable {
         String hostPort = address.getHostString() + ":" + address.getPort();
         try {
             String host = address.getHostString();
-            EventLoopConnector connector = connectors.open(server, loop, host, address.getPort());
+            NetworkConnector connector = connectors.open(server, host, address.getPort());
             server.addConnector(connector);
             // Build the URI from a string, because the multi-argument URI constructor follows RFC 2396 and rejects some
             // valid peer host names.
@@ -189,9 +189,10 @@ public final class RaftHttpServer implements AutoCloseable {
         return connectors.rejectedRequests();
     }
 
-    /** Returns the event loop, keyed by its name, or an empty map if the server is not running. */
+    /** Returns the selectors by name, or an empty map if the server is not running. */
     public Map<String, Executor> selectors() {
-        return jetty == null ? Map.of() : Map.of("event loop", loop);
+        Server server = jetty;
+        return server == null ? Map.of() : Selectors.of("server", server);
     }
 
     /** Returns the number of open connections. */
@@ -235,7 +236,7 @@ public final class RaftHttpServer implements AutoCloseable {
                 "rafthttp-" + config.memberId() + "-stop", "server for member " + config.memberId(), server::stop);
         for (Connector connector : server.getConnectors()) {
             // Unbind the connectors explicitly, because stopping a server that was never started does not close them.
-            ((EventLoopConnector) connector).unbind();
+            ((NetworkConnector) connector).close();
         }
     }
 }

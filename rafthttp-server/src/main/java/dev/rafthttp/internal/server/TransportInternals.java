@@ -10,7 +10,7 @@ import dev.rafthttp.RaftTransport;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.config.TransportHooks;
-import dev.rafthttp.internal.eventloop.EventLoop;
+import dev.rafthttp.internal.http.ConnectorFactory;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.peer.Incarnation;
 import dev.rafthttp.internal.protocol.RejectionResponse;
@@ -30,8 +30,8 @@ public interface TransportInternals extends RaftTransport {
         /** Replaces default behaviors of the transport. */
         void hooks(TransportHooks hooks);
 
-        /** Serves the listen addresses on a loop that is shared with other connectors. */
-        void eventLoop(EventLoop loop);
+        /** Replaces Jetty's connectors, for example to share a selector with other ports. */
+        void connectors(ConnectorFactory factory);
 
         /** Returns the message size limit that results from the current settings. */
         int messageLimit();

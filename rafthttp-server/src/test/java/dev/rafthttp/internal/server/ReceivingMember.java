@@ -14,7 +14,7 @@ import dev.rafthttp.fixture.Backpressure;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.config.TransportHooks;
-import dev.rafthttp.internal.eventloop.EventLoop;
+import dev.rafthttp.internal.http.ConnectorFactory;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.peer.Peer;
@@ -129,7 +129,7 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
         runtime.start();
         addPeer(peer);
         server = new RaftHttpServer(
-                runtime, new EventLoop(runtime.threads()), servlets(), List.of(new InetSocketAddress("127.0.0.1", 0)));
+                runtime, ConnectorFactory.DEFAULT, servlets(), List.of(new InetSocketAddress("127.0.0.1", 0)));
         server.bind();
         server.start();
     }

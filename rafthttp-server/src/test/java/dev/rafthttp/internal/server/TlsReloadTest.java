@@ -12,7 +12,7 @@ import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.config.TransportHooks;
-import dev.rafthttp.internal.eventloop.EventLoop;
+import dev.rafthttp.internal.http.ConnectorFactory;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.tls.TlsMaterial;
@@ -63,7 +63,7 @@ class TlsReloadTest {
         runtime = new TransportRuntime(config, new RecordingCallback(), List.of(), TransportHooks.NONE);
         server = new RaftHttpServer(
                 runtime,
-                new EventLoop(runtime.threads()),
+                ConnectorFactory.DEFAULT,
                 member.servlets(),
                 List.of(new InetSocketAddress("127.0.0.1", 0)));
         runtime.start();

@@ -4,8 +4,8 @@ import dev.rafthttp.TlsStatus;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.SidecarAddress;
 import dev.rafthttp.admin.config.TokenFile;
-import dev.rafthttp.internal.eventloop.EventLoopConnector;
-import dev.rafthttp.internal.eventloop.FieldLimit;
+import dev.rafthttp.admin.eventloop.EventLoopConnector;
+import dev.rafthttp.admin.eventloop.FieldLimit;
 import dev.rafthttp.internal.jetty.SharedBufferPool;
 import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.util.LimitedExecutor;
@@ -224,7 +224,7 @@ public final class ApiServer implements AutoCloseable {
         } catch (Exception e) {
             LOG.warn("API server did not stop cleanly", e);
         }
-        connector.unbind();
+        connector.close();
         socketFile.ifPresent(UnixSocketFile::delete);
     }
 

@@ -1,6 +1,6 @@
 package dev.rafthttp.admin.http;
 
-import dev.rafthttp.internal.eventloop.EventLoop;
+import dev.rafthttp.admin.eventloop.EventLoop;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
 
 /**

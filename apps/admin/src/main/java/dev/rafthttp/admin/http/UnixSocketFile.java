@@ -1,6 +1,6 @@
 package dev.rafthttp.admin.http;
 
-import dev.rafthttp.internal.eventloop.EventLoopConnector;
+import dev.rafthttp.admin.eventloop.EventLoopConnector;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.UnixDomainSocketAddress;

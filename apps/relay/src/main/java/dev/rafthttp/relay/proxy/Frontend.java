@@ -1,9 +1,8 @@
 package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.AccessLimits;
+import dev.rafthttp.admin.eventloop.EventLoop;
 import dev.rafthttp.admin.http.CannotListenException;
-import dev.rafthttp.internal.eventloop.EventLoop;
-import dev.rafthttp.internal.eventloop.EventLoopConnector;
 import dev.rafthttp.internal.jetty.SharedBufferPool;
 import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.server.PlainErrors;
@@ -26,6 +25,7 @@ import java.util.concurrent.TimeoutException;
 import org.eclipse.jetty.http.UriCompliance;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.HttpConfiguration;
+import org.eclipse.jetty.server.NetworkConnector;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.handler.GracefulHandler;
 import org.slf4j.Logger;
@@ -48,7 +48,7 @@ final class Frontend implements AutoCloseable {
     private final GracefulHandler requests;
     private final Duration grace;
     private final PeerConnectors peers;
-    private final Map<URI, EventLoopConnector> connectors = new LinkedHashMap<>();
+    private final Map<URI, NetworkConnector> connectors = new LinkedHashMap<>();
 
     /**
      * @param threads the shared threads, whose lifecycle the caller manages
@@ -58,11 +58,12 @@ final class Frontend implements AutoCloseable {
      */
     Frontend(
             RelayThreads threads,
+            EventLoop loop,
             Handler handler,
             Duration grace,
             Optional<TlsReloader> tls,
             AccessLimits access) {
-        loop = new EventLoop(threads.pool());
+        this.loop = loop;
         jetty = new Server(threads.pool(), threads.newJettyScheduler(), SharedBufferPool.INSTANCE);
         // Disable Jetty's graceful stop, which would also wait for idle connections. close() waits for in-flight
         // requests instead.
@@ -70,7 +71,7 @@ final class Frontend implements AutoCloseable {
         this.requests = new GracefulHandler(handler);
         this.grace = grace;
         jetty.setErrorHandler(new PlainErrors());
-        peers = new PeerConnectors(http(), KEEP_ALIVE_TIMEOUT, access, tls, System::nanoTime);
+        peers = new PeerConnectors(loop, http(), KEEP_ALIVE_TIMEOUT, access, tls, System::nanoTime);
         jetty.setHandler(peers.before(requests));
     }
 
@@ -91,21 +92,21 @@ final class Frontend implements AutoCloseable {
      * @throws CannotListenException if a URL cannot be bound, in which case nothing changes
      */
     synchronized void listen(List<URI> urls) {
-        Map<URI, EventLoopConnector> opened = new LinkedHashMap<>();
+        Map<URI, NetworkConnector> opened = new LinkedHashMap<>();
         try {
             for (URI url : new LinkedHashSet<>(urls)) {
                 if (!connectors.containsKey(url)) {
                     opened.put(url, open(url));
                 }
             }
-            for (EventLoopConnector connector : opened.values()) {
+            for (NetworkConnector connector : opened.values()) {
                 jetty.addConnector(connector);
                 if (jetty.isRunning()) {
                     connector.start();
                 }
             }
         } catch (CannotListenException e) {
-            opened.values().forEach(EventLoopConnector::unbind);
+            opened.values().forEach(NetworkConnector::close);
             throw e;
         } catch (Error e) {
             opened.values().forEach(this::discard);
@@ -124,10 +125,10 @@ final class Frontend implements AutoCloseable {
         connectors.putAll(opened);
     }
 
-    private EventLoopConnector open(URI url) {
+    private NetworkConnector open(URI url) {
         UrlHost host = UrlHost.of(url);
         try {
-            return peers.open(jetty, loop, host.name(), host.port());
+            return peers.open(jetty, host.name(), host.port());
         } catch (IOException e) {
             throw new CannotListenException(url, e);
         }
@@ -147,14 +148,14 @@ final class Frontend implements AutoCloseable {
         return peers.rejectedRequests();
     }
 
-    private void discard(EventLoopConnector connector) {
+    private void discard(NetworkConnector connector) {
         jetty.removeConnector(connector);
         try {
             connector.stop();
         } catch (Exception e) {
             LOG.warn("failed to stop the connector on port {}", connector.getLocalPort(), e);
         }
-        connector.unbind();
+        connector.close();
     }
 
     synchronized void start() {
@@ -168,7 +169,7 @@ final class Frontend implements AutoCloseable {
     /** Stops listening, waits up to the grace period for in-flight requests, and aborts the rest. */
     @Override
     public synchronized void close() {
-        connectors.values().forEach(EventLoopConnector::unbind);
+        connectors.values().forEach(NetworkConnector::close);
         try {
             if (jetty.isRunning()) {
                 requests.shutdown().get(grace.toMillis(), TimeUnit.MILLISECONDS);

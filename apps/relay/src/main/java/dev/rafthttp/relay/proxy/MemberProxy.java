@@ -11,6 +11,7 @@ import dev.rafthttp.ServerVersion;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.TransportStatus;
 import dev.rafthttp.admin.config.TransportSettings;
+import dev.rafthttp.admin.eventloop.EventLoop;
 import dev.rafthttp.admin.http.CannotListenException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Incarnation;
@@ -94,6 +95,8 @@ public final class MemberProxy implements AutoCloseable {
                 .scheduler(threads.timer());
         ((TransportInternals.Builder) builder).hooks(couplings.of(member.id(), messages));
         builder.snapshotReceiver(snapshots);
+        EventLoop loop = new EventLoop(threads.pool());
+        ((TransportInternals.Builder) builder).connectors(loop);
         traffic.streamsOf(member.id()).forEach(builder::listener);
         this.transport = builder.listener(events.snapshotsOf(member.id())).build(messages);
         this.internals = TransportInternals.of(transport);
@@ -120,6 +123,7 @@ public final class MemberProxy implements AutoCloseable {
         guard.setHandler(wrapper.apply(watched));
         this.frontend = new Frontend(
                 threads,
+                loop,
                 guard,
                 grace,
                 internals.runtime().tls().filter(files -> !topology.areListenersPlain()),

@@ -1,5 +1,6 @@
 package dev.rafthttp.relay.threads;
 
+import dev.rafthttp.admin.eventloop.EventLoop;
 import dev.rafthttp.internal.client.connector.AnyHostClient;
 import dev.rafthttp.internal.client.connector.ForwardProxy;
 import dev.rafthttp.internal.client.connector.PeerAddresses;
@@ -75,6 +76,7 @@ public final class RelayThreads implements AutoCloseable {
         AnyHostClient http = new AnyHostClient(connections);
         Scheduler scheduler = newJettyScheduler();
         http.setExecutor(pool);
+        http.selectWith(EventLoop.CLIENT_SELECTORS);
         http.setScheduler(scheduler);
         http.resolveWith(new PeerAddresses(pool, scheduler, connectTimeout));
         http.setConnectTimeout(connectTimeout.toMillis());

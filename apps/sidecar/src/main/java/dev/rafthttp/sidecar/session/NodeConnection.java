@@ -1,7 +1,7 @@
 package dev.rafthttp.sidecar.session;
 
+import dev.rafthttp.admin.eventloop.EventLoop;
 import dev.rafthttp.internal.codec.FrameBuffer;
-import dev.rafthttp.internal.eventloop.EventLoop;
 import dev.rafthttp.internal.jetty.SharedBufferPool;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.session.FromNode;

@@ -1,8 +1,7 @@
 package dev.rafthttp.internal.client.connector;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.internal.jetty.LoopEndPoint;
-import dev.rafthttp.internal.jetty.LoopSelector;
+import dev.rafthttp.internal.jetty.SelectorFactory;
 import dev.rafthttp.internal.util.SelfConnection;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -17,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import javax.net.ssl.SSLException;
 import org.eclipse.jetty.client.Destination;
@@ -50,11 +50,16 @@ final class PeerConnector extends ClientConnector {
 
     private final BiConsumer<MemberId, X509Certificate> certificateListener;
     private volatile boolean stopped;
+    private volatile @Nullable SelectorFactory selectors;
 
     /** @param certificateListener receives the member's certificate after each handshake */
     PeerConnector(BiConsumer<MemberId, X509Certificate> certificateListener) {
 
         this.certificateListener = certificateListener;
+    }
+
+    void selectWith(SelectorFactory factory) {
+        selectors = factory;
     }
 
     private record Addresses(List<InetSocketAddress> all) {}
@@ -220,17 +225,21 @@ final class PeerConnector extends ClientConnector {
     @Override
     protected SelectorManager newSelectorManager() {
 
-        return new ClientSelectorManager(LoopSelector.pinning(getExecutor()), getScheduler(), getSelectors()) {
+        SelectorFactory custom = selectors;
+        Executor threads = custom == null ? getExecutor() : custom.executor(getExecutor());
+        return new ClientSelectorManager(threads, getScheduler(), getSelectors()) {
 
             @Override
             protected ManagedSelector newSelector(int id) {
-                return new LoopSelector(this, id);
+                return custom == null ? super.newSelector(id) : custom.newSelector(this, id);
             }
 
             @Override
             protected EndPoint newEndPoint(SelectableChannel channel, ManagedSelector selector, SelectionKey key) {
-                EndPoint endPoint =
-                        new LoopEndPoint((SocketChannel) channel, selector, key, getScheduler(), getExecutor());
+                if (custom == null) {
+                    return super.newEndPoint(channel, selector, key);
+                }
+                EndPoint endPoint = custom.newEndPoint(this, (SocketChannel) channel, selector, key);
                 endPoint.setIdleTimeout(getIdleTimeout().toMillis());
                 return endPoint;
             }

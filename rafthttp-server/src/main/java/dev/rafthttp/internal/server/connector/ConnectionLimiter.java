@@ -20,7 +20,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 import org.eclipse.jetty.http.HttpStatus;
@@ -52,24 +52,22 @@ public final class ConnectionLimiter implements Connection.Listener {
     private static final long TICK_MILLIS = 500;
 
     /**
-     * The process-wide connection limit, shared by all limiters (such as those of a relay's frontends). It is needed
-     * because each connection uses tens of kilobytes that the memory budget does not cover. When the limit is exceeded,
-     * each member can still open {@code AccessLimits.MIN_CONNECTIONS_PER_MEMBER} connections.
-     */
-    private static final long MAX_PROCESS_CONNECTIONS = MemoryBudget.HEAP_BYTES >> 17;
-
-    /**
      * The number of unauthenticated connections that each limiter may keep even when the process-wide limit is
      * exceeded, so that members can still connect.
      */
     private static final int MIN_UNAUTHENTICATED = 32;
 
-    private static final AtomicInteger PROCESS_CONNECTIONS = new AtomicInteger();
+    /**
+     * The heap size that the connections of all limiters require. The memory budget does not cover them. If this
+     * exceeds the actual heap, each member can still open {@code AccessLimits.MIN_CONNECTIONS_PER_MEMBER} connections.
+     */
+    private static final AtomicLong PROCESS_BYTES = new AtomicLong();
 
     /** The limiters that have connections. */
     private static final Set<ConnectionLimiter> ACTIVE = ConcurrentHashMap.newKeySet();
 
     private final AccessLimits limits;
+    private final int connectionBytes;
     private final LongSupplier nanoTime;
     private final Map<Integer, Long> rejectedRequests = new ConcurrentHashMap<>();
     private final Map<Reason, LongAdder> counts = new EnumMap<>(Reason.class);
@@ -97,8 +95,10 @@ public final class ConnectionLimiter implements Connection.Listener {
         }
     }
 
-    public ConnectionLimiter(AccessLimits limits, LongSupplier nanoTime) {
+    /** @param connectionBytes the heap size that each connection requires */
+    public ConnectionLimiter(AccessLimits limits, int connectionBytes, LongSupplier nanoTime) {
         this.limits = limits;
+        this.connectionBytes = connectionBytes;
         this.nanoTime = nanoTime;
         for (Reason reason : Reason.values()) {
             counts.put(reason, new LongAdder());
@@ -140,7 +140,7 @@ public final class ConnectionLimiter implements Connection.Listener {
      * unauthenticated connections.
      */
     private static void enforceProcessLimit() {
-        if (PROCESS_CONNECTIONS.get() > MAX_PROCESS_CONNECTIONS) {
+        if (PROCESS_BYTES.get() > MemoryBudget.HEAP_BYTES) {
             ACTIVE.stream()
                     .max(Comparator.comparingInt(ConnectionLimiter::unauthenticatedCount))
                     .ifPresent(ConnectionLimiter::evictUnauthenticated);
@@ -227,13 +227,13 @@ public final class ConnectionLimiter implements Connection.Listener {
 
     private synchronized void register(TrackedConnection tracked) {
         all.put(tracked.endPoint, tracked);
-        PROCESS_CONNECTIONS.incrementAndGet();
+        PROCESS_BYTES.addAndGet(connectionBytes);
         ACTIVE.add(this);
     }
 
     private synchronized void untrack(TrackedConnection tracked) {
         all.remove(tracked.endPoint);
-        PROCESS_CONNECTIONS.decrementAndGet();
+        PROCESS_BYTES.addAndGet(-connectionBytes);
         if (all.isEmpty()) {
             ACTIVE.remove(this);
         }
@@ -302,7 +302,7 @@ public final class ConnectionLimiter implements Connection.Listener {
                 return true;
             }
             Set<TrackedConnection> connections = byMember.getOrDefault(member, Set.of());
-            int limit = PROCESS_CONNECTIONS.get() > MAX_PROCESS_CONNECTIONS
+            int limit = PROCESS_BYTES.get() > MemoryBudget.HEAP_BYTES
                     ? AccessLimits.MIN_CONNECTIONS_PER_MEMBER
                     : limits.connectionsPerMember();
             if (connections.size() >= limit) {

@@ -2,9 +2,7 @@ package dev.rafthttp.internal.server.connector;
 
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.eventloop.EventLoop;
-import dev.rafthttp.internal.eventloop.EventLoopConnector;
-import dev.rafthttp.internal.eventloop.FieldLimit;
+import dev.rafthttp.internal.http.ConnectorFactory;
 import dev.rafthttp.internal.jetty.TrustSweep;
 import dev.rafthttp.internal.tls.TlsReloader;
 import java.io.IOException;
@@ -17,8 +15,10 @@ import java.util.SortedMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.LongSupplier;
 import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.server.AbstractNetworkConnector;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.HttpConfiguration;
+import org.eclipse.jetty.server.NetworkConnector;
 import org.eclipse.jetty.server.Server;
 
 /**
@@ -32,10 +32,11 @@ public final class PeerConnectors {
      */
     private static final int INPUT_BUFFER_BYTES = 64 << 10;
 
+    private final ConnectorFactory factory;
     private final HttpConfiguration http;
     private final Duration idleTimeout;
     private final Optional<ServerTls> tls;
-    private final List<EventLoopConnector> connectors = new CopyOnWriteArrayList<>();
+    private final List<NetworkConnector> connectors = new CopyOnWriteArrayList<>();
     private final ConnectionLimiter limiter;
 
     /**
@@ -45,31 +46,34 @@ public final class PeerConnectors {
      * @param tls the TLS files, or empty for plaintext
      */
     public PeerConnectors(
+            ConnectorFactory factory,
             HttpConfiguration http,
             Duration idleTimeout,
             AccessLimits access,
             Optional<TlsReloader> tls,
             LongSupplier nanoTime) {
-        this(
-                http,
-                idleTimeout,
-                new ConnectionLimiter(access, nanoTime),
-                tls.map(files -> new ServerTls(files, nanoTime)));
+        this(factory, http, idleTimeout, access, nanoTime, tls.map(files -> new ServerTls(files, nanoTime)));
         tls.ifPresent(files -> files.watch(new TrustSweep(this::endPoints, false, files)));
     }
 
     /** Creates connectors that use the application's TLS context. */
     public PeerConnectors(
+            ConnectorFactory factory,
             HttpConfiguration http,
             Duration idleTimeout,
             AccessLimits access,
             TransportConfig.TlsContext tls,
             LongSupplier nanoTime) {
-        this(http, idleTimeout, new ConnectionLimiter(access, nanoTime), Optional.of(new ServerTls(tls, nanoTime)));
+        this(factory, http, idleTimeout, access, nanoTime, Optional.of(new ServerTls(tls, nanoTime)));
     }
 
     private PeerConnectors(
-            HttpConfiguration http, Duration idleTimeout, ConnectionLimiter limiter, Optional<ServerTls> tls) {
+            ConnectorFactory factory,
+            HttpConfiguration http,
+            Duration idleTimeout,
+            AccessLimits access,
+            LongSupplier nanoTime,
+            Optional<ServerTls> tls) {
         http.setInputBufferSize(INPUT_BUFFER_BYTES);
         // Disable Jetty's header cache, which would occupy 100 KiB per connection outside the memory budget.
         http.setHeaderCacheSize(0);
@@ -77,7 +81,8 @@ public final class PeerConnectors {
         this.http = http;
         this.idleTimeout = idleTimeout;
         this.tls = tls;
-        this.limiter = limiter;
+        this.factory = factory;
+        this.limiter = new ConnectionLimiter(access, factory.heapBytesPerConnection(), nanoTime);
     }
 
     /** Wraps the server's handler to enforce the limits and verify certificates. */
@@ -90,13 +95,11 @@ public final class PeerConnectors {
      *
      * @param port the port, or 0 for an ephemeral port
      */
-    public EventLoopConnector open(Server server, EventLoop loop, String host, int port) throws IOException {
-        EventLoopConnector connector =
-                new EventLoopConnector(server, loop, server.getThreadPool(), FieldLimit.newConnectionFactory(http));
+    public NetworkConnector open(Server server, String host, int port) throws IOException {
+        AbstractNetworkConnector connector = factory.bind(server, http, new InetSocketAddress(host, port));
         tls.ifPresent(outer -> outer.addTo(connector));
         limiter.addTo(connector);
         connector.setIdleTimeout(idleTimeout.toMillis());
-        connector.bind(new InetSocketAddress(host, port));
         connectors.add(connector);
         return connector;
     }

@@ -24,7 +24,7 @@ class ConnectionLimiterTest {
     private static final AccessLimits LIMITS = new AccessLimits(32, 8, Duration.ofSeconds(10), 0);
 
     private final AtomicLong nanos = new AtomicLong();
-    private final ConnectionLimiter limiter = new ConnectionLimiter(LIMITS, nanos::get);
+    private final ConnectionLimiter limiter = new ConnectionLimiter(LIMITS, 0, nanos::get);
 
     /** A fake connection from the given address. */
     private final class FakeConnection extends AbstractConnection {

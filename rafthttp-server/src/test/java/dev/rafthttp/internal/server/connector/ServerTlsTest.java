@@ -7,8 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.fixture.VirtualScheduler;
-import dev.rafthttp.internal.eventloop.EventLoop;
-import dev.rafthttp.internal.eventloop.EventLoopConnector;
+import dev.rafthttp.internal.http.ConnectorFactory;
 import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.testkit.LogLines;
@@ -31,6 +30,7 @@ import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManagerFactory;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.HttpConfiguration;
+import org.eclipse.jetty.server.NetworkConnector;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.server.Server;
@@ -75,13 +75,14 @@ class ServerTlsTest {
             }
         };
         PeerConnectors connectors = new PeerConnectors(
+                ConnectorFactory.DEFAULT,
                 new HttpConfiguration(),
                 Duration.ofMinutes(5),
                 AccessLimits.DEFAULT,
                 Optional.of(reloader),
                 () -> now.addAndGet(stepNanos));
         jetty.setHandler(connectors.before(handler));
-        EventLoopConnector connector = connectors.open(jetty, new EventLoop(jetty.getThreadPool()), "127.0.0.1", 0);
+        NetworkConnector connector = connectors.open(jetty, "127.0.0.1", 0);
         jetty.addConnector(connector);
         jetty.start();
         return connector.getLocalPort();

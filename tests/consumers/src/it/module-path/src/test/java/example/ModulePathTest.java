@@ -28,6 +28,14 @@ class ModulePathTest {
     }
 
     @Test
+    void shouldRunWithoutAccessToJettyInternals() {
+        Module jetty = ModuleLayer.boot().findModule("org.eclipse.jetty.server").orElseThrow();
+        Module server = ModuleLayer.boot().findModule("dev.rafthttp.server").orElseThrow();
+
+        assertFalse(jetty.isExported("org.eclipse.jetty.server.internal", server));
+    }
+
+    @Test
     void shouldNotExportInternalPackages() {
         Module core = RaftTransport.class.getModule();
 

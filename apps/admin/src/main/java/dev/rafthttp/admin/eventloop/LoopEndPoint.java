@@ -1,4 +1,4 @@
-package dev.rafthttp.internal.jetty;
+package dev.rafthttp.admin.eventloop;
 
 import dev.rafthttp.internal.util.EventLoopThread;
 import java.io.IOException;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * pipelined requests and discarded bodies. Reads are limited by time rather than size, because the processing cost per
  * byte varies by orders of magnitude.
  */
-public class LoopEndPoint extends SocketChannelEndPoint {
+class LoopEndPoint extends SocketChannelEndPoint {
     /**
      * Maximum time spent reading per turn on the selector thread. Kept short because all other connections are waiting.
      */
@@ -65,7 +65,7 @@ public class LoopEndPoint extends SocketChannelEndPoint {
     private volatile @Nullable Thread drainedBy;
 
     /** @param executor runs blocking callbacks, and all callbacks after the connection has used up a turn */
-    public LoopEndPoint(
+    LoopEndPoint(
             SocketChannel channel, ManagedSelector selector, SelectionKey key, Scheduler scheduler, Executor executor) {
         super(channel, selector, key, scheduler);
         this.executor = executor;

@@ -1,4 +1,4 @@
-package dev.rafthttp.internal.jetty;
+package dev.rafthttp.admin.eventloop;
 
 import dev.rafthttp.internal.util.EventLoopThread;
 import java.util.concurrent.Executor;
@@ -6,10 +6,10 @@ import org.eclipse.jetty.io.ManagedSelector;
 import org.eclipse.jetty.io.SelectorManager;
 
 /** A selector pinned to one {@link EventLoopThread}. As an executor, it runs tasks on that thread between selects. */
-public final class LoopSelector extends ManagedSelector implements Executor {
+final class LoopSelector extends ManagedSelector implements Executor {
 
     /** @param manager the selector manager, whose executor must have been wrapped with {@link #pinning} */
-    public LoopSelector(SelectorManager manager, int id) {
+    LoopSelector(SelectorManager manager, int id) {
         super(manager, id);
     }
 
@@ -18,7 +18,7 @@ public final class LoopSelector extends ManagedSelector implements Executor {
      * each blocking task.
      */
     @SuppressWarnings("UnnecessaryMethodReference") // The result must not be a TryExecutor.
-    public static Executor pinning(Executor pool) {
+    static Executor pinning(Executor pool) {
         return pool::execute;
     }
 

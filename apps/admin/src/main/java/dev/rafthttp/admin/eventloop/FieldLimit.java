@@ -1,4 +1,4 @@
-package dev.rafthttp.internal.eventloop;
+package dev.rafthttp.admin.eventloop;
 
 import org.eclipse.jetty.http.HttpException;
 import org.eclipse.jetty.http.HttpField;
@@ -14,22 +14,17 @@ import org.eclipse.jetty.server.internal.HttpConnection;
  * Limits the number of header and trailer fields in a request. Jetty limits only their total size, and 8 KiB of tiny
  * fields occupy about 200 KiB of heap for as long as the client keeps the request incomplete.
  *
- * <p>The only hook that runs during parsing is in Jetty's internal package. On the module path, the limit therefore
- * applies only if that package is exported to this module.
+ * <p>The only hook that runs during parsing is in Jetty's internal package.
  */
 public final class FieldLimit {
     /** The maximum number of fields per request. Apache httpd and Tomcat use the same default. */
     static final int MAX_FIELDS = 100;
 
-    private static final boolean IS_SUPPORTED = HttpConnectionFactory.class
-            .getModule()
-            .isExported("org.eclipse.jetty.server.internal", FieldLimit.class.getModule());
-
     private FieldLimit() {}
 
     /** Returns an HTTP/1.1 connection factory that responds with status 431 if a request has too many fields. */
     public static HttpConnectionFactory newConnectionFactory(HttpConfiguration http) {
-        return IS_SUPPORTED ? new LimitedFactory(http) : new HttpConnectionFactory(http);
+        return new LimitedFactory(http);
     }
 
     private static final class LimitedFactory extends HttpConnectionFactory {

@@ -1,8 +1,9 @@
-package dev.rafthttp.internal.eventloop;
+package dev.rafthttp.internal.http;
 
 import java.util.ArrayList;
 import java.util.List;
 import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.server.Connector;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
@@ -17,9 +18,9 @@ import org.eclipse.jetty.util.Callback;
  * the connection again, even if the first thread is still reading. One thread can then return the input buffer to the
  * pool while the other is still filling it, and another connection can acquire the same buffer. This handler therefore
  * never completes such an exchange. Instead, it closes the connection after writing the response, as the second read
- * would have done.
+ * would have done. {@code JettyBufferReleaseTest} reproduces the bug.
  */
-final class MalformedRequestGuard implements Request.Handler {
+public final class MalformedRequestGuard implements Request.Handler {
     private static final String PARSED = MalformedRequestGuard.class.getName() + ".parsed";
 
     /**
@@ -38,10 +39,10 @@ final class MalformedRequestGuard implements Request.Handler {
     }
 
     /**
-     * Installs the guard on a connector that is about to start. Safe to call for several connectors that share a server
-     * or an HTTP configuration.
+     * Installs the guard on a connector that is about to start. Must be called for every connector of the server; they
+     * may share an HTTP configuration.
      */
-    static synchronized void addTo(EventLoopConnector connector) {
+    public static synchronized void addTo(Connector connector) {
         HttpConfiguration.ConnectionFactory factory =
                 connector.getConnectionFactory(HttpConfiguration.ConnectionFactory.class);
         if (factory == null) {
@@ -62,8 +63,7 @@ final class MalformedRequestGuard implements Request.Handler {
 
     @Override
     public boolean handle(Request request, Response response, Callback exchange) throws Exception {
-        if (request.getAttribute(PARSED) != null
-                || !(request.getConnectionMetaData().getConnector() instanceof EventLoopConnector)) {
+        if (request.getAttribute(PARSED) != null) {
             return errors.handle(request, response, exchange);
         }
         EndPoint endPoint = request.getConnectionMetaData().getConnection().getEndPoint();

@@ -3,6 +3,6 @@
  * a thread handoff for each message.
  */
 @NullMarked
-package dev.rafthttp.internal.eventloop;
+package dev.rafthttp.admin.eventloop;
 
 import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,4 @@
-package dev.rafthttp.internal.eventloop;
+package dev.rafthttp.admin.eventloop;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;

@@ -1,15 +1,21 @@
-package dev.rafthttp.internal.eventloop;
+package dev.rafthttp.admin.eventloop;
 
-import dev.rafthttp.internal.jetty.LoopSelector;
+import dev.rafthttp.internal.http.ConnectorFactory;
+import dev.rafthttp.internal.jetty.SelectorFactory;
 import dev.rafthttp.internal.util.EventLoopThread;
+import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.channels.SelectableChannel;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.SocketChannel;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.io.ManagedSelector;
 import org.eclipse.jetty.io.SelectorManager;
+import org.eclipse.jetty.server.HttpConfiguration;
+import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.util.thread.ScheduledExecutorScheduler;
 
 /**
@@ -20,7 +26,10 @@ import org.eclipse.jetty.util.thread.ScheduledExecutorScheduler;
  * <p>The thread runs while at least one connector is started; the loop itself has no lifecycle. It relies on the Jetty
  * behavior listed in docs/design/jetty.md. Thread-safe.
  */
-public final class EventLoop implements Executor {
+public final class EventLoop implements Executor, ConnectorFactory {
+    /** Gives an HTTP client a selector of its own that follows the rules of an event loop. */
+    public static final SelectorFactory CLIENT_SELECTORS = new ClientSelectors();
+
     private final Manager manager;
 
     /** Guarded by this. */
@@ -32,7 +41,7 @@ public final class EventLoop implements Executor {
     }
 
     /**
-     * Returns whether the current thread is an event loop thread or the selector thread of a transport's HTTP client.
+     * Returns whether the current thread is an event loop, a client's selector, or in a turn of reading a body.
      */
     public static boolean isCurrent() {
         return EventLoopThread.isCurrent();
@@ -62,6 +71,26 @@ public final class EventLoop implements Executor {
         }
     }
 
+    @Override
+    public EventLoopConnector bind(Server server, HttpConfiguration http, InetSocketAddress address)
+            throws IOException {
+        EventLoopConnector connector =
+                new EventLoopConnector(server, this, server.getThreadPool(), FieldLimit.newConnectionFactory(http));
+        connector.bind(address);
+        return connector;
+    }
+
+    /** With the {@link FieldLimit}, a connection occupies only tens of kilobytes. */
+    @Override
+    public int heapBytesPerConnection() {
+        return 128 << 10;
+    }
+
+    @Override
+    public Optional<SelectorFactory> clientSelectors() {
+        return Optional.of(CLIENT_SELECTORS);
+    }
+
     /** Registers a connector and returns the selector. Starts the selector if this is the first connector. */
     synchronized LoopSelector acquire() throws Exception {
         if (connectors == 0) {
@@ -79,6 +108,24 @@ public final class EventLoop implements Executor {
 
     void register(SocketChannel accepted, EventLoopConnector owner) {
         manager.accept(accepted, owner);
+    }
+
+    private static final class ClientSelectors implements SelectorFactory {
+        @Override
+        public Executor executor(Executor pool) {
+            return LoopSelector.pinning(pool);
+        }
+
+        @Override
+        public ManagedSelector newSelector(SelectorManager manager, int id) {
+            return new LoopSelector(manager, id);
+        }
+
+        @Override
+        public EndPoint newEndPoint(
+                SelectorManager manager, SocketChannel channel, ManagedSelector selector, SelectionKey key) {
+            return new LoopEndPoint(channel, selector, key, manager.getScheduler(), manager.getExecutor());
+        }
     }
 
     /** Delegates the creation of each connection to the connector that accepted it. */

@@ -1,4 +1,4 @@
-package dev.rafthttp.internal.eventloop;
+package dev.rafthttp.admin.eventloop;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.util.concurrent.TimeUnit.SECONDS;
@@ -221,7 +221,7 @@ class EventLoopTest {
     private JettyRaftTransport.Builder member(long id) {
         JettyRaftTransport.Builder builder =
                 JettyRaftTransport.builder(new MemberId(id), new ClusterId(1)).listen("127.0.0.1", 0);
-        ((TransportInternals.Builder) builder).eventLoop(loop);
+        ((TransportInternals.Builder) builder).connectors(loop);
         return builder;
     }
 }

@@ -1,4 +1,4 @@
-package dev.rafthttp.internal.eventloop;
+package dev.rafthttp.admin.eventloop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNoException;

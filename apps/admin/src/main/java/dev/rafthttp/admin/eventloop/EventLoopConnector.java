@@ -1,9 +1,8 @@
-package dev.rafthttp.internal.eventloop;
+package dev.rafthttp.admin.eventloop;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.rafthttp.internal.jetty.LoopEndPoint;
-import dev.rafthttp.internal.jetty.LoopSelector;
+import dev.rafthttp.internal.http.MalformedRequestGuard;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -18,7 +17,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.io.ManagedSelector;
-import org.eclipse.jetty.server.AbstractConnector;
+import org.eclipse.jetty.server.AbstractNetworkConnector;
 import org.eclipse.jetty.server.ConnectionFactory;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.util.IO;
@@ -32,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Set the server's error handler before starting the connector, because the connector wraps that handler in a {@link
  * MalformedRequestGuard}.
  */
-public final class EventLoopConnector extends AbstractConnector {
+public final class EventLoopConnector extends AbstractNetworkConnector {
     /**
      * The accept backlog. With Java's default of 50, a burst of connections would be delayed by a second while dropped
      * SYNs are retransmitted.
@@ -41,6 +40,7 @@ public final class EventLoopConnector extends AbstractConnector {
 
     private final EventLoop loop;
     private volatile int sendBufferBytes;
+    private volatile int localPort = -1;
     private volatile @Nullable ServerSocketChannel listener;
     private volatile @Nullable LoopSelector selector;
 
@@ -76,12 +76,20 @@ public final class EventLoopConnector extends AbstractConnector {
             IO.close(channel);
             throw e;
         }
+        localPort = isUnix ? -1 : channel.socket().getLocalPort();
         listener = channel;
     }
 
-    /** Returns the bound TCP port. */
+    /** Returns the bound TCP port, or -1 for a Unix socket. */
+    @Override
     public int getLocalPort() {
-        return getTransport().socket().getLocalPort();
+        return localPort;
+    }
+
+    @Override
+    public boolean isOpen() {
+        ServerSocketChannel channel = listener;
+        return channel != null && channel.isOpen();
     }
 
     @Override
@@ -93,7 +101,8 @@ public final class EventLoopConnector extends AbstractConnector {
      * Closes the listening socket, even if the connector never started. Open connections are unaffected. Does not
      * block.
      */
-    public void unbind() {
+    @Override
+    public void close() {
         IO.close(listener);
         LoopSelector running = selector;
         if (running != null) {
@@ -109,15 +118,18 @@ public final class EventLoopConnector extends AbstractConnector {
         super.doStart();
         LoopSelector running = loop.acquire();
         selector = running;
+        // Health checks find the selector among the beans. The loop manages its lifecycle.
+        addBean(running, false);
         running.submit(acceptor);
     }
 
     @Override
     protected void doStop() throws Exception {
-        unbind();
+        close();
         LoopSelector running = selector;
         if (running != null) {
             selector = null;
+            removeBean(running);
             CountDownLatch closed = new CountDownLatch(1);
             // Queue the cleanup behind the pending registrations, so that it sees every accepted socket. Count down the
             // latch only after the next select, which is when the JDK releases the closed sockets.

@@ -1,4 +1,4 @@
-package dev.rafthttp.internal.eventloop;
+package dev.rafthttp.internal.http;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -15,8 +15,9 @@ import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.io.ArrayByteBufferPool;
 import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.server.HttpConfiguration;
-import org.eclipse.jetty.server.HttpConnectionFactory;
+import org.eclipse.jetty.server.NetworkConnector;
 import org.eclipse.jetty.server.Server;
+import org.eclipse.jetty.util.thread.ExecutionStrategy;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -28,11 +29,10 @@ class MalformedRequestGuardTest {
     private static final int INPUT_BUFFER_BYTES = 64 << 10;
 
     private final ArrayByteBufferPool.Tracking buffers = new ArrayByteBufferPool.Tracking();
-    private final QueuedThreadPool readers = new QueuedThreadPool();
     private final PausingPool responders = new PausingPool();
     private final Server server = new Server(responders, null, buffers);
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
-    private EventLoopConnector connector;
+    private NetworkConnector connector;
 
     /** Pauses the submitting thread to simulate preemption. */
     private static final class PausingPool extends QueuedThreadPool {
@@ -41,6 +41,10 @@ class MalformedRequestGuardTest {
 
         @Override
         public boolean tryExecute(Runnable task) {
+            if (task instanceof ExecutionStrategy) {
+                // Keep the selector on its thread, so that only the submitter of the error response is paused.
+                return false;
+            }
             boolean pauses = pausesNext.getAndSet(false);
             execute(task);
             if (pauses) {
@@ -60,15 +64,14 @@ class MalformedRequestGuardTest {
             }
             return request;
         });
-        readers.start();
-        connector = new EventLoopConnector(server, new EventLoop(readers), readers, new HttpConnectionFactory(http));
+        connector =
+                ConnectorFactory.DEFAULT.bind(server, http, new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
         connector.addEventListener(new Connection.Listener() {
             @Override
             public void onClosed(Connection connection) {
                 closed.complete(null);
             }
         });
-        connector.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
         server.addConnector(connector);
         server.start();
     }
@@ -77,7 +80,6 @@ class MalformedRequestGuardTest {
     void stop() throws Exception {
         responders.resumed.complete(null);
         server.stop();
-        readers.stop();
     }
 
     @ParameterizedTest

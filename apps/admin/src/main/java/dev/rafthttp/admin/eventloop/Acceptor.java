@@ -1,4 +1,4 @@
-package dev.rafthttp.internal.eventloop;
+package dev.rafthttp.admin.eventloop;
 
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import java.io.IOException;

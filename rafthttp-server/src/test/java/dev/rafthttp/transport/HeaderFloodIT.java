@@ -1,0 +1,72 @@
+package dev.rafthttp.transport;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.testkit.ChildProcess;
+import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.Jvm;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import org.eclipse.jetty.util.IO;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Verifies that the header size and connection limits bound the library's memory, which has no limit on fields. */
+class HeaderFloodIT {
+    private final int port = FreeUrls.next().getPort();
+    private final List<Socket> sockets = new ArrayList<>();
+
+    /** A process that embeds a transport. */
+    static final class Member {
+        private Member() {}
+
+        public static void main(String[] args) throws InterruptedException {
+            JettyRaftTransport.builder(new MemberId(1), new ClusterId(1))
+                    .listen("127.0.0.1", Integer.parseInt(args[0]))
+                    .build(envelope -> RaftCallback.ACCEPTED)
+                    .start();
+            new CountDownLatch(1).await();
+        }
+    }
+
+    @Test
+    void shouldSurviveIncompleteRequestsWithThousandsOfFields(@TempDir Path directory) throws Exception {
+        List<String> options = List.of("-Xmx64m", "-XX:+ExitOnOutOfMemoryError");
+        try (ChildProcess member =
+                Jvm.main(options, Member.class, List.of(String.valueOf(port))).start(directory.resolve("log"))) {
+            await().ignoreExceptions().untilAsserted(this::assertResponds);
+
+            for (int i = 0; i < 600; i++) {
+                send("GET / HTTP/1.1\r\n" + "a:b\r\n".repeat(1600));
+                assertResponds();
+            }
+
+            assertThat(member.isAlive()).isTrue();
+        } finally {
+            sockets.forEach(IO::close);
+        }
+    }
+
+    private Socket send(String request) throws IOException {
+        Socket socket = new Socket(InetAddress.getLoopbackAddress(), port);
+        sockets.add(socket);
+        socket.getOutputStream().write(request.getBytes(US_ASCII));
+        return socket;
+    }
+
+    private void assertResponds() throws IOException {
+        try (Socket probe = send("GET /raft/probing HTTP/1.0\r\n\r\n")) {
+            assertThat(probe.getInputStream()).asString(US_ASCII).startsWith("HTTP/1.1 200");
+        }
+    }
+}
