@@ -35,10 +35,8 @@ final class HttpProxy implements AutoCloseable {
     /** The number of message streams that ended normally. */
     final AtomicInteger endedStreams = new AtomicInteger();
 
-    /** The number of echo requests that have started. */
-    final AtomicInteger echoes = new AtomicInteger();
-
-    final AtomicInteger endedEchoes = new AtomicInteger();
+    /** The number of standby streams that have started. */
+    final AtomicInteger renewals = new AtomicInteger();
 
     /** Runs before each response buffer is forwarded. May block. */
     volatile Runnable beforeResponse = () -> {};
@@ -59,6 +57,8 @@ final class HttpProxy implements AutoCloseable {
         PASSED,
         /** Buffers the entire body, so a stream is never forwarded. */
         BUFFERED,
+        /** Forwards the headers and the response, but buffers the request body. */
+        HEADERS_ONLY,
         REFUSED
     }
 
@@ -113,11 +113,14 @@ final class HttpProxy implements AutoCloseable {
                 server.write(body);
             }
         } else if (chunked == Chunked.PASSED) {
-            boolean isEcho = headers.contains("/echo ");
-            echoes.addAndGet(isEcho ? 1 : 0);
+            renewals.addAndGet(headers.contains("standby") ? 1 : 0);
             write(server, headers);
             passChunks(in, server);
-            (isEcho ? endedEchoes : endedStreams).incrementAndGet();
+            endedStreams.incrementAndGet();
+        } else if (chunked == Chunked.HEADERS_ONLY) {
+            renewals.addAndGet(headers.contains("standby") ? 1 : 0);
+            write(server, headers);
+            in.transferTo(OutputStream.nullOutputStream());
         } else {
             write(
                     client,

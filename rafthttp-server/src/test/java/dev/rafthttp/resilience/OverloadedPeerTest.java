@@ -36,10 +36,10 @@ class OverloadedPeerTest extends ProxyFixture {
     }
 
     @Test
-    void shouldKeepStreamingWhenPeerSlowsDownDuringEcho() {
+    void shouldKeepStreamingWhenPeerSlowsDownDuringRenewal() {
         AtomicInteger slowResponses = new AtomicInteger();
         proxy.beforeResponse = () -> {
-            if (proxy.echoes.get() > 0) {
+            if (proxy.renewals.get() > 0) {
                 LockSupport.parkNanos(Duration.ofMillis(250).toNanos());
                 slowResponses.incrementAndGet();
             }
@@ -47,7 +47,7 @@ class OverloadedPeerTest extends ProxyFixture {
 
         connect(HttpProxy.Chunked.PASSED);
 
-        await().atMost(TIMEOUT).until(() -> proxy.endedEchoes.get() >= 2);
+        await().atMost(TIMEOUT).until(() -> proxy.endedStreams.get() >= 2);
         int before = slowResponses.get();
         await().atMost(TIMEOUT).until(() -> slowResponses.get() > before + 4);
         assertThat(warnings()).noneMatch(line -> line.contains("proxy"));

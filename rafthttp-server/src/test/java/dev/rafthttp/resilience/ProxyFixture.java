@@ -31,7 +31,7 @@ abstract class ProxyFixture {
     static final Duration TIMEOUT = Duration.ofMinutes(1);
     static final List<Lane> STREAMS = List.of(Lane.MSGAPP, Lane.MESSAGE);
 
-    final LogLines log = LogLines.named("dev.rafthttp.internal.peer.ProxyDetector");
+    final LogLines log = LogLines.named("dev.rafthttp.internal.peer.StreamDialer");
     private final LogLines outages = LogLines.named("dev.rafthttp.internal.stats.OutageLog");
     private final Map<Lane, List<Message>> received = new ConcurrentHashMap<>();
     private final List<Message> apps = new ArrayList<>();

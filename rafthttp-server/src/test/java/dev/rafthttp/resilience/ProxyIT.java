@@ -32,6 +32,21 @@ class ProxyIT extends ProxyFixture {
     }
 
     @Test
+    void shouldKeepBatchesWhenNewStreamIsAcceptedButNotAcknowledged() {
+        proxy.filter = (headers, body) -> {
+            if (headers.contains("/batch/") && areAttached(true)) {
+                proxy.chunked = HttpProxy.Chunked.HEADERS_ONLY;
+            }
+        };
+        connect(HttpProxy.Chunked.REFUSED);
+
+        sendUntil(() -> proxy.renewals.get() >= 3);
+
+        assertThat(areAttached(true)).isTrue();
+        assertNothingLost();
+    }
+
+    @Test
     void shouldNotLoseMessagesWhenProxyLimitsRequestDuration() {
         proxy.maxAge = Duration.ofSeconds(4);
         connect(HttpProxy.Chunked.PASSED);

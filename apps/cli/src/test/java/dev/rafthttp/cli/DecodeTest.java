@@ -254,7 +254,7 @@ class DecodeTest {
     void shouldReadExtensionsFromCapturedResponse() throws IOException {
         List<String> expected = linesOf("seed-sequence");
         List<byte[]> sent = new ArrayList<>(List.of(ascii("GET /raft/probing HTTP/1.1\r\nHost: a\r\n\r\n"
-                + "POST /raft/stream/echo HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nx\r\n0\r\n\r\n"
+                + "POST /raft/stream/other HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nx\r\n0\r\n\r\n"
                 + "POST /raft/stream/msgappv2 HTTP/1.1\r\nHost: a\r\n"
                 + "X-Rafthttp-Extensions: crc32c, zstd\r\nTransfer-Encoding: chunked\r\n\r\n")));
         for (byte[] block : blocks("seed-sequence", "crc32c", 100)) {

@@ -2,7 +2,6 @@ package dev.rafthttp.internal.client;
 
 import dev.rafthttp.Checksums;
 import dev.rafthttp.Dialect;
-import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.client.connector.ClientTls;
 import dev.rafthttp.internal.peer.BatchSender;
@@ -12,15 +11,13 @@ import dev.rafthttp.internal.peer.Extensions;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.protocol.RejectionReason;
+import dev.rafthttp.internal.util.Clock;
 import java.net.URI;
-import java.util.Optional;
-import java.util.concurrent.CompletionStage;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.eclipse.jetty.client.HttpClient;
-import org.eclipse.jetty.client.Request;
-import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpScheme;
 import org.eclipse.jetty.http.HttpStatus;
 import org.jspecify.annotations.Nullable;
@@ -30,32 +27,22 @@ record HttpConnector(PeerEnvironment environment, HttpClient http, RequestHeader
         implements Connector {
 
     @Override
-    public DialedStream newStream(
-            StreamType type, URI url, DialedStream.Listener listener, CompletionStage<Void> previousClosed) {
+    public DialedStream newStream(StreamType type, URI url, DialedStream.Listener listener) {
         return peer.dialect() == Dialect.PUSH
-                ? new PushStream(environment, http, headers, peer, type, url, offer(url), listener)
-                : new PullStream(http, headers, environment, peer, type, url, listener, previousClosed);
+                ? new PushStream(environment, http, headers, peer, type, url, offer(url, listener), listener)
+                : new PullStream(http, headers, environment, peer, type, url, listener);
     }
 
     @Override
     public DialedStream newBatches(StreamType type, URI url, DialedStream.Listener listener) {
         Checksums checksums = environment.config().checksums();
-        HttpBatches batches = new HttpBatches(http, headers, peer, type, url, offer(url), checksums);
+        HttpBatches batches = new HttpBatches(http, headers, peer, type, url, offer(url, listener), checksums);
         return new BatchSender(environment, peer, type, batches, listener);
     }
 
-    private Extensions offer(URI url) {
-        return Extensions.offer(environment.config(), HttpScheme.HTTPS.is(url.getScheme()));
-    }
-
-    @Override
-    public void tryStream(URI url, Consumer<Passage> result) {
-        long timeoutNanos = peer.health()
-                .detector()
-                .closeNanos(environment.config().timers().streamTimeout().toNanos());
-        new StreamTrial(environment, http, headers, peer, url, timeoutNanos)
-                .run()
-                .thenAccept(result);
+    private Extensions offer(URI url, DialedStream.Listener listener) {
+        Extensions offer = Extensions.offer(environment.config(), HttpScheme.HTTPS.is(url.getScheme()));
+        return listener.turn().isDone() ? offer : offer.withStandby();
     }
 
     @Override
@@ -64,41 +51,19 @@ record HttpConnector(PeerEnvironment environment, HttpClient http, RequestHeader
     }
 
     @Override
-    public void verifyCertificates(URI url, Consumer<Optional<RaftTransportException>> outcome) {
-        ResponseText errorBody = new ResponseText();
-        newProbe(url)
-                .onResponseContent((response, content) -> errorBody.add(content))
-                .send(result -> outcome.accept(
-                        result.isSucceeded() && result.getResponse().getStatus() == HttpStatus.OK_200
-                                ? Optional.empty()
-                                : Optional.of(ResponseErrors.ofStream(
-                                        headers.cluster(), peer.id(), url, result, errorBody))));
-    }
-
-    @Override
-    public void findPeer(URI url, Consumer<Boolean> outcome) {
-        newProbe(url).send(result -> {
-            HttpFields fields = result.getResponse().getHeaders();
-            outcome.accept(result.isSucceeded()
-                    && result.getResponse().getStatus() == HttpStatus.OK_200
-                    && peer.id().toString().equals(fields.get(Protocol.SERVER_FROM))
-                    && RejectionReason.isFromMember(environment.config().clusterId(), fields::get));
-        });
-    }
-
-    private Request newProbe(URI url) {
-        return http.newRequest(url)
+    public void probe(URI url, long timeoutNanos, Consumer<OptionalLong> roundTrip) {
+        Clock clock = environment.scheduler();
+        AtomicLong start = new AtomicLong();
+        http.newRequest(url)
                 .tag(peer.id())
                 .path(Protocol.PROBING_PATH)
-                .headers(headers)
-                .timeout(
-                        peer.health()
-                                .detector()
-                                .dialNanos(environment
-                                        .config()
-                                        .timers()
-                                        .dialTimeout()
-                                        .toNanos()),
-                        TimeUnit.NANOSECONDS);
+                .timeout(timeoutNanos, TimeUnit.NANOSECONDS)
+                // Exclude the connect time, which could hide the delay of a stream.
+                .onRequestHeaders(request -> start.set(clock.nanoTime()))
+                // WIRE: do not require a cluster ID. A probe may be forwarded to etcd, which does not send that header.
+                .send(result -> roundTrip.accept(
+                        result.isSucceeded() && result.getResponse().getStatus() == HttpStatus.OK_200
+                                ? OptionalLong.of(clock.nanoTime() - start.get())
+                                : OptionalLong.empty()));
     }
 }

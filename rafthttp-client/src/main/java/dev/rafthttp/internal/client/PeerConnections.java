@@ -145,7 +145,7 @@ final class PeerConnections {
     /** Closes the streams whose certificate no longer authenticates the peer. Has no effect if nothing has changed. */
     void closeUntrusted() {
         peer.trustChecks().runAll();
-        dialers.closeRenamed();
+        dialers.closeInvalid();
     }
 
     /**
@@ -153,7 +153,7 @@ final class PeerConnections {
      * because this also ends the use of an advertised URL.
      */
     void closeMoved() {
-        dialers.closeMoved();
+        dialers.closeInvalid();
         snapshots.abortIfUrlRemoved();
     }
 

@@ -53,7 +53,6 @@ final class PullStream implements DialedStream, InboundStream, ContentReader.Sin
     private final StreamType type;
     private final URI url;
     private final Listener listener;
-    private final CompletionStage<Void> previousClosed;
     private final ResponseText errorBody = new ResponseText();
     private final AtomicBoolean ended = new AtomicBoolean();
     private final AtomicReference<@Nullable Throwable> closeCause = new AtomicReference<>();
@@ -71,10 +70,6 @@ final class PullStream implements DialedStream, InboundStream, ContentReader.Sin
     /** Whether the response is complete. If so, Jetty owns the connection again and may reuse it. */
     private volatile boolean responseComplete;
 
-    /**
-     * @param previousClosed completes when the previous stream has closed. This stream is not read until then. The peer
-     *     closes the previous stream after accepting the new one
-     */
     PullStream(
             HttpClient http,
             RequestHeaders headers,
@@ -82,15 +77,13 @@ final class PullStream implements DialedStream, InboundStream, ContentReader.Sin
             Peer peer,
             StreamType type,
             URI url,
-            Listener listener,
-            CompletionStage<Void> previousClosed) {
+            Listener listener) {
         this.environment = environment;
         this.peer = peer;
         this.recipient = environment.node().recipient();
         this.type = type;
         this.url = url;
         this.listener = listener;
-        this.previousClosed = previousClosed;
         this.bytesUntilRenewal = HttpScheme.HTTPS.is(url.getScheme()) ? KeyLimit.BYTES / 4 : Long.MAX_VALUE;
         request = new AbortableRequest(headers.prepare(http.newRequest(url), peer)
                 .path(Protocol.pullPath(type, environment.config().memberId()))
@@ -190,7 +183,8 @@ final class PullStream implements DialedStream, InboundStream, ContentReader.Sin
         responseBody = content;
         ContentReader contentReader = ContentReader.ofResponse(content, environment.executor(), this);
         reader = contentReader;
-        previousClosed.whenComplete((ignored, failure) -> {
+        CompletionStage<Void> turn = listener.turn();
+        turn.whenComplete((ignored, failure) -> {
             accept();
             contentReader.start();
         });
@@ -218,9 +212,8 @@ final class PullStream implements DialedStream, InboundStream, ContentReader.Sin
     private void count(int bytes) {
         bytesUntilRenewal -= bytes;
         if (bytesUntilRenewal <= 0) {
-            // Lower the threshold, so that the renewal is retried soon if this attempt fails.
-            bytesUntilRenewal = KeyLimit.BYTES / 16;
-            listener.nearKeyLimit();
+            bytesUntilRenewal = Long.MAX_VALUE;
+            listener.expired();
         }
     }
 

@@ -6,7 +6,6 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.AcknowledgementReader;
-import dev.rafthttp.internal.peer.Connector.Passage;
 import dev.rafthttp.internal.peer.DialedStream;
 import dev.rafthttp.internal.peer.Extensions;
 import dev.rafthttp.internal.peer.Incarnation;
@@ -22,14 +21,12 @@ import dev.rafthttp.spi.PeerEvent;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.LongFunction;
 import org.eclipse.jetty.client.AsyncRequestContent;
 import org.eclipse.jetty.client.HttpClient;
+import org.eclipse.jetty.client.Request;
 import org.eclipse.jetty.client.Response;
 import org.eclipse.jetty.client.Result;
 import org.eclipse.jetty.http.HttpHeader;
@@ -56,7 +53,6 @@ final class PushStream implements DialedStream, StreamSink {
     private final Extensions offer;
     private final Checksums checksums;
     private final Listener listener;
-    private final LongFunction<StreamTrial> trial;
     private final ResponseText errorBody = new ResponseText();
     private final AsyncRequestContent body = new AsyncRequestContent(Protocol.OCTETS);
     private final AtomicBoolean ended = new AtomicBoolean();
@@ -69,9 +65,6 @@ final class PushStream implements DialedStream, StreamSink {
     // as sent.
     private volatile boolean isSent;
     private volatile boolean hasMemberResponded;
-
-    /** Whether the dial timed out with no evidence of a buffering proxy. */
-    private volatile boolean timedOutWithoutProxy;
 
     private volatile boolean isProxied;
 
@@ -97,9 +90,12 @@ final class PushStream implements DialedStream, StreamSink {
         this.type = type;
         this.url = url;
         this.listener = listener;
-        this.trial = timeoutNanos -> new StreamTrial(environment, http, headers, peer, url, timeoutNanos);
 
-        request = new AbortableRequest(headers.prepare(http.newRequest(url), peer)
+        // A renewal may reach another member at an outdated URL, so it must not change the peer's known incarnation.
+        Request prepared = offer.isStandby()
+                ? http.newRequest(url).tag(peer.id()).headers(headers)
+                : headers.prepare(http.newRequest(url), peer);
+        request = new AbortableRequest(prepared
                 .method(HttpMethod.POST)
                 .path(Protocol.pushPath(type))
                 .headers(headers::addSequence)
@@ -138,22 +134,12 @@ final class PushStream implements DialedStream, StreamSink {
         request.send(this::onComplete);
     }
 
-    /** Fails the dial. If necessary, first runs a stream trial to distinguish a buffering proxy from a slow peer. */
     @Override
     public void dialTimedOut(long timeoutMillis) {
-        if (attached != null || ended.get()) {
-            return;
+        if (attached == null && !ended.get()) {
+            close(new PeerUnreachableException("peer " + peer.id() + " at " + url + " did not accept the stream within "
+                    + timeoutMillis + " ms"));
         }
-        CompletionStage<Passage> passage = mayBeBlockedByProxy()
-                ? trial.apply(TimeUnit.MILLISECONDS.toNanos(timeoutMillis)).run()
-                : CompletableFuture.completedStage(Passage.UNKNOWN);
-        passage.thenAccept(found -> {
-            if (attached == null && !ended.get()) {
-                timedOutWithoutProxy = found != Passage.BLOCKED;
-                close(new PeerUnreachableException("peer " + peer.id() + " at " + url
-                        + " did not accept the stream within " + timeoutMillis + " ms"));
-            }
-        });
     }
 
     @Override
@@ -163,7 +149,7 @@ final class PushStream implements DialedStream, StreamSink {
 
     @Override
     public boolean mayBeBlockedByProxy() {
-        return isSent && !hasMemberResponded && !timedOutWithoutProxy;
+        return isSent && !hasMemberResponded;
     }
 
     private void onHeaders(Response response) {
@@ -196,7 +182,7 @@ final class PushStream implements DialedStream, StreamSink {
             return;
         }
         peer.limitsAnnounced(StreamLimits.parse(response.getHeaders()::get));
-        OutboundStream stream = peer.attach(type, this, agreed);
+        OutboundStream stream = peer.attach(type, this, agreed, listener);
         attached = stream;
         acknowledgements = new AcknowledgementReader(agreed, stream::acknowledged);
         Throwable cause = closeCause.get();

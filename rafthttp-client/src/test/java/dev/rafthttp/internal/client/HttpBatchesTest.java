@@ -1,7 +1,6 @@
 package dev.rafthttp.internal.client;
 
 import static dev.rafthttp.internal.client.ScriptedPeer.BATCH_MESSAGE;
-import static dev.rafthttp.internal.client.ScriptedPeer.ECHO;
 import static dev.rafthttp.internal.client.ScriptedPeer.STREAM_MESSAGE;
 import static dev.rafthttp.internal.client.Transports.config;
 import static dev.rafthttp.internal.client.Transports.heartbeat;
@@ -65,7 +64,7 @@ class HttpBatchesTest extends DialFixture {
     @ValueSource(strings = {"", "X-Etcd-Cluster-ID: c1\r\n"})
     void shouldRetryStreamsWhenPeerDoesNotSupportBatches(String header) {
         String notFound = "HTTP/1.1 404 Not Found\r\n" + header + "Content-Length: 0\r\n\r\n";
-        peer.respond(BATCH_MESSAGE, notFound).respond(ECHO, notFound);
+        peer.respond(BATCH_MESSAGE, notFound);
         start(config(), peer.url());
         await().until(() -> !peer.requests(BATCH_MESSAGE).isEmpty());
 
@@ -75,6 +74,5 @@ class HttpBatchesTest extends DialFixture {
 
         await().until(() -> stream.messages().equals(List.of(heartbeat(1))));
         assertThat(log.texts()).anyMatch(line -> line.contains("responded with 411"));
-        assertThat(peer.requests(ECHO)).isEmpty();
     }
 }

@@ -32,7 +32,6 @@ final class ScriptedPeer implements AutoCloseable {
     static final String STREAM_MSGAPP = "POST /raft/stream/msgappv2";
     static final String STREAM_MESSAGE = "POST /raft/stream/message";
     static final String BATCH_MESSAGE = "POST /raft/stream/batch/message";
-    static final String ECHO = "POST /raft/stream/echo";
     static final String PULL_MSGAPP = "GET /raft/stream/msgapp/a1";
     static final String PULL_MESSAGE = "GET /raft/stream/message/a1";
     static final String POST = "POST /raft";

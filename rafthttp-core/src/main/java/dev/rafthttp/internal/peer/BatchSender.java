@@ -287,7 +287,7 @@ public final class BatchSender implements DialedStream, StreamSink {
         advance(post.bytes);
         adaptSize(post);
         if (stream == null) {
-            stream = peer.attach(type, this, extensions);
+            stream = peer.attach(type, this, extensions, listener);
             listener.opened();
         }
         if (post.bytes > 0) {

@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.RaftTransportException;
+import java.util.concurrent.CompletableFuture;
 
 /** A stream that this member dials, in either dialect. It terminates exactly once. Thread-safe. */
 public interface DialedStream {
@@ -22,10 +23,7 @@ public interface DialedStream {
         return false;
     }
 
-    /**
-     * Returns whether the dial probably failed because of a proxy, rather than because of the peer or a slow link.
-     * Valid only after a failed dial.
-     */
+    /** Returns whether a streaming request has been sent, and no member has responded to it. */
     default boolean mayBeBlockedByProxy() {
         return false;
     }
@@ -45,8 +43,17 @@ public interface DialedStream {
         /** Called when the dial fails. */
         void rejected(RaftTransportException cause);
 
-        /** Called when the stream approaches the byte limit that triggers a TLS key update. */
-        void nearKeyLimit();
+        /** Called when the stream has carried so much data that it must be renewed. */
+        void expired();
+
+        /** Called when the peer acknowledges a link heartbeat on a push stream that is waiting for its turn. */
+        void acknowledged(long roundTripNanos);
+
+        /**
+         * Returns a future that completes when the lane's previous stream has ended, and fails if this stream is
+         * abandoned first. The stream carries no messages until then.
+         */
+        CompletableFuture<Void> turn();
 
         /** Returns whether a replacement has been dialed, in which case the end of this stream is not a failure. */
         boolean hasSuccessor();

@@ -5,18 +5,21 @@ import dev.rafthttp.internal.util.Mailbox;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
 /** The dialers of a peer's two lanes. Thread-safe: mutating methods post an event to the peer's mailbox. */
 public final class Dialers {
 
     private final Mailbox mailbox;
+    private final RandomGenerator random;
 
     /** Indexed by {@link StreamType} ordinal. */
     private final List<StreamDialer> lanes;
 
     public Dialers(PeerEnvironment environment, Connector connector, Peer peer) {
         this.mailbox = peer.mailbox();
+        this.random = environment.random();
         this.lanes = Stream.of(StreamType.values())
                 .map(type -> new StreamDialer(environment, connector, peer, type))
                 .toList();
@@ -37,18 +40,13 @@ public final class Dialers {
         mailbox.execute(() -> lanes.get(type.ordinal()).abandon(cause));
     }
 
-    /** Closes streams to URLs that are not configured, including advertised ones. Call only if the URLs changed. */
-    public void closeMoved() {
-        mailbox.execute(() -> lanes.forEach(StreamDialer::closeIfMoved));
-    }
-
-    /** Closes streams whose certificate was checked against names that the peer no longer has. */
-    public void closeRenamed() {
-        mailbox.execute(() -> lanes.forEach(StreamDialer::closeIfRenamed));
+    /** Closes the streams whose URL or certificate name the peer no longer has. No effect if nothing has changed. */
+    public void closeInvalid() {
+        mailbox.execute(() -> lanes.forEach(StreamDialer::closeIfInvalid));
     }
 
     /**
-     * Reopens a stream whose certificates are outdated. Only one lane is renewed at a time, so call this periodically.
+     * Renews a stream that differs from what it should be. Starts only one lane at a time, so call this periodically.
      *
      * @param maxDelay the upper bound of a random delay, which prevents all peers from renewing at the same time
      */
@@ -56,7 +54,8 @@ public final class Dialers {
         mailbox.execute(() -> {
             for (StreamDialer lane : lanes) {
                 if (lanes.stream().noneMatch(StreamDialer::isInTransition)) {
-                    lane.renewIfOutdated(maxDelay);
+                    lane.reviewServed();
+                    lane.review(random.nextLong(maxDelay.toNanos() + 1));
                 }
             }
         });

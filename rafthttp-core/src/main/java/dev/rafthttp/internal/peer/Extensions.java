@@ -18,16 +18,19 @@ import java.util.stream.Stream;
  * @param hasFullAcks whether acknowledgements contain all three counters
  * @param isQuiet whether link heartbeats and acknowledgements back off on an idle stream
  * @param hasGroups whether the stream also carries group messages
+ * @param isStandby whether the stream carries only link heartbeats until the lane's current stream has ended
  * @param checksumToken the token that enabled checksums; empty if they are disabled
  */
 public record Extensions(
         boolean hasFullAcks,
         boolean isQuiet,
         boolean hasGroups,
+        boolean isStandby,
         Optional<String> checksumToken,
         Optional<Compression> compression) {
     /** No extensions: the base push dialect, or etcd's dialect. */
-    public static final Extensions NONE = new Extensions(false, false, false, Optional.empty(), Optional.empty());
+    public static final Extensions NONE =
+            new Extensions(false, false, false, false, Optional.empty(), Optional.empty());
 
     /**
      * In quiet mode, an idle msgapp stream multiplies its link heartbeat interval by this factor. This is safe because
@@ -57,8 +60,14 @@ public record Extensions(
                 true,
                 allowsQuiet(config),
                 true,
+                false,
                 Optional.of(wantsChecksums(config, hasTls) ? Protocol.CRC32C : Protocol.CRC32C_OPTIONAL),
                 config.compression());
+    }
+
+    /** Returns the offer for a stream that renews another one. */
+    public Extensions withStandby() {
+        return new Extensions(hasFullAcks, isQuiet, hasGroups, true, checksumToken, compression);
     }
 
     private static boolean allowsQuiet(TransportConfig config) {
@@ -82,6 +91,7 @@ public record Extensions(
                 offered.test(Protocol.FULL_ACKS),
                 allowsQuiet(config) && offered.test(Protocol.QUIET),
                 config.groups() && offered.test(Protocol.FULL_ACKS) && offered.test(Protocol.GROUPS),
+                offered.test(Protocol.STANDBY),
                 acceptable.filter(offered).findFirst(),
                 config.compression()
                         .filter(own -> offered.test(own.name())
@@ -98,6 +108,7 @@ public record Extensions(
                 hasFullAcks && picked.test(Protocol.FULL_ACKS),
                 isQuiet && picked.test(Protocol.QUIET),
                 hasGroups && picked.test(Protocol.FULL_ACKS) && picked.test(Protocol.GROUPS),
+                isStandby && picked.test(Protocol.STANDBY),
                 checksumToken.filter(picked),
                 compression.filter(own -> picked.test(own.name())));
     }
@@ -113,6 +124,9 @@ public record Extensions(
         }
         if (hasGroups) {
             tokens.add(Protocol.GROUPS);
+        }
+        if (isStandby) {
+            tokens.add(Protocol.STANDBY);
         }
         checksumToken.ifPresent(tokens::add);
         compression.map(Compression::name).ifPresent(tokens::add);

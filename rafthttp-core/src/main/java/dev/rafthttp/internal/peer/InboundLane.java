@@ -2,6 +2,7 @@ package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.Direction;
 import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.LocalNode.Recipient;
 import dev.rafthttp.internal.stats.PeerEvents;
@@ -19,8 +20,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Accepts the streams that a peer writes on one lane, and keeps at most one open. Public methods are thread-safe. The
- * others are called in the peer's mailbox, except where noted.
+ * Accepts the streams that a peer writes on one lane, and keeps at most one in use and one on standby. Public methods
+ * are thread-safe. The others are called in the peer's mailbox, except where noted.
  */
 public final class InboundLane {
     /** The number of missed link heartbeats after which a stream is no longer considered alive. */
@@ -46,6 +47,9 @@ public final class InboundLane {
 
     /** The current stream. Volatile because the threads that validate requests also read it. */
     private volatile @Nullable StreamReceiver current;
+
+    /** The stream that replaces the current one when that ends gracefully. */
+    private @Nullable StreamReceiver standby;
 
     private @Nullable RequestId lastDial;
     private @Nullable Throwable closeCause;
@@ -104,8 +108,12 @@ public final class InboundLane {
                 extensions,
                 stream,
                 timeout.toNanos());
+        StreamReceiver predecessor = extensions.isStandby() ? open() : null;
+        if (predecessor != null) {
+            receiver.standBy(predecessor);
+        }
         mailbox.execute(() -> {
-            accepted(receiver, dial);
+            accepted(receiver, dial, predecessor);
             closeIfStale();
         });
         return receiver;
@@ -185,12 +193,30 @@ public final class InboundLane {
     }
 
     /** Replaces the current stream, or closes the new one if a later dial has superseded it. */
-    private void accepted(StreamReceiver receiver, @Nullable RequestId dial) {
+    private void accepted(StreamReceiver receiver, @Nullable RequestId dial, @Nullable StreamReceiver predecessor) {
         if (dial != null && dial.precedes(lastDial)) {
             receiver.close(new PeerUnreachableException("stream superseded by a newer connection attempt"));
             return;
         }
         lastDial = dial;
+        closeStandby(new PeerUnreachableException("replaced by a newer stream"));
+        if (predecessor == null) {
+            replaceCurrent(receiver);
+        } else if (predecessor.equals(current)) {
+            standby = receiver;
+        } else {
+            receiver.close(new PeerUnreachableException("the stream to be renewed has ended"));
+        }
+    }
+
+    private void closeStandby(Throwable cause) {
+        if (standby != null) {
+            standby.close(cause);
+            standby = null;
+        }
+    }
+
+    private void replaceCurrent(StreamReceiver receiver) {
         StreamReceiver old = current;
         current = receiver;
         if (old != null) {
@@ -223,6 +249,16 @@ public final class InboundLane {
             StreamEnd abrupt = receiver.recipient().isAttached() ? StreamEnd.LOST : StreamEnd.CANCELED;
             StreamEnd end = isGraceful ? StreamEnd.GRACEFUL : abrupt;
             events.emit(new PeerEvent.StreamClosed(type, Direction.INBOUND, cause, end));
+            StreamReceiver next = standby;
+            if (next != null && !next.isClosed() && cause instanceof GracefulClose) {
+                standby = null;
+                replaceCurrent(next);
+                closeIfStale();
+                begun(next);
+            }
+            closeStandby(new PeerUnreachableException("the stream to be renewed has failed"));
+        } else if (receiver.equals(standby)) {
+            standby = null;
         }
     }
 
@@ -239,6 +275,7 @@ public final class InboundLane {
     }
 
     void closeStream(Throwable cause) {
+        closeStandby(cause);
         StreamReceiver receiver = current;
         if (receiver != null) {
             ended(receiver, receiver.closeOrCause(cause), false);
@@ -259,6 +296,9 @@ public final class InboundLane {
         StreamReceiver receiver = open();
         if (receiver != null) {
             receiver.tick(nowNanos, mayTimeOut);
+        }
+        if (standby != null) {
+            standby.tick(nowNanos, mayTimeOut);
         }
     }
 }

@@ -33,6 +33,7 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,7 +72,7 @@ public final class OutboundStream {
         void droppedByPeer(List<Long> groups);
     }
 
-    private final Listener listener;
+    private final Listener lane;
     private final Mailbox mailbox;
     private final StreamType type;
     private final PeerEvents events;
@@ -79,6 +80,7 @@ public final class OutboundStream {
     private final StreamSink sink;
     private final FrameEncoder encoder;
     private final boolean acknowledged;
+    private final boolean hasFullAcks;
     private final long heartbeatNanos;
     private final long idleHeartbeatNanos;
     private final long idleAllowanceNanos;
@@ -128,6 +130,11 @@ public final class OutboundStream {
 
     private State state = State.NEW;
 
+    /** The lane, or a {@link Standby} until the stream is attached. */
+    private Listener listener;
+
+    private boolean isWriting;
+
     /** The current or next piece of the batch; null once the batch is written. */
     private @Nullable ByteBuffer piece;
 
@@ -168,7 +175,9 @@ public final class OutboundStream {
             boolean acknowledged,
             Extensions extensions,
             StreamLimits limits) {
+        this.lane = listener;
         this.listener = listener;
+        this.hasFullAcks = extensions.hasFullAcks();
         this.mailbox = mailbox;
         this.type = type;
         this.events = events;
@@ -200,9 +209,69 @@ public final class OutboundStream {
     /** Marks the stream as attached and starts its timeouts. */
     void opened() {
         state = State.OPEN;
+        listener = lane;
         lastProgressNanos = clock.nanoTime();
         lastHeartbeatNanos = lastProgressNanos;
         batchStartNanos = lastProgressNanos - piggybackNanos;
+    }
+
+    /** See {@link StreamWriter#standBy}. */
+    void standBy(LongConsumer roundTrips) {
+        opened();
+        listener = new Standby(roundTrips);
+        heartbeatDue = true;
+        listener.changed();
+    }
+
+    /** Drives the stream in place of the lane. The stream has no messages yet, so its end is not reported. */
+    private final class Standby implements Listener {
+        private final LongConsumer roundTrips;
+
+        Standby(LongConsumer roundTrips) {
+            this.roundTrips = roundTrips;
+        }
+
+        @Override
+        public void written(long nowNanos) {
+            changed();
+        }
+
+        @Override
+        public void changed() {
+            if (!hasPiece()) {
+                addHeartbeatIfDue();
+            }
+            if (hasPiece()) {
+                writePiece();
+            }
+        }
+
+        @Override
+        public void ended(Throwable cause) {
+            endStandby(cause);
+        }
+
+        @Override
+        public void droppedByPeer(List<Long> groups) {
+            lane.droppedByPeer(groups);
+        }
+    }
+
+    void endStandby(Throwable cause) {
+        if (!hasEnded()) {
+            state = State.ENDED;
+            batch.discard();
+            closeSink(cause);
+        }
+    }
+
+    /** See {@link StreamSink#reader}. */
+    @Nullable Incarnation reader() {
+        return sink.reader();
+    }
+
+    boolean hasEnded() {
+        return state == State.ENDED;
     }
 
     private void post(Runnable event) {
@@ -234,6 +303,10 @@ public final class OutboundStream {
             sent.enter();
             counters.sent(batchMessages);
         }
+        addHeartbeatIfDue();
+    }
+
+    private void addHeartbeatIfDue() {
         if (heartbeatDue) {
             heartbeatDue = false;
             hasSentSinceHeartbeat = batchMessages > 0;
@@ -335,7 +408,12 @@ public final class OutboundStream {
         return new Envelope(snapshot.peer(), snapshot.group(), summary);
     }
 
+    /** Starts writing the current piece, unless that write was started on standby and is still in flight. */
     void writePiece() {
+        if (isWriting) {
+            return;
+        }
+        isWriting = true;
         ByteBuffer next = Objects.requireNonNull(piece);
         if (!acknowledged) {
             lastProgressNanos = clock.nanoTime();
@@ -368,6 +446,7 @@ public final class OutboundStream {
             return;
         }
         long now = clock.nanoTime();
+        isWriting = false;
         piece = batch.next();
         if (piece == null) {
             counters.written(batchMessages);
@@ -402,7 +481,7 @@ public final class OutboundStream {
     /** Processes an acknowledgement. An invalid one closes the stream. */
     public void acknowledged(Acknowledgement ack) {
         if (!ack.droppedGroups().isEmpty()) {
-            listener.droppedByPeer(ack.droppedGroups());
+            lane.droppedByPeer(ack.droppedGroups());
         }
         if (newest.getAndSet(ack) == null) {
             post(this::processAcknowledgement);
@@ -431,7 +510,12 @@ public final class OutboundStream {
             listener.ended(invalid);
             return;
         }
-        if (roundTrip > 0) {
+        if (listener instanceof Standby standby) {
+            // A short acknowledgement does not identify a link heartbeat, so no delay can be measured.
+            if (roundTrip > 0 || !hasFullAcks) {
+                standby.roundTrips.accept(roundTrip);
+            }
+        } else if (roundTrip > 0) {
             Long posted = postedNanos;
             events.emit(new PeerEvent.RoundTrip(
                     type.lane(),

@@ -24,6 +24,7 @@ import dev.rafthttp.internal.stats.PeerHealth;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.Mailbox;
+import dev.rafthttp.internal.util.Stages;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.Compression;
 import dev.rafthttp.spi.PeerEvent;
@@ -280,25 +281,48 @@ public final class Peer {
      * @param acknowledged whether the peer sends acknowledgements. If so, the stream fails when they stop arriving
      */
     public OutboundStream attach(StreamType type, StreamSink sink, boolean acknowledged) {
-        return attach(type, sink, acknowledged, Extensions.NONE);
+        return attach(type, sink, acknowledged, Extensions.NONE, null);
     }
 
-    /** Attaches an outbound push stream, replacing the lane's current one. */
-    public OutboundStream attach(StreamType type, StreamSink sink, Extensions extensions) {
-        return attach(type, sink, true, extensions);
+    /**
+     * Attaches an outbound push stream, replacing the lane's current one.
+     *
+     * @param dial if not null, the stream is on standby until the dial's {@linkplain DialedStream.Listener#turn turn}
+     */
+    public OutboundStream attach(
+            StreamType type, StreamSink sink, Extensions extensions, DialedStream.@Nullable Listener dial) {
+        return attach(type, sink, true, extensions, dial);
     }
 
-    private OutboundStream attach(StreamType type, StreamSink sink, boolean acknowledged, Extensions extensions) {
-        stats().batched(type, sink instanceof BatchSender);
-        stats().negotiated(
-                type.lane(), extensions.hasChecksums(), extensions.compression().map(Compression::name));
+    private OutboundStream attach(
+            StreamType type,
+            StreamSink sink,
+            boolean acknowledged,
+            Extensions extensions,
+            DialedStream.@Nullable Listener dial) {
         StreamSink wrapped =
                 extensions.hasBlocks() ? new BlockSink(sink, extensions, environment, stats(), type.lane()) : sink;
         StreamLimits limits = new StreamLimits(
                 peerLimits.maxMessageBytes(),
                 Math.min(peerLimits.groupSlots(), ownLimits().groupSlots()));
         FrameEncoder encoder = StreamCodecs.encoder(environment.config(), id, type, limits);
-        return writer(type).attach(wrapped, encoder, acknowledged, extensions, limits);
+        OutboundStream stream = writer(type).newStream(wrapped, encoder, acknowledged, extensions, limits);
+        Runnable attach = () -> {
+            stats().batched(type, sink instanceof BatchSender);
+            stats().negotiated(
+                    type.lane(),
+                    extensions.hasChecksums(),
+                    extensions.compression().map(Compression::name));
+            writer(type).attach(stream);
+        };
+        if (dial == null || Stages.isDone(dial.turn())) {
+            attach.run();
+        } else {
+            writer(type).standBy(stream, dial::acknowledged);
+            CompletionStage<Void> turn = dial.turn();
+            turn.thenRun(attach);
+        }
+        return stream;
     }
 
     public boolean isAttached(StreamType type) {

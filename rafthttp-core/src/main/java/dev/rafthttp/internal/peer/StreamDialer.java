@@ -8,29 +8,34 @@ import dev.rafthttp.internal.error.ClusterMismatchException;
 import dev.rafthttp.internal.error.IncompatibleVersionException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.net.UrlHost;
+import dev.rafthttp.internal.peer.Connector.Certificates;
 import dev.rafthttp.internal.peer.Dial.State;
+import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.internal.util.Backoff;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.FatalErrors;
+import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import dev.rafthttp.spi.PeerEvent;
 import java.net.URI;
-import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.slf4j.event.Level;
 
 /**
  * Keeps one stream to or from a peer open, redialing with backoff. The stream carries this member's messages in the
  * push dialect, and the peer's messages in etcd's dialect. The peer's mailbox owns the state.
+ *
+ * <p>When the {@link RenewalPolicy} asks for another stream, a successor is dialed while the current stream continues.
+ * The current stream ends only if the successor opens: this member finishes a push stream, and in etcd's dialect the
+ * peer closes it.
  */
 final class StreamDialer {
     private static final Logger LOG = LoggerFactory.getLogger(StreamDialer.class);
@@ -41,11 +46,12 @@ final class StreamDialer {
      */
     private static final int MAX_TIMEOUT_MULTIPLIER = 4;
 
-    /**
-     * How often to probe the configured URLs while an advertised one is in use. Raft usually delivers the peer's new
-     * URL before the first probe.
-     */
-    private static final long URL_FALLBACK_NANOS = TimeUnit.MINUTES.toNanos(1);
+    /** The dial timeout multiplier of a successor, which needs an additional round trip and delays no messages. */
+    private static final int RENEWAL_TIMEOUT_MULTIPLIER = 2;
+
+    // Bounds of the delay after a failed renewal. A corrected certificate is in use well within a minute.
+    private static final long MIN_RENEWAL_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long MAX_RENEWAL_RETRY_NANOS = TimeUnit.SECONDS.toNanos(16);
 
     /** What happens when the current dial ends. */
     private enum Mode {
@@ -63,8 +69,9 @@ final class StreamDialer {
     private final Peer peer;
     private final StreamType type;
     private final Backoff backoff;
-    private final ProxyDetector proxies;
-    private final StreamRenewer renewer;
+    private final Backoff renewalBackoff;
+    private final RenewalPolicy policy;
+    private final RateLimitedLogger renewalLog;
 
     private Mode mode;
     private @Nullable Dial current;
@@ -76,6 +83,13 @@ final class StreamDialer {
      */
     private int timeoutMultiplier = 1;
 
+    /** Certificates of the last stream that this member dialed and the peer accepted. */
+    private @Nullable Certificates dialed;
+
+    /** The certificates presumed to be in use on the stream dialed by the peer. */
+    private @Nullable Certificates served;
+
+    private boolean hasLoggedBatches;
     private volatile boolean isMisdirected;
 
     StreamDialer(PeerEnvironment environment, Connector connector, Peer peer, StreamType type) {
@@ -90,8 +104,9 @@ final class StreamDialer {
                 ? timers.redial().min().toNanos()
                 : 2 * timers.redial().pull().toNanos();
         this.backoff = new Backoff(min, Math.max(min, timers.redial().max().toNanos()), environment.random());
-        this.proxies = new ProxyDetector(environment, connector, peer.id(), type);
-        this.renewer = new StreamRenewer(environment, connector, peer, type, this::dialSuccessor);
+        this.renewalBackoff = new Backoff(MIN_RENEWAL_RETRY_NANOS, MAX_RENEWAL_RETRY_NANOS, environment.random());
+        this.policy = new RenewalPolicy(environment, connector, peer);
+        this.renewalLog = new RateLimitedLogger(StreamDialer.class, environment.scheduler()::nanoTime);
     }
 
     /** Starts dialing, unless dials are triggered on demand by the coupler. */
@@ -108,133 +123,170 @@ final class StreamDialer {
         } else if (mode != Mode.CLOSED
                 && (peer.dialect() == Dialect.PUSH || peer.inbox().isReceiving())) {
             redialTimer.cancel();
-            open(newCurrent(peer.urls().pick(), proxies.usesBatches()), this::onRejected);
+            try {
+                dialCurrent(policy.initial(), null);
+            } catch (RuntimeException | Error e) {
+                onFailed(peer.urls().pick(), State.DIALING, reportUnexpected(e));
+            }
         }
     }
 
-    private Dial newCurrent(URI url, boolean isBatched) {
-        Dial dial = new Dial(url, isBatched, environment.scheduler(), peer.mailbox());
+    /** Logs an exception that a dial has thrown, and returns it as the dial's failure. */
+    RaftTransportException reportUnexpected(Throwable e) {
+        FatalErrors.report(e);
+        LOG.error("unexpected error while dialing the {} stream to peer {}", type.label(), peer.id(), e);
+        return new PeerUnreachableException("cannot dial peer " + peer.id() + ": " + Failures.brief(e), e);
+    }
+
+    private void dialCurrent(ConnectionSpec spec, @Nullable RaftTransportException streamFailure) {
+        Dial dial = new Dial(spec, this, connector, peer, environment.scheduler());
+        dial.streamFailure = streamFailure;
         dial.turn.complete(null);
         current = dial;
-        return dial;
+        served = served == null ? spec.certificates() : served;
+        dial.start(type, timeoutNanos(timeoutMultiplier));
     }
 
-    private void dialSuccessor(Dial old, Consumer<RaftTransportException> failed) {
-        Dial next = new Dial(peer.urls().pick(), false, environment.scheduler(), peer.mailbox());
-        old.successor = next;
-        open(next, (dial, last, cause) -> {
-            if (dial.equals(current)) {
-                onRejected(dial, last, cause);
-            } else {
-                old.successor = null;
-                failed.accept(cause);
-            }
-        });
+    private void dialSuccessor(Dial old, ConnectionSpec spec) {
+        Dial dial = new Dial(spec, this, connector, peer, environment.scheduler());
+        old.successor = dial;
+        dial.start(type, timeoutNanos(RENEWAL_TIMEOUT_MULTIPLIER));
     }
 
-    private interface RejectionHandler {
-        void rejected(Dial dial, State last, RaftTransportException cause);
+    private long timeoutNanos(int multiplier) {
+        return peer.health().detector().dialNanos(timers.dialTimeout().toNanos() * multiplier);
     }
 
-    private void open(Dial dial, RejectionHandler handler) {
-        DialedStream.Listener listener = new DialedStream.Listener() {
-            @Override
-            public void opened() {
-                dial.post(() -> onOpened(dial));
-            }
-
-            @Override
-            public void lost() {
-                dial.end(last -> onLost(dial, last == State.FINISHING));
-            }
-
-            @Override
-            public void rejected(RaftTransportException cause) {
-                dial.end(last -> {
-                    if (mode != Mode.CLOSED) {
-                        handler.rejected(dial, last, cause);
-                    }
-                });
-            }
-
-            @Override
-            public void nearKeyLimit() {
-                dial.post(() -> renewer.nearKeyLimit(dial));
-            }
-
-            @Override
-            public boolean hasSuccessor() {
-                return dial.successor != null;
-            }
-        };
-        try {
-            dial.peerNames = expectedNames(dial.url);
-            dial.certificates = connector.certificates(dial.url);
-            renewer.dialing(dial);
-            DialedStream stream = dial.isBatched
-                    ? connector.newBatches(type, dial.url, listener)
-                    : connector.newStream(type, dial.url, listener, dial.turn);
-            dial.stream = stream;
-            long timeout =
-                    peer.health().detector().dialNanos(timers.dialTimeout().toNanos() * timeoutMultiplier);
-            dial.schedule(timeout, () -> {
-                if (dial.state == State.DIALING) {
-                    stream.dialTimedOut(TimeUnit.NANOSECONDS.toMillis(timeout));
-                }
-            });
-            stream.open();
-        } catch (RuntimeException | Error e) {
-            FatalErrors.report(e);
-            LOG.error("unexpected error while dialing the {} stream to peer {}", type.label(), peer.id(), e);
-            listener.rejected(
-                    new PeerUnreachableException("cannot dial peer " + peer.id() + ": " + Failures.brief(e), e));
-        }
-    }
-
-    private void onOpened(Dial dial) {
-        if (dial.state != State.DIALING) {
+    /** Compares the stream with what it should be. If they differ, starts a renewal after the given delay. */
+    void review(long delayNanos) {
+        Dial dial = current;
+        if (dial == null || dial.state != State.OPEN || policy.replacement(dial) == null) {
             return;
         }
-        dial.state = State.OPEN;
-        dial.openedNanos = environment.scheduler().nanoTime();
-        isMisdirected = false;
-        peer.urls().reached(dial.url);
-        renewer.opened(dial);
-        proxies.opened(dial);
-        if (peer.dialect() == Dialect.PUSH && !isConfigured(dial.url)) {
-            LOG.atLevel(type == StreamType.MESSAGE ? Level.WARN : Level.DEBUG)
-                    .log(
-                            "peer {} is unreachable at {}; using its advertised URL {}",
-                            peer.id(),
-                            peer.urls().urls(),
-                            dial.url);
-            scheduleReturn(dial);
-        }
-    }
-
-    /** Keeps a stream to an advertised URL open until the peer responds at a configured one. */
-    private void scheduleReturn(Dial dial) {
-        dial.schedule(URL_FALLBACK_NANOS, () -> {
-            if (isConfigured(dial.url)) {
-                return;
-            }
-            scheduleReturn(dial);
-            for (URI url : peer.urls().urls()) {
-                connector.findPeer(
-                        url,
-                        isFound -> dial.post(() -> {
-                            if (isFound) {
-                                peer.urls().returnTo(url);
-                                dial.finish();
-                            }
-                        }));
+        dial.state = State.RENEWING;
+        dial.schedule(delayNanos, () -> {
+            if (dial.state == State.RENEWING && mode != Mode.CLOSED) {
+                ConnectionSpec spec = policy.replacement(dial);
+                if (spec == null) {
+                    dial.state = State.OPEN;
+                } else {
+                    dialSuccessor(dial, spec);
+                }
             }
         });
     }
 
-    private void onLost(Dial dial, boolean isGraceful) {
+    /** See {@link Dialers#closeInvalid}. */
+    void closeIfInvalid() {
+        String reason = current == null ? null : policy.invalidReason(current);
+        if (current != null && reason != null) {
+            current.abort(new PeerUnreachableException(reason));
+        }
+    }
+
+    /**
+     * Closes the stream that the peer has dialed in etcd's dialect, if the peer has since accepted newer certificates
+     * and will not renew the stream itself.
+     */
+    void reviewServed() {
+        if (peer.dialect() != Dialect.ETCD || !peer.isAttached(type) || dialed == null || dialed.equals(served)) {
+            return;
+        }
+        served = dialed;
+        // etcd never renews its streams. If dials are on demand, a renewal by the reader would also close the stream
+        // that supplies this one.
+        if (peer.duplicates().isDialedByEtcd(type) || mode != Mode.REDIAL) {
+            LOG.info(
+                    "closing the {} stream to peer {} so that the peer redials; new connections use {}",
+                    type.label(),
+                    peer.id(),
+                    dialed);
+            peer.writer(type).finish();
+        }
+    }
+
+    void onOpened(Dial dial) {
+        Dial replaced = dial.equals(current) ? null : current;
+        isMisdirected = false;
+        renewalBackoff.reset();
+        peer.urls().reached(dial.spec.url());
+        policy.opened(dial, replaced);
+        logChanges(dial.spec, replaced != null);
+        dialed = dial.spec.certificates();
+        if (replaced != null) {
+            replaced.finish();
+        }
+    }
+
+    private void logChanges(ConnectionSpec spec, boolean isRenewal) {
+        if (dialed != null && !dialed.equals(spec.certificates())) {
+            String certificates = Objects.toString(spec.certificates(), "no certificates");
+            LOG.info("reopened the {} stream with peer {} using {}", type.label(), peer.id(), certificates);
+        }
+        if (hasLoggedBatches && !spec.isBatched()) {
+            hasLoggedBatches = false;
+            LOG.info("switching back to streams for peer {} at {}", peer.id(), spec.url());
+        }
+        List<URI> urls = peer.urls().urls();
+        if (!isRenewal && type == StreamType.MESSAGE && !urls.contains(spec.url())) {
+            LOG.warn("peer {} is unreachable at {}; using its advertised URL {}", peer.id(), urls, spec.url());
+        }
+    }
+
+    /**
+     * Handles the end of a dial or its stream.
+     *
+     * @param last the dial's state before it ended
+     * @param failure why the dial failed, or null if the stream had opened
+     */
+    void onEnded(Dial dial, State last, @Nullable RaftTransportException failure) {
+        Dial old = current;
+        if (old == null || mode == Mode.CLOSED) {
+            return;
+        }
+        if (dial.equals(old.successor)) {
+            old.successor = null;
+            if (old.state == State.RENEWING && failure != null) {
+                onRenewalFailed(old, dial, failure);
+            }
+        } else if (dial.equals(old) && failure == null) {
+            onLost(dial, last);
+        } else if (dial.equals(old) && failure != null) {
+            onRejected(dial, last, failure);
+        }
+    }
+
+    private void onRenewalFailed(Dial old, Dial dial, RaftTransportException cause) {
+        if (dial.isBlockedByProxy() && !dial.spec.batched().equals(old.spec)) {
+            dialSuccessor(old, dial.spec.batched());
+            return;
+        }
+        if (dial.isBlockedByProxy() && !hasLoggedBatches && type == StreamType.MESSAGE) {
+            // Both lanes use the same network path, so only one logs it.
+            hasLoggedBatches = true;
+            LOG.warn(
+                    "sending batches instead of streaming to peer {} at {} because a proxy {}",
+                    peer.id(),
+                    dial.spec.url(),
+                    dial.wasAcknowledged()
+                            ? "delays streams; for HAProxy, set 'option http-no-delay'"
+                            : "buffers streams; for nginx, set 'proxy_http_version 1.1', 'proxy_request_buffering off'"
+                                    + " and 'client_max_body_size 0'"
+                                    + " (Apache httpd cannot be configured for streaming)");
+        }
+        old.state = State.OPEN;
+        policy.renewalFailed(old, dial.spec);
+        if (policy.replacement(old) == null) {
+            LOG.debug("keeping the {} stream with peer {}: {}", type.label(), peer.id(), cause.getMessage());
+        } else {
+            renewalLog.warn("cannot renew the {} stream with peer {}: {}", type.label(), peer.id(), cause.getMessage());
+            review(renewalBackoff.nextNanos());
+        }
+    }
+
+    private void onLost(Dial dial, State last) {
+        boolean isGraceful = last == State.FINISHING;
         long age = environment.scheduler().nanoTime() - dial.openedNanos;
-        proxies.ended(dial, age, isGraceful);
         // Do not reset the backoff if the peer accepts streams and then closes them immediately.
         if (isGraceful || age >= timers.redial().max().toNanos()) {
             backoff.reset();
@@ -243,13 +295,14 @@ final class StreamDialer {
         // the queued messages.
         timeoutMultiplier = isGraceful ? MAX_TIMEOUT_MULTIPLIER : Math.max(1, timeoutMultiplier / 2);
         Dial successor = dial.successor;
-        if (successor == null) {
-            redialAfter(isGraceful ? 0 : backoff.nextNanos());
-        } else {
+        boolean isReplaced = isGraceful || (peer.dialect() == Dialect.ETCD && last != State.ABORTED);
+        if (successor != null && isReplaced && policy.invalidReason(successor) == null) {
             current = successor;
-            closeIfMoved();
-            closeIfRenamed();
             successor.turn.complete(null);
+            review(0);
+        } else {
+            dial.abortSuccessor(new PeerUnreachableException("renewal canceled"));
+            redialAfter(isGraceful ? 0 : backoff.nextNanos());
         }
     }
 
@@ -258,34 +311,39 @@ final class StreamDialer {
      * in the meantime.
      */
     private void onRejected(Dial dial, State last, RaftTransportException cause) {
-        long elapsed = environment.scheduler().nanoTime() - dial.startNanos;
-        if (last == State.ABORTED || dial.stream == null || !dial.stream.mayBeBlockedByProxy()) {
-            proxies.rejected(cause);
-            onFailed(dial.url, last, cause, elapsed);
+        if (environment.scheduler().nanoTime() - dial.startNanos
+                >= timers.dialTimeout().toNanos()) {
+            timeoutMultiplier = Math.min(2 * timeoutMultiplier, MAX_TIMEOUT_MULTIPLIER);
+        } else if (dial.streamFailure == null && !dial.isBlockedByProxy()) {
+            timeoutMultiplier = 1;
+        }
+        if (last != State.ABORTED && dial.isBlockedByProxy()) {
+            dialCurrent(dial.spec.batched(), cause);
             return;
         }
-        open(newCurrent(dial.url, true), (batches, lastOfBatches, batchCause) -> {
-            proxies.rejected(batchCause);
-            if (ProxyDetector.isRejectedByMember(batchCause) || batchCause instanceof IncompatibleVersionException) {
-                onFailed(
-                        dial.url,
-                        lastOfBatches,
-                        batchCause,
-                        environment.scheduler().nanoTime() - batches.startNanos);
-            } else {
-                onFailed(dial.url, lastOfBatches, cause, elapsed);
+        boolean isFromMember = cause instanceof IncompatibleVersionException;
+        if (cause.getCause() instanceof RejectionResponse response) {
+            isFromMember |= response.header(Protocol.CLUSTER_ID) != null && !isUnknownPath(response);
+            if (!isFromMember && !RejectionReason.meansUnavailable(response.status())) {
+                policy.batchesUnsupported();
             }
-        });
+        }
+        // The stream's failure is more informative than that of the fallback, unless a member has stated a reason.
+        RaftTransportException reported = isFromMember ? cause : Objects.requireNonNullElse(dial.streamFailure, cause);
+        onFailed(dial.spec.url(), last, reported);
     }
 
-    private void onFailed(URI url, State last, RaftTransportException cause, long elapsedNanos) {
+    private static boolean isUnknownPath(RejectionResponse response) {
+        return response.status() == RejectionReason.METHOD_NOT_ALLOWED.status()
+                || (response.status() == RejectionReason.NOT_FOUND.status()
+                        && !response.body().startsWith(RejectionReason.SENDER_NOT_FOUND.text()));
+    }
+
+    private void onFailed(URI url, State last, RaftTransportException cause) {
         RejectionResponse response = cause.getCause() instanceof RejectionResponse rejection ? rejection : null;
         isMisdirected = cause instanceof ClusterMismatchException
                 || (response != null
                         && !RejectionReason.isFromMember(environment.config().clusterId(), response::header));
-        timeoutMultiplier = elapsedNanos < timers.dialTimeout().toNanos()
-                ? 1
-                : Math.min(2 * timeoutMultiplier, MAX_TIMEOUT_MULTIPLIER);
         if (response == null || response.status() == RejectionReason.TO_FIELD_MISMATCH.status()) {
             peer.urls().missed(url);
         }
@@ -322,41 +380,6 @@ final class StreamDialer {
         return current != null && current.state != State.OPEN;
     }
 
-    /** See {@link StreamRenewer#renewIfOutdated}. */
-    void renewIfOutdated(Duration maxDelay) {
-        if (current != null && mode != Mode.CLOSED) {
-            renewer.renewIfOutdated(current, maxDelay);
-        }
-    }
-
-    /** See {@link Dialers#closeMoved}. */
-    void closeIfMoved() {
-        if (current != null && !isConfigured(current.url)) {
-            current.abort(
-                    new PeerUnreachableException("the peer's URLs have changed and do not include " + current.url));
-        }
-    }
-
-    /** See {@link Dialers#closeRenamed}. */
-    void closeIfRenamed() {
-        if (current != null && !expectedNames(current.url).equals(current.peerNames)) {
-            current.abort(new PeerUnreachableException(
-                    "the peer's certificate name has changed from " + String.join(" or ", current.peerNames)));
-        }
-    }
-
-    private boolean isConfigured(URI url) {
-        return peer.urls().urls().contains(url);
-    }
-
-    private List<String> expectedNames(URI url) {
-        return environment
-                .config()
-                .tls()
-                .map(tls -> tls.binding().expectedNames(peer.id(), List.of(url)))
-                .orElse(List.of());
-    }
-
     /** Aborts the current dial or stream, and cancels any pending dial request. */
     void abandon(Throwable cause) {
         if (mode == Mode.REQUESTED) {
@@ -376,6 +399,9 @@ final class StreamDialer {
      */
     CompletionStage<Void> finish() {
         mode = Mode.CLOSED;
+        if (current != null) {
+            current.abortSuccessor(new PeerUnreachableException("the transport is closing"));
+        }
         Dial pushing = peer.dialect() == Dialect.PUSH && peer.isAttached(type) ? current : null;
         peer.writer(type).finish();
         return pushing == null ? CompletableFuture.completedStage(null) : pushing.ended;
@@ -385,9 +411,5 @@ final class StreamDialer {
         abandon(cause);
         mode = Mode.CLOSED;
         redialTimer.cancel();
-        Dial successor = current == null ? null : current.successor;
-        if (successor != null) {
-            successor.abort(cause);
-        }
     }
 }

@@ -95,6 +95,10 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
 
     private final AtomicReference<@Nullable Throwable> closeCause = new AtomicReference<>();
     private volatile boolean readable;
+
+    /** The stream that must end before this one carries messages; null unless this stream is on standby. */
+    private volatile @Nullable StreamReceiver predecessor;
+
     private volatile @Nullable AckWriter acks;
 
     // Written by the reading thread.
@@ -114,6 +118,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     private final BatchCounter received;
     private FrameDecoder decoder;
     private boolean begun;
+    private boolean mayDeliver;
     private boolean isOnExecutor;
     private long repeats;
     private @Nullable CompletionStage<Void> unaccepted;
@@ -174,7 +179,20 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         }
     }
 
+    /** Reads only link heartbeats while {@code current} is open. Call before any input is received. */
+    void standBy(StreamReceiver current) {
+        predecessor = current;
+        // The lane marks the stream as in use when it replaces its predecessor.
+        begun = true;
+    }
+
+    private boolean isOnStandby() {
+        StreamReceiver previous = predecessor;
+        return previous != null && !previous.isClosed();
+    }
+
     void allowReading() {
+        predecessor = null;
         readable = true;
         resume();
     }
@@ -198,7 +216,9 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         state = State.DECODING;
         begin();
         failIfClosed();
-        if (!readable || !lane.permit().tryAcquire(this)) {
+        // A standby stream needs no permit, so backpressure on its predecessor does not delay its acknowledgements.
+        mayDeliver = !isOnStandby();
+        if (mayDeliver && (!readable || !lane.permit().tryAcquire(this))) {
             state = State.AWAITING_PERMIT;
             return false;
         }
@@ -225,7 +245,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
             throw e;
         } finally {
             received.enter();
-            if (state != State.AWAITING_RAFT) {
+            if (mayDeliver && state != State.AWAITING_RAFT) {
                 lane.permit().release();
             }
         }
@@ -264,6 +284,9 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     @Override
     public boolean envelope(Envelope envelope, int encodedBytes) {
         failIfClosed();
+        if (!mayDeliver) {
+            throw new CorruptFrameException(decoder.offset(), "message on a standby stream");
+        }
         memory.beginDelivery();
         CompletionStage<Void> stage = inbox.take(recipient, type().lane(), envelope);
         if (stage == null) {
@@ -432,12 +455,12 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         // Read the heartbeat count first, so that acknowledging a link heartbeat also acknowledges all earlier
         // messages.
         long heartbeats = linkHeartbeats();
-        List<Long> dropped = extensions.hasGroups() ? lane.takeDroppedGroups() : List.of();
+        List<Long> dropped = hasDroppedGroups() ? lane.takeDroppedGroups() : List.of();
         return new Acknowledgement(delivered(), rejected(), heartbeats, dropped);
     }
 
     boolean hasDroppedGroups() {
-        return extensions.hasGroups() && lane.hasDroppedGroups();
+        return extensions.hasGroups() && !isOnStandby() && lane.hasDroppedGroups();
     }
 
     /** Returns the number of messages that Raft or a backlog has accepted. */

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -89,6 +90,7 @@ final class StreamWriter {
 
     private Phase unattached;
     private @Nullable OutboundStream current;
+    private @Nullable OutboundStream standby;
 
     /** The incarnation to which the queued messages were sent, or null if it is unknown. */
     private @Nullable Incarnation addressee;
@@ -250,18 +252,34 @@ final class StreamWriter {
      * @param acknowledged whether the peer sends acknowledgements. If so, the stream fails when they stop arriving
      */
     OutboundStream attach(StreamSink sink, FrameEncoder encoder, boolean acknowledged) {
-        return attach(sink, encoder, acknowledged, Extensions.NONE, StreamLimits.UNSTATED);
-    }
-
-    OutboundStream attach(
-            StreamSink sink, FrameEncoder encoder, boolean acknowledged, Extensions extensions, StreamLimits limits) {
-        OutboundStream stream = new OutboundStream(
-                new Events(), mailbox, type, events, config, clock, sink, encoder, acknowledged, extensions, limits);
-        mailbox.execute(() -> adopt(stream, sink.reader()));
+        OutboundStream stream = newStream(sink, encoder, acknowledged, Extensions.NONE, StreamLimits.UNSTATED);
+        attach(stream);
         return stream;
     }
 
+    OutboundStream newStream(
+            StreamSink sink, FrameEncoder encoder, boolean acknowledged, Extensions extensions, StreamLimits limits) {
+        return new OutboundStream(
+                new Events(), mailbox, type, events, config, clock, sink, encoder, acknowledged, extensions, limits);
+    }
+
+    void attach(OutboundStream stream) {
+        mailbox.execute(() -> adopt(stream, stream.reader()));
+    }
+
+    /** Sends link heartbeats on a stream until it is attached or closed, and reports their round-trip times. */
+    void standBy(OutboundStream stream, LongConsumer roundTrips) {
+        mailbox.execute(() -> {
+            standby = stream;
+            stream.standBy(roundTrips);
+        });
+    }
+
     private void adopt(OutboundStream stream, @Nullable Incarnation reader) {
+        if (stream.hasEnded()) {
+            return;
+        }
+        standby = null;
         if (closeCause != null) {
             stream.closeSink(closeCause);
             return;
@@ -334,6 +352,10 @@ final class StreamWriter {
         current = null;
         phase = closeCause == null ? next : Phase.DETACHED;
         endedNanos = clock.nanoTime();
+        if (standby != null && !(cause instanceof GracefulClose)) {
+            // The peer may still be reading the failed stream, and would then reject messages on its successor.
+            standby.endStandby(cause);
+        }
         stream.end(cause);
         inFlight = 0;
     }
@@ -398,6 +420,11 @@ final class StreamWriter {
      */
     void tick(long nowNanos, boolean mayTimeOut, boolean isPeerSending) {
         mailbox.execute(() -> {
+            if (standby != null && standby.hasEnded()) {
+                standby = null;
+            } else if (standby != null) {
+                standby.tick(nowNanos, mayTimeOut, isPeerSending);
+            }
             if (current != null) {
                 events.health().waited(type, age.at(nowNanos));
                 current.tick(nowNanos, mayTimeOut, isPeerSending);

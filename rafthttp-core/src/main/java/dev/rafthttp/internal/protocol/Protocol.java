@@ -40,14 +40,8 @@ public final class Protocol {
     /** Push dialect: prefix for batch posts, followed by {@code msgappv2} or {@code message}. */
     public static final String BATCH_PATH = STREAM_PATH + "/batch/";
 
-    /** Push dialect: echoes a few streamed bytes, to test whether proxies in the path support streaming. */
-    public static final String ECHO_PATH = STREAM_PATH + "/echo";
-
     /** Maximum body size of a batch: half of the common 1 MB proxy limit. */
     public static final int MAX_BATCH_BYTES = 512 << 10;
-
-    /** Maximum number of bytes echoed. */
-    public static final int MAX_ECHO_BYTES = 16;
 
     /** Batch request header: the stream ID, which consists of 1 to 64 letters, digits or hyphens. */
     public static final String STREAM_ID = "X-Rafthttp-Stream";
@@ -115,6 +109,9 @@ public final class Protocol {
 
     /** An {@linkplain #EXTENSIONS extension}: link heartbeats and acknowledgements back off on idle streams. */
     public static final String QUIET = "quiet";
+
+    /** An {@linkplain #EXTENSIONS extension}: the stream waits for the current one to end instead of closing it. */
+    public static final String STANDBY = "standby";
 
     /**
      * An {@linkplain #EXTENSIONS extension}: the stream also carries the messages of Raft groups. It needs {@link

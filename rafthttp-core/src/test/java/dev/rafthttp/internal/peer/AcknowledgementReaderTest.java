@@ -54,7 +54,7 @@ class AcknowledgementReaderTest {
         for (int split = 0; split <= bytes.capacity(); split++) {
             List<Acknowledgement> acks = new ArrayList<>();
             AcknowledgementReader full = new AcknowledgementReader(
-                    new Extensions(true, false, false, Optional.empty(), Optional.empty()), acks::add);
+                    new Extensions(true, false, false, false, Optional.empty(), Optional.empty()), acks::add);
 
             full.read(bytes.slice(0, split));
             assertThat(acks).hasSize(split / (3 * Long.BYTES));
@@ -74,7 +74,7 @@ class AcknowledgementReaderTest {
     void shouldReadGroupListAndRejectOversizedList() {
         List<Acknowledgement> acks = new ArrayList<>();
         AcknowledgementReader groups = new AcknowledgementReader(
-                new Extensions(true, false, true, Optional.empty(), Optional.empty()), acks::add);
+                new Extensions(true, false, true, false, Optional.empty(), Optional.empty()), acks::add);
 
         groups.read(ByteBuffer.allocate(44)
                 .putLong(0, 5)

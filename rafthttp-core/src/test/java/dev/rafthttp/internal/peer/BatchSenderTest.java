@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
@@ -58,7 +59,15 @@ class BatchSenderTest {
                 }
 
                 @Override
-                public void nearKeyLimit() {}
+                public void expired() {}
+
+                @Override
+                public void acknowledged(long roundTripNanos) {}
+
+                @Override
+                public CompletableFuture<Void> turn() {
+                    return CompletableFuture.completedFuture(null);
+                }
 
                 @Override
                 public boolean hasSuccessor() {

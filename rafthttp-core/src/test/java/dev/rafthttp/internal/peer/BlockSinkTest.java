@@ -24,7 +24,7 @@ class BlockSinkTest {
         Peer peer =
                 new Peer(environment, PeerBench.ID, List.of(PeerBench.URL), Dialect.PUSH, false, new ScriptedPoster());
         Extensions extensions =
-                new Extensions(true, false, false, Optional.empty(), Optional.of(new EndingCompressor()));
+                new Extensions(true, false, false, false, Optional.empty(), Optional.of(new EndingCompressor()));
         sink = new BlockSink(new ScriptedSink(), extensions, environment, peer.stats(), Lane.MESSAGE);
     }
 

@@ -28,7 +28,7 @@ class BlockStreamTest {
 
     private final CountedDeflate deflate = new CountedDeflate();
     private final Extensions extensions =
-            new Extensions(true, false, false, Optional.of("crc32c"), Optional.of(deflate));
+            new Extensions(true, false, false, false, Optional.of("crc32c"), Optional.of(deflate));
     private final PeerBench bench = new PeerBench();
     private final ScriptedSink sink = new ScriptedSink();
 
@@ -155,7 +155,7 @@ class BlockStreamTest {
     }
 
     private OutboundStream attach(ScriptedSink to) {
-        OutboundStream stream = bench.peer.attach(StreamType.MESSAGE, to, extensions);
+        OutboundStream stream = bench.peer.attach(StreamType.MESSAGE, to, extensions, null);
         bench.settle();
         bench.rest();
         return stream;

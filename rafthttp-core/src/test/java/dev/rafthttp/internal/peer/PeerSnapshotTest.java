@@ -61,8 +61,8 @@ class PeerSnapshotTest {
         long limit = new MemoryBudget(memoryBytes).maxTrackedGroups();
         PeerBench small = new PeerBench(
                 builder -> builder.groups(true).maxMessageBytes(1 << 10).queue(4096, memoryBytes), false);
-        Extensions groups = new Extensions(true, false, true, Optional.empty(), Optional.empty());
-        small.peer.attach(StreamType.MSGAPP, new ScriptedSink().completeAtOnce(), groups);
+        Extensions groups = new Extensions(true, false, true, false, Optional.empty(), Optional.empty());
+        small.peer.attach(StreamType.MSGAPP, new ScriptedSink().completeAtOnce(), groups, null);
         small.settle();
 
         for (long group = 1; group <= limit + 2; group++) {

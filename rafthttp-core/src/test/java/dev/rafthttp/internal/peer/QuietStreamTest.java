@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the {@code quiet} extension with default timeouts by looping the peer's output back to its input. */
 class QuietStreamTest {
-    private static final Extensions QUIET = new Extensions(true, true, false, Optional.empty(), Optional.empty());
+    private static final Extensions QUIET = new Extensions(true, true, false, false, Optional.empty(), Optional.empty());
 
     private TransportConfig config = PeerFixture.config(QuietStreamTest::defaults);
     private PeerBench bench = new PeerBench(QuietStreamTest::defaults, false);
@@ -179,7 +179,9 @@ class QuietStreamTest {
             FrameEncoder encoder = type == StreamType.MSGAPP
                     ? new MsgAppV2Encoder(TestMessages.REMOTE, TestMessages.LOCAL, FrameLimits.DEFAULT)
                     : new MessageEncoder();
-            OutboundStream stream = bench.peer.writer(type).attach(sink, encoder, true, QUIET, StreamLimits.UNSTATED);
+            OutboundStream stream =
+                    bench.peer.writer(type).newStream(sink, encoder, true, QUIET, StreamLimits.UNSTATED);
+            bench.peer.writer(type).attach(stream);
             receiver = bench.peer
                     .inbound(type)
                     .accept(bench.peer.inbox().recipient(), new ScriptedInbound(), config.timers().streamTimeout(), null, QUIET);

@@ -5,22 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.Dialect;
 import dev.rafthttp.Lane;
-import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.peer.Connector.Passage;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.testkit.LogLines;
 import java.net.URI;
-import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.Queue;
-import java.util.concurrent.CompletionStage;
+import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -30,49 +25,34 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests the fallback from streams to batches, backoff, and the renewal of proxied streams. */
+/** Tests the fallback from streams to batches, backoff, and the renewal of streams. */
 class StreamDialerTest {
     private static final PeerUnreachableException RESET = new PeerUnreachableException("connection reset");
 
     private final PeerBench bench = new PeerBench();
     private final LogLines log = LogLines.named("dev.rafthttp");
     private final List<Dial> dials = new ArrayList<>();
-    private final Queue<Consumer<Passage>> trials = new ArrayDeque<>();
     private Connector.@Nullable Certificates certificates;
-    private Optional<RaftTransportException> verification = Optional.empty();
-    private int verifications;
-    private final Queue<Consumer<Boolean>> probes = new ArrayDeque<>();
+    private OptionalLong probeNanos = OptionalLong.of(1);
     private final Connector connector = new Connector() {
         @Override
-        public DialedStream newStream(
-                StreamType type, URI url, DialedStream.Listener listener, CompletionStage<Void> turn) {
-            return new Dial(false, listener);
+        public DialedStream newStream(StreamType type, URI url, DialedStream.Listener listener) {
+            return new Dial(url, false, listener);
         }
 
         @Override
         public DialedStream newBatches(StreamType type, URI url, DialedStream.Listener listener) {
-            return new Dial(true, listener);
+            return new Dial(url, true, listener);
         }
 
         @Override
-        public void tryStream(URI url, Consumer<Passage> result) {
-            trials.add(result);
-        }
-
-        @Override
-        public void findPeer(URI url, Consumer<Boolean> result) {
-            probes.add(result);
+        public void probe(URI url, long timeoutNanos, Consumer<OptionalLong> roundTrip) {
+            roundTrip.accept(probeNanos);
         }
 
         @Override
         public @Nullable Certificates certificates(URI url) {
             return certificates;
-        }
-
-        @Override
-        public void verifyCertificates(URI url, Consumer<Optional<RaftTransportException>> result) {
-            verifications++;
-            result.accept(verification);
         }
     };
     private final StreamDialer dialer =
@@ -80,13 +60,16 @@ class StreamDialerTest {
 
     /** A dial that remains pending until the test completes it. */
     private final class Dial implements DialedStream {
+        final URI url;
         final boolean isBatched;
         final Listener listener;
         boolean isProxied;
         boolean isFinished;
+        boolean isClosed;
         boolean isBlockable = true;
 
-        Dial(boolean isBatched, Listener listener) {
+        Dial(URI url, boolean isBatched, Listener listener) {
+            this.url = url;
             this.isBatched = isBatched;
             this.listener = listener;
         }
@@ -119,6 +102,7 @@ class StreamDialerTest {
 
         @Override
         public void close(Throwable cause) {
+            isClosed = true;
             listener.rejected(RESET);
         }
     }
@@ -140,6 +124,7 @@ class StreamDialerTest {
     private Dial accept(boolean isProxied) {
         Dial dial = last();
         dial.isProxied = isProxied;
+        dial.isBlockable = false;
         dial.listener.opened();
         bench.pass(1);
         return dial;
@@ -151,35 +136,116 @@ class StreamDialerTest {
         return accept(false);
     }
 
-    @Test
-    void shouldKeepStreamToAdvertisedUrlUntilPeerRespondsAtConfiguredUrl() {
-        URI configured = bench.peer.urls().pick();
-        URI advertised = URI.create("http://moved:2380");
-        bench.peer.urls().advertised(List.of(advertised));
-        for (int i = 0; i < UrlFallback.FAILURES; i++) {
-            last().isBlockable = false;
-            last().listener.rejected(RESET);
-            awaitRedial();
-        }
-        Dial stream = accept(false);
-
-        bench.pass(90_000);
-        probes.remove().accept(false);
-        bench.pass(60_000);
-
-        assertThat(stream.isFinished).isFalse();
-        assertThat(bench.peer.urls().pick()).isEqualTo(advertised);
-
-        probes.remove().accept(true);
+    private Dial acknowledge(boolean isProxied, long roundTripMillis) {
+        Dial dial = accept(isProxied);
+        dial.listener.acknowledged(TimeUnit.MILLISECONDS.toNanos(roundTripMillis));
         bench.pass(1);
-
-        assertThat(stream.isFinished).isTrue();
-        assertThat(bench.peer.urls().pick()).isEqualTo(configured);
+        return dial;
     }
 
-    private void endTrial(Passage passage) {
-        trials.remove().accept(passage);
+    /** Opens a proxied stream, and completes the first renewal, which confirms that the proxy passes streams. */
+    private Dial streamThroughProxy() {
+        accept(true);
+        awaitRedial();
+        return acknowledge(true, 1);
+    }
+
+    private void failDial() {
+        last().isBlockable = false;
+        last().listener.rejected(RESET);
+    }
+
+    private URI fallBackToAdvertisedUrl() {
+        URI advertised = URI.create("http://moved:2380");
+        bench.peer.urls().advertised(List.of(advertised));
+        for (int i = 0; i < UrlPicker.FALLBACK_FAILURES; i++) {
+            failDial();
+            awaitRedial();
+        }
+        return advertised;
+    }
+
+    private void poll() {
+        bench.peer.mailbox().execute(() -> {
+            dialer.closeIfInvalid();
+            dialer.review(0);
+        });
         bench.pass(1);
+    }
+
+    @Test
+    void shouldKeepStreamToAdvertisedUrlUntilPeerRespondsAtConfiguredUrl() {
+        URI advertised = fallBackToAdvertisedUrl();
+        Dial stream = accept(false);
+
+        awaitRedial();
+        failDial();
+        poll();
+        awaitRedial();
+
+        assertThat(stream.isFinished || stream.isClosed).isFalse();
+        assertThat(bench.peer.urls().pick()).isEqualTo(advertised);
+
+        assertThat(acknowledge(false, 1).url).isEqualTo(PeerBench.URL);
+        assertThat(stream.isFinished).isTrue();
+        assertThat(bench.peer.urls().pick()).isEqualTo(PeerBench.URL);
+    }
+
+    @Test
+    void shouldReturnToConfiguredUrlWhenItsProxyBuffersStreams() {
+        fallBackToAdvertisedUrl();
+        Dial stream = accept(false);
+        awaitRedial();
+
+        assertThat(fallBack().url).isEqualTo(PeerBench.URL);
+        assertThat(stream.isFinished).isTrue();
+    }
+
+    @Test
+    void shouldRenewForAgeAndCertificatesWhileConfiguredUrlFails() {
+        URI advertised = fallBackToAdvertisedUrl();
+        streamThroughProxy();
+        for (int i = 0; i < 2; i++) {
+            awaitRedial();
+            assertThat(acknowledge(true, 1).url).isEqualTo(advertised);
+        }
+        Dial stream = last();
+        awaitRedial();
+        assertThat(last().url).isEqualTo(PeerBench.URL);
+        failDial();
+
+        certificates = new Connector.Certificates() {};
+        poll();
+
+        assertThat(acknowledge(true, 1).url).isEqualTo(advertised);
+        assertThat(stream.isFinished).isTrue();
+    }
+
+    @Test
+    void shouldCloseStreamAndSuccessorWhenUrlIsRemoved() {
+        Dial stream = accept(true);
+        awaitRedial();
+        Dial successor = accept(true);
+
+        bench.peer.urls().update(List.of(URI.create("http://other:2380")));
+        poll();
+        awaitRedial();
+
+        assertThat(stream.isClosed && successor.isClosed).isTrue();
+        assertThat(last().url).hasHost("other");
+    }
+
+    @Test
+    void shouldCancelRenewalWhenStreamIsLost() {
+        Dial batches = fallBack();
+        awaitRedial();
+        Dial successor = last();
+
+        batches.listener.lost();
+        awaitRedial();
+
+        assertThat(successor.isClosed).isTrue();
+        assertThat(last().isBatched).isTrue();
     }
 
     private void reject(int status, Map<String, List<String>> headers) {
@@ -189,11 +255,14 @@ class StreamDialerTest {
         bench.settle();
     }
 
-    private void awaitRedial() {
-        for (int before = dials.size(), millis = 0; dials.size() == before; millis++) {
-            assertThat(millis).isLessThan(60_000);
+    /** Returns the milliseconds until the next dial. */
+    private int awaitRedial() {
+        int millis = 0;
+        for (int before = dials.size(); dials.size() == before; millis++) {
+            assertThat(millis).isLessThan(241_000);
             bench.pass(1);
         }
+        return millis;
     }
 
     @Test
@@ -231,20 +300,18 @@ class StreamDialerTest {
     @Test
     void shouldSwitchBackToStreamWhenProxyStopsBuffering() {
         Dial batches = fallBack();
-        endTrial(Passage.BLOCKED);
-        for (long pause : new long[] {15_000, 30_000, 60_000, 120_000, 240_000, 240_000}) {
-            bench.pass(pause - 100);
-            assertThat(trials).isEmpty();
-            bench.pass(100);
-            endTrial(pause == 30_000 ? Passage.UNKNOWN : Passage.BLOCKED);
-        }
-        assertThat(batches.isFinished).isFalse();
+        bench.pass(900_000);
+        assertThat(dials).hasSizeBetween(9, 14);
 
-        bench.pass(240_000);
-        endTrial(Passage.CLEAR);
+        awaitRedial();
+        accept(true);
+        assertThat(batches.isFinished).isFalse();
+        last().listener.acknowledged(1);
 
         assertThat(batches.isFinished).isTrue();
-        assertThat(accept(false).isBatched).isFalse();
+        assertThat(last().isBatched).isFalse();
+        assertThat(last().listener.turn()).isCompleted();
+        assertThat(bench.raft.unreachable()).isEmpty();
         assertThat(log.warnings())
                 .singleElement()
                 .asString()
@@ -255,25 +322,43 @@ class StreamDialerTest {
     @Test
     void shouldRecheckStreamSupportImmediatelyAfterSecondFallback() {
         fallBack();
-        endTrial(Passage.CLEAR);
-        accept(false).listener.lost();
+        awaitRedial();
+        acknowledge(false, 1).listener.lost();
         awaitRedial();
 
         fallBack();
+        bench.pass(510);
 
-        assertThat(trials).hasSize(1);
+        assertThat(last().isBatched).isFalse();
         assertThat(log.warnings()).isEmpty();
     }
 
     @Test
     void shouldSwitchToBatchesWhenProxyDelaysStream() {
         Dial stream = accept(true);
+        awaitRedial();
+        acknowledge(true, 400);
 
-        endTrial(Passage.DELAYED);
+        Dial batches = fallBack();
+        awaitRedial();
+        acknowledge(true, 400);
+        bench.pass(3_000);
 
         assertThat(stream.isFinished).isTrue();
-        assertThat(last().isBatched).isTrue();
+        assertThat(batches.isFinished).isFalse();
         assertThat(log.warnings()).singleElement().asString().contains("option http-no-delay");
+    }
+
+    @Test
+    void shouldKeepStreamingWhenProbesAreAsSlowAsStream() {
+        probeNanos = OptionalLong.of(TimeUnit.MILLISECONDS.toNanos(350));
+        Dial stream = accept(true);
+        awaitRedial();
+
+        acknowledge(true, 400);
+
+        assertThat(stream.isFinished).isTrue();
+        assertThat(dials).noneMatch(dial -> dial.isBatched);
     }
 
     @ParameterizedTest
@@ -296,85 +381,33 @@ class StreamDialerTest {
         bench.pass(60_000);
 
         assertThat(dials).hasSize(1);
-        assertThat(trials).isEmpty();
     }
 
     @Test
     void shouldRenewProxiedStreamBeforeMaxStreamAge() {
-        Dial stream = accept(true);
-        endTrial(Passage.CLEAR);
+        Dial stream = streamThroughProxy();
         bench.pass(19_900);
-        assertThat(stream.isFinished).isFalse();
+        assertThat(last()).isSameAs(stream);
 
-        bench.pass(5200);
+        assertThat(awaitRedial()).isLessThan(3_000);
 
+        assertThat(acknowledge(true, 1).isBatched).isFalse();
         assertThat(stream.isFinished).isTrue();
-        assertThat(dials.get(1).isBatched).isFalse();
-    }
-
-    @ParameterizedTest
-    @CsvSource({"10200, true", "13000, false"})
-    void shouldLowerMaxStreamAgeWhenTwoStreamsFailAtSameAge(long secondAge, boolean isRenewed) {
-        for (long age : new long[] {10_000, secondAge}) {
-            Dial stream = accept(true);
-            bench.pass(age);
-            stream.listener.lost();
-            awaitRedial();
-        }
-
-        Dial third = accept(true);
-        bench.pass(9900);
-
-        assertThat(third.isFinished).isEqualTo(isRenewed);
-    }
-
-    /**
-     * Simulates a proxy that resets streams after {@code limitMillis}. Returns each stream's lifetime in milliseconds.
-     */
-    private List<Long> agesBehindProxy(long limitMillis, Duration time) {
-        List<Long> ages = new ArrayList<>();
-        for (long passed = 0; passed < time.toMillis(); passed += ages.get(ages.size() - 1)) {
-            Dial stream = accept(true);
-            long age = 0;
-            for (; !stream.isFinished && age < limitMillis; age += 100) {
-                bench.pass(100);
-            }
-            ages.add(age);
-            if (!stream.isFinished) {
-                stream.listener.lost();
-                awaitRedial();
-            } else if (stream.equals(last())) {
-                awaitRedial();
-            }
-        }
-        return ages;
-    }
-
-    @Test
-    void shouldRestoreMaxStreamAgeWhenProxyStopsClosingStreams() {
-        assertThat(agesBehindProxy(2_000, Duration.ofSeconds(4))).containsExactly(2_000L, 2_000L);
-
-        List<Long> ages = agesBehindProxy(Long.MAX_VALUE, Duration.ofMinutes(7));
-
-        assertThat(ages.get(0)).isLessThan(2_000);
-        assertThat(ages.subList(ages.size() - 3, ages.size())).allMatch(age -> age >= 19_000);
-    }
-
-    @Test
-    void shouldRarelyLoseStreamsWhenProxyLimitsStreamAge() {
-        List<Long> ages = agesBehindProxy(10_000, Duration.ofMinutes(30));
-
-        assertThat(ages).filteredOn(age -> age == 10_000).hasSize(4);
     }
 
     @Test
     void shouldExtendDialTimeoutAfterGracefulStreamEnd() {
         accept(true);
-        endTrial(Passage.DELAYED);
+        awaitRedial();
+        Dial successor = accept(true);
+        bench.peer.mailbox().execute(() -> {
+            successor.listener.acknowledged(1);
+            successor.listener.lost();
+        });
 
         bench.pass(3_000);
 
-        assertThat(dials).hasSize(2);
+        assertThat(dials).hasSize(3);
         assertThat(bench.raft.unreachable()).isEmpty();
     }
 
@@ -430,21 +463,18 @@ class StreamDialerTest {
     void shouldBackOffWhenPeerRejectsNewCertificates() {
         Dial stream = accept(false);
         certificates = new Connector.Certificates() {};
-        verification = Optional.of(RESET);
+        poll();
 
-        checkCertificates(19);
-        assertThat(verifications).isEqualTo(4);
+        int millis = 0;
+        for (int i = 0; i < 8; i++) {
+            failDial();
+            poll();
+            millis = awaitRedial();
+        }
+        assertThat(millis).isBetween(7_990, 16_000);
         assertThat(stream.isFinished).isFalse();
 
-        verification = Optional.empty();
-        checkCertificates(1);
+        acknowledge(false, 1);
         assertThat(stream.isFinished).isTrue();
-    }
-
-    private void checkCertificates(int times) {
-        for (int i = 0; i < times; i++) {
-            bench.peer.mailbox().execute(() -> dialer.renewIfOutdated(Duration.ZERO));
-            bench.pass(1);
-        }
     }
 }

@@ -98,7 +98,7 @@ class UrlPickerTest {
     }
 
     private void miss() {
-        for (int i = 0; i < UrlFallback.FAILURES; i++) {
+        for (int i = 0; i < UrlPicker.FALLBACK_FAILURES; i++) {
             picker.missed(A);
         }
     }

@@ -39,8 +39,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
-import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -226,11 +227,10 @@ final class Network {
     Connector connector(Member client, Peer peer) {
         return new Connector() {
             @Override
-            public DialedStream newStream(
-                    StreamType type, URI url, DialedStream.Listener listener, CompletionStage<Void> turn) {
+            public DialedStream newStream(StreamType type, URI url, DialedStream.Listener listener) {
                 return peer.dialect() == Dialect.PUSH
                         ? new Push(client, peer, type, listener)
-                        : new Pull(client, peer, type, listener, turn);
+                        : new Pull(client, peer, type, listener);
             }
 
             @Override
@@ -239,29 +239,16 @@ final class Network {
             }
 
             @Override
-            public void tryStream(URI url, Consumer<Passage> result) {
+            public void probe(URI url, long timeoutNanos, Consumer<OptionalLong> result) {
+                long roundTrip = 2 * extraLatency + World.MILLIS;
+                boolean isUp = members.apply(peer.id()).isRunning();
                 client.host.schedule(
-                        () -> result.accept(proxyOf(peer.id()) == Proxy.BUFFERING ? Passage.BLOCKED : Passage.CLEAR),
-                        World.MILLIS);
+                        () -> result.accept(isUp ? OptionalLong.of(roundTrip) : OptionalLong.empty()), roundTrip);
             }
 
             @Override
             public Certificates certificates(URI url) {
                 return new Generation(client.certificates);
-            }
-
-            @Override
-            public void findPeer(URI url, Consumer<Boolean> result) {
-                throw new AssertionError("simulated members advertise no URLs");
-            }
-
-            @Override
-            public void verifyCertificates(URI url, Consumer<Optional<RaftTransportException>> result) {
-                boolean isAccepted = members.apply(peer.id()).isRunning();
-                client.host.schedule(
-                        () -> result.accept(
-                                isAccepted ? Optional.empty() : Optional.of(new PeerUnreachableException("refused"))),
-                        World.MILLIS);
             }
         };
     }
@@ -270,8 +257,9 @@ final class Network {
      * Negotiates a stream's extensions. Each side decides independently whether it uses TLS, because a proxy may
      * terminate TLS between them.
      */
-    private Extensions negotiate(Member writer, Member reader) {
-        Extensions offer = Extensions.offer(writer.config, world.chance(3));
+    private Extensions negotiate(Member writer, Member reader, boolean isStandby) {
+        Extensions usual = Extensions.offer(writer.config, world.chance(3));
+        Extensions offer = isStandby ? usual.withStandby() : usual;
         List<String> offered = new ArrayList<>(tokens(offer));
         if (!hasGroups && world.chance(4)) {
             offered.remove(Protocol.FULL_ACKS);
@@ -311,7 +299,8 @@ final class Network {
         final Member client;
         final Peer peer;
         final StreamType type;
-        private final Listener listener;
+        final Listener listener;
+        final boolean isStandby;
         private @Nullable Socket socket;
         boolean granted;
 
@@ -323,6 +312,7 @@ final class Network {
             this.peer = peer;
             this.type = type;
             this.listener = listener;
+            this.isStandby = !listener.turn().isDone();
         }
 
         /** Handles the request on the server. {@code sender} is the server's {@code Peer} for the client. */
@@ -351,7 +341,8 @@ final class Network {
                 if (accepted == null) {
                     listener.rejected(new PeerUnreachableException("not accepted: " + cause));
                 } else {
-                    accepted.accept(listener.hasSuccessor() ? new GracefulClose() : cause);
+                    boolean isReplaced = peer.dialect() == Dialect.ETCD && listener.hasSuccessor();
+                    accepted.accept(isReplaced ? new GracefulClose() : cause);
                     listener.lost();
                 }
             });
@@ -385,7 +376,7 @@ final class Network {
 
         @Override
         void serve(Socket far, Peer sender) {
-            Extensions agreed = negotiate(client, far.owner);
+            Extensions agreed = negotiate(client, far.owner, isStandby);
             if (isProxied()) {
                 world.after(PROXY_MAX_AGE.toNanos(), () -> {
                     far.reset();
@@ -430,7 +421,7 @@ final class Network {
         private void attach(Extensions agreed) {
             granted = true;
             near().hasChecksums = agreed.hasChecksums();
-            OutboundStream attached = peer.attach(type, near(), agreed);
+            OutboundStream attached = peer.attach(type, near(), agreed, listener);
             stream = attached;
             AcknowledgementReader acks = new AcknowledgementReader(agreed, attached::acknowledged);
             near().readBy(new Socket.Reader() {
@@ -470,6 +461,7 @@ final class Network {
         private final Peer peer;
         private final StreamType type;
         private final DialedStream.Listener listener;
+        private final boolean isStandby;
         private final BatchSender sender;
         private final RequestId dial;
         private final String id = Long.toHexString(world.random.nextLong());
@@ -481,6 +473,7 @@ final class Network {
             this.peer = peer;
             this.type = type;
             this.listener = listener;
+            this.isStandby = !listener.turn().isDone();
             this.dial = client.nextRequest();
             this.sender = new BatchSender(client.environment(TransportListener.NONE), peer, type, this, this);
         }
@@ -539,7 +532,7 @@ final class Network {
             from.flatMap(known -> known.inbound(type).batches(id))
                     .or(() -> from.filter(known -> batch.position() == Batch.Position.FIRST)
                             .map(known -> {
-                                agreed = negotiate(client, server);
+                                agreed = negotiate(client, server, isStandby);
                                 return known.inbound(type).acceptBatches(known.inbox().recipient(), id, dial, agreed);
                             }))
                     .ifPresentOrElse(
@@ -575,8 +568,18 @@ final class Network {
         }
 
         @Override
-        public void nearKeyLimit() {
-            listener.nearKeyLimit();
+        public void expired() {
+            listener.expired();
+        }
+
+        @Override
+        public void acknowledged(long roundTripNanos) {
+            listener.acknowledged(roundTripNanos);
+        }
+
+        @Override
+        public CompletableFuture<Void> turn() {
+            return listener.turn();
         }
 
         @Override
@@ -586,11 +589,8 @@ final class Network {
     }
 
     private final class Pull extends Dial {
-        private final CompletionStage<Void> turn;
-
-        Pull(Member client, Peer peer, StreamType type, Listener listener, CompletionStage<Void> turn) {
+        Pull(Member client, Peer peer, StreamType type, Listener listener) {
             super(client, peer, type, listener);
-            this.turn = turn;
         }
 
         @Override
@@ -600,7 +600,7 @@ final class Network {
                 granted = true;
                 peer.incarnationAnnounced(far.owner.node.incarnation());
                 near().pause();
-                turn.thenRun(this::accept);
+                listener.turn().minimalCompletionStage().thenRun(this::accept);
             });
             reader.limitsAnnounced(peer.ownLimits());
             reader.attach(type, far, false);

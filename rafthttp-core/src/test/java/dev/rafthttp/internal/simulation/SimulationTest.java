@@ -42,6 +42,7 @@ class SimulationTest {
                             "groups_unsupported",
                             "backpressure",
                             "batches",
+                            "standby",
                             "repeated request",
                             "request for a previous process",
                             "quiet",

@@ -17,7 +17,6 @@ import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.spi.PeerEvent;
-import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
@@ -71,13 +70,6 @@ final class StreamServlet extends HttpServlet {
             guard.checkConnectionLimit(peer, request);
             ClusterGuard.checkDialect(peer, spec.dialect());
             ClusterGuard.checkNotEncoded(request);
-            if (path.equals(Protocol.ECHO_PATH)) {
-                AsyncContext exchange = Exchanges.open(request);
-                Proxies.omitContinueForHaproxy(
-                        ServletContextRequest.getServletContextRequest(request), Exchanges.response(exchange));
-                new Echo(exchange, Exchanges.body(request), environment.executor()).start();
-                return;
-            }
             if (spec.direction == Direction.INBOUND) {
                 ClusterGuard.checkReceiving(recipient);
                 ClusterGuard.checkIncarnation(recipient, request);
@@ -92,18 +84,17 @@ final class StreamServlet extends HttpServlet {
                     ServletStreamRequest.extensions(config, ServletContextRequest.getServletContextRequest(request));
             guard.checkChecksums(peer, extensions.hasChecksums());
             peer.events().emit(new PeerEvent.VersionAnnounced(version));
-            couple(
-                    peer,
-                    spec,
-                    new ServletStreamRequest(
-                            environment,
-                            guard,
-                            recipient,
-                            peer,
-                            spec.type,
-                            spec.direction,
-                            batch == null ? null : batch.id(),
-                            request));
+            String batchesId = batch == null ? null : batch.id();
+            ServletStreamRequest stream = new ServletStreamRequest(
+                    environment, guard, recipient, peer, spec.type, spec.direction, batchesId, request);
+            if (spec.direction == Direction.INBOUND
+                    && extensions.isStandby()
+                    && peer.inbound(spec.type).isOpen()) {
+                // The stream continues one that the hooks have already accepted.
+                stream.accept();
+            } else {
+                couple(peer, spec, stream);
+            }
         } catch (RejectedException e) {
             new RejectedBody(environment, guard).rejectStream(request, e);
         }
@@ -151,9 +142,7 @@ final class StreamServlet extends HttpServlet {
     private static StreamSpec push(String path, HttpServletRequest request) throws RejectedException {
         String from = request.getHeader(Protocol.SERVER_FROM);
         for (StreamType type : StreamType.values()) {
-            if (path.equals(Protocol.pushPath(type))
-                    || path.equals(Protocol.batchPath(type))
-                    || path.equals(Protocol.ECHO_PATH)) {
+            if (path.equals(Protocol.pushPath(type)) || path.equals(Protocol.batchPath(type))) {
                 return new StreamSpec(type, Direction.INBOUND, from);
             }
         }

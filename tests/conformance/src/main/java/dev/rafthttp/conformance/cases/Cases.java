@@ -22,7 +22,6 @@ public final class Cases {
                         BlockStreams.all(),
                         Groups.all(),
                         Batches.all(),
-                        Echoes.all(),
                         Captures.all(),
                         Sending.all(),
                         // Must run last because removing a member is irreversible.

@@ -14,7 +14,7 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Test cases for extension negotiation and for the {@code full-acks} and {@code quiet} extensions. */
+/** Test cases for extension negotiation and for the extensions that leave the frames unchanged. */
 final class Extensions {
     private static final StreamKind MESSAGE = StreamKind.MESSAGE;
     private static final String FULL_ACKS = "full-acks";
@@ -73,6 +73,14 @@ final class Extensions {
                         "a message and a link heartbeat, an idle period, then another message",
                         "the idle stream is acknowledged within 3 s and both messages are delivered",
                         Extensions::quiet,
+                        Precondition.PUSH),
+                Case.of(
+                        "extension.standby",
+                        Section.RENEWAL,
+                        "A `standby` stream replaces the current stream only when that ends.",
+                        "a link heartbeat on a `standby` stream, a last message on the old stream, then one on the new",
+                        "the link heartbeat is acknowledged and both messages are delivered",
+                        Extensions::standby,
                         Precondition.PUSH));
     }
 
@@ -129,6 +137,19 @@ final class Extensions {
             Acknowledgements.expectCount(subject, feed, 1);
             feed.acknowledged(subject.limit(Duration.ofSeconds(3)));
             Checks.expectNothingBefore(subject, feed, StreamKind.MSGAPP);
+        }
+    }
+
+    private static void standby(Subject subject) throws IOException, ProtocolViolationException, InterruptedException {
+        try (PushedFeed current = subject.pushedFeed(MESSAGE, subject.push(MESSAGE))) {
+            Checks.expectNothingBefore(subject, current, MESSAGE);
+            try (PushedFeed next = open(subject, MESSAGE, Set.of("standby", FULL_ACKS))) {
+                next.write(MESSAGE.linkHeartbeat());
+                expectAck(subject, next, 0, 0, 1);
+                Checks.expectNothingBefore(subject, current, MESSAGE);
+                current.end(subject.limit(Acknowledgements.SILENCE_TIMEOUT));
+                Checks.expectNothingBefore(subject, next, MESSAGE);
+            }
         }
     }
 

@@ -14,7 +14,7 @@ public enum Section {
     ACKNOWLEDGEMENTS("12. Acknowledgements"),
     NEGOTIATION("13. Negotiation"),
     BATCHES("14. Batches"),
-    ECHO("15. The echo"),
+    RENEWAL("15. Renewal"),
     POSTS("16. Posts"),
     SNAPSHOTS("17. Snapshots"),
     PROBES("18. Probes and other paths"),
