@@ -2,6 +2,7 @@ package dev.rafthttp.internal.server.connector;
 
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.http.ConnectionLimiter;
 import dev.rafthttp.internal.http.ConnectorFactory;
 import dev.rafthttp.internal.jetty.TrustSweep;
 import dev.rafthttp.internal.tls.TlsReloader;

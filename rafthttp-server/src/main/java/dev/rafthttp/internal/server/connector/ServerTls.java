@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.server.connector;
 
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.http.ConnectionLimiter;
 import dev.rafthttp.internal.jetty.ReloadingTls;
 import dev.rafthttp.internal.tls.TlsReloader;
 import java.util.Optional;

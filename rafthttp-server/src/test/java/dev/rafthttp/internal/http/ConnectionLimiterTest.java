@@ -1,10 +1,10 @@
-package dev.rafthttp.internal.server.connector;
+package dev.rafthttp.internal.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.internal.server.connector.ConnectionLimiter.Reason;
+import dev.rafthttp.internal.http.ConnectionLimiter.Reason;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.time.Duration;

@@ -1,4 +1,4 @@
-package dev.rafthttp.internal.server;
+package dev.rafthttp.internal.http;
 
 import dev.rafthttp.internal.jetty.ContentReader;
 import java.io.Closeable;
@@ -21,7 +21,7 @@ import org.eclipse.jetty.util.IO;
  * the connection when an exchange completes. Two concurrent reads could release a pooled buffer twice, and two
  * connections would then share that buffer.
  */
-final class LingeringClose implements ContentReader.Sink {
+public final class LingeringClose implements ContentReader.Sink {
     /** The number of bytes to read between pauses. This value limits the read rate to about 1 Gbit/s. */
     static final int BYTES_PER_PAUSE = 1 << 20;
 
@@ -37,7 +37,7 @@ final class LingeringClose implements ContentReader.Sink {
      * @param connection closed on timeout, which fails the reader
      * @param exchange completed when reading stops
      */
-    LingeringClose(Closeable connection, Callback exchange) {
+    public LingeringClose(Closeable connection, Callback exchange) {
         this.connection = connection;
         this.exchange = exchange;
     }
@@ -48,7 +48,7 @@ final class LingeringClose implements ContentReader.Sink {
      *
      * @param timer schedules a task with a delay in nanoseconds
      */
-    void readThrottled(Content.Source body, Executor executor, ObjLongConsumer<Runnable> timer) {
+    public void readThrottled(Content.Source body, Executor executor, ObjLongConsumer<Runnable> timer) {
         new ThrottledSink(body, executor, timer).reader.start();
     }
 
@@ -85,7 +85,7 @@ final class LingeringClose implements ContentReader.Sink {
     }
 
     /** Closes the connection if the exchange is still in flight, which fails the reader. Thread-safe. */
-    void timeOut() {
+    public void timeOut() {
         if (!completed.get()) {
             IO.close(connection);
         }

@@ -1,4 +1,4 @@
-package dev.rafthttp.internal.server.connector;
+package dev.rafthttp.internal.http;
 
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.MemberId;
@@ -338,7 +338,7 @@ public final class ConnectionLimiter implements Connection.Listener {
     }
 
     /** Returns the number of responses with a status of 400 or above, by status. */
-    SortedMap<Integer, Long> rejectedRequests() {
+    public SortedMap<Integer, Long> rejectedRequests() {
         return new TreeMap<>(rejectedRequests);
     }
 
