@@ -1,12 +1,12 @@
 package dev.rafthttp.admin.http;
 
 import com.google.gson.JsonObject;
+import dev.rafthttp.internal.http.LingeringClose;
 import java.time.Duration;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.TimeUnit;
 import org.eclipse.jetty.http.HttpException;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
-import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.server.Components;
 import org.eclipse.jetty.server.Request;
@@ -14,24 +14,10 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.thread.Scheduler;
 
-/**
- * Responds to a request before its body is fully read, then discards the remainder. Closing a connection with unread
- * data would reset it, and a client that writes its entire body before reading would lose the response.
- */
+/** Sends an API error before the request body is fully read, and then starts a {@link LingeringClose}. */
 public final class Rejections {
     /** How long to keep discarding a request body. Matches nginx's default {@code lingering_time}. */
     private static final Duration LINGER = Duration.ofSeconds(30);
-
-    /**
-     * Number of bytes to discard between pauses. This limits the rate to about 1 Gbit/s, so that an endless body cannot
-     * saturate a core.
-     */
-    private static final int PORTION_BYTES = 1 << 20;
-
-    /** The cost of a chunk, in addition to its size, so that one-byte chunks also lead to a pause. */
-    private static final int CHUNK_BYTES = 256;
-
-    private static final Duration PAUSE = Duration.ofMillis(10);
 
     private Rejections() {}
 
@@ -80,20 +66,12 @@ public final class Rejections {
     private static void discardBody(Request request, Callback exchange) {
         Components components = request.getComponents();
         EndPoint connection = request.getConnectionMetaData().getConnection().getEndPoint();
-        // On timeout, only close the connection; the thread that reads the body then completes the exchange. If the
-        // timer completed the exchange, Jetty would read from the connection concurrently with that thread.
-        Scheduler.Task timer = components.getScheduler().schedule(connection::close, LINGER);
-        AtomicLong sincePause = new AtomicLong();
-        Content.Sink discard = (isLast, bytes, written) -> {
-            if (sincePause.addAndGet(CHUNK_BYTES + bytes.remaining()) < PORTION_BYTES) {
-                written.succeeded();
-            } else {
-                sincePause.set(0);
-                components
-                        .getScheduler()
-                        .schedule(() -> components.getExecutor().execute(written::succeeded), PAUSE);
-            }
-        };
-        Content.copy(request, discard, Callback.from(timer::cancel, exchange));
+        Scheduler scheduler = components.getScheduler();
+        Scheduler.Task timeout = scheduler.schedule(connection::close, LINGER);
+        new LingeringClose(connection, Callback.from(timeout::cancel, exchange))
+                .readThrottled(
+                        request,
+                        components.getExecutor(),
+                        (task, nanos) -> scheduler.schedule(task, nanos, TimeUnit.NANOSECONDS));
     }
 }
