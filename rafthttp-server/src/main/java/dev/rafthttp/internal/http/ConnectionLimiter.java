@@ -1,11 +1,11 @@
 package dev.rafthttp.internal.http;
 
 import dev.rafthttp.AccessLimits;
-import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -36,11 +36,12 @@ import org.eclipse.jetty.util.thread.Scheduler;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the connections to the peer port and enforces the connection limits. See docs/adr/0007.
+ * Tracks the connections to a peer port or an API port and enforces the connection limits. See docs/adr/0007.
  *
- * <p>A connection is unauthenticated until a peer sends a request on it. When there are too many unauthenticated
- * connections, the least recently used one from the busiest address is closed. Members identify themselves promptly, so
- * they can connect even while other clients hold connections open. Jetty's own limit would stop accepting instead.
+ * <p>A connection is unauthenticated until it is {@linkplain #admit assigned to an owner}: a member, or the holder of
+ * the API token. When there are too many unauthenticated connections, the least recently used one from the busiest
+ * address is closed. Owners identify themselves promptly, so they can connect even while other clients hold connections
+ * open. Jetty's own limit would stop accepting instead.
  *
  * <p>Thread-safe. State is guarded by this object's monitor, which is never held while closing a connection.
  */
@@ -66,8 +67,7 @@ public final class ConnectionLimiter implements Connection.Listener {
     /** The limiters that have connections. */
     private static final Set<ConnectionLimiter> ACTIVE = ConcurrentHashMap.newKeySet();
 
-    private final AccessLimits limits;
-    private final int connectionBytes;
+    private final Limits limits;
     private final LongSupplier nanoTime;
     private final Map<Integer, Long> rejectedRequests = new ConcurrentHashMap<>();
     private final Map<Reason, LongAdder> counts = new EnumMap<>(Reason.class);
@@ -77,7 +77,7 @@ public final class ConnectionLimiter implements Connection.Listener {
     private final Map<EndPoint, TrackedConnection> all = new HashMap<>();
     private final Set<TrackedConnection> unauthenticated = new LinkedHashSet<>();
     private final Map<String, Set<TrackedConnection>> unauthenticatedByAddress = new HashMap<>();
-    private final Map<MemberId, Set<TrackedConnection>> byMember = new HashMap<>();
+    private final Map<Object, Set<TrackedConnection>> byOwner = new HashMap<>();
     private boolean isTicking;
     private @Nullable Scheduler scheduler;
 
@@ -85,7 +85,7 @@ public final class ConnectionLimiter implements Connection.Listener {
     enum Reason {
         TOO_MANY("too many unauthenticated connections"),
         TOO_MANY_FROM_ADDRESS("too many unauthenticated connections from this address"),
-        TOO_MANY_OF_MEMBER("per-member connection limit reached"),
+        TOO_MANY_OF_MEMBER("too many connections from this member or API client"),
         SLOW_HEADERS("timed out reading request headers");
 
         private final String text;
@@ -95,10 +95,29 @@ public final class ConnectionLimiter implements Connection.Listener {
         }
     }
 
-    /** @param connectionBytes the heap size that each connection requires */
-    public ConnectionLimiter(AccessLimits limits, int connectionBytes, LongSupplier nanoTime) {
+    /**
+     * The connection limits of one server.
+     *
+     * @param perAddress the limit on unauthenticated connections from one address
+     * @param heapBytes the heap size that each connection requires, or 0 to exempt the server from the process-wide
+     *     limit
+     */
+    public record Limits(
+            int total, int unauthenticated, int perAddress, int perOwner, Duration headerTimeout, int heapBytes) {
+        /** Returns the limits of a peer port. */
+        public static Limits of(AccessLimits access, int heapBytes) {
+            return new Limits(
+                    access.connections(),
+                    access.unauthenticatedConnections(),
+                    access.unauthenticatedConnectionsPerAddress(),
+                    access.connectionsPerMember(),
+                    access.headerTimeout(),
+                    heapBytes);
+        }
+    }
+
+    public ConnectionLimiter(Limits limits, LongSupplier nanoTime) {
         this.limits = limits;
-        this.connectionBytes = connectionBytes;
         this.nanoTime = nanoTime;
         for (Reason reason : Reason.values()) {
             counts.put(reason, new LongAdder());
@@ -139,12 +158,17 @@ public final class ConnectionLimiter implements Connection.Listener {
      * Enforces the process-wide connection limit by evicting a connection from the limiter that has the most
      * unauthenticated connections.
      */
-    private static void enforceProcessLimit() {
-        if (PROCESS_BYTES.get() > MemoryBudget.HEAP_BYTES) {
+    private void enforceProcessLimit() {
+        if (isProcessLimitExceeded()) {
             ACTIVE.stream()
+                    .filter(each -> each.limits.heapBytes() > 0)
                     .max(Comparator.comparingInt(ConnectionLimiter::unauthenticatedCount))
                     .ifPresent(ConnectionLimiter::evictUnauthenticated);
         }
+    }
+
+    private boolean isProcessLimitExceeded() {
+        return limits.heapBytes() > 0 && PROCESS_BYTES.get() > MemoryBudget.HEAP_BYTES;
     }
 
     private synchronized int unauthenticatedCount() {
@@ -178,10 +202,10 @@ public final class ConnectionLimiter implements Connection.Listener {
             Set<TrackedConnection> sameAddress =
                     unauthenticatedByAddress.computeIfAbsent(tracked.address, any -> new LinkedHashSet<>());
             sameAddress.add(tracked);
-            boolean isAddressFull = sameAddress.size() > limits.unauthenticatedConnectionsPerAddress();
+            boolean isAddressFull = sameAddress.size() > limits.perAddress();
             if (!isAddressFull
-                    && unauthenticated.size() <= limits.unauthenticatedConnections()
-                    && all.size() <= limits.connections()) {
+                    && unauthenticated.size() <= limits.unauthenticated()
+                    && all.size() <= limits.total()) {
                 scheduleTick();
                 return tracked;
             }
@@ -217,9 +241,10 @@ public final class ConnectionLimiter implements Connection.Listener {
         }
     }
 
+    /** Also called when HTTP is upgraded to another protocol, to which these limits do not apply. */
     @Override
     public synchronized void onClosed(Connection connection) {
-        TrackedConnection tracked = all.get(connection.getEndPoint());
+        TrackedConnection tracked = all.get(outermost(connection.getEndPoint()));
         if (tracked != null) {
             untrack(tracked);
         }
@@ -227,21 +252,21 @@ public final class ConnectionLimiter implements Connection.Listener {
 
     private synchronized void register(TrackedConnection tracked) {
         all.put(tracked.endPoint, tracked);
-        PROCESS_BYTES.addAndGet(connectionBytes);
+        PROCESS_BYTES.addAndGet(limits.heapBytes());
         ACTIVE.add(this);
     }
 
     private synchronized void untrack(TrackedConnection tracked) {
         all.remove(tracked.endPoint);
-        PROCESS_BYTES.addAndGet(-connectionBytes);
+        PROCESS_BYTES.addAndGet(-limits.heapBytes());
         if (all.isEmpty()) {
             ACTIVE.remove(this);
         }
-        if (tracked.member == null) {
+        if (tracked.owner == null) {
             unauthenticated.remove(tracked);
             remove(unauthenticatedByAddress, tracked.address, tracked);
         } else {
-            remove(byMember, tracked.member, tracked);
+            remove(byOwner, tracked.owner, tracked);
         }
     }
 
@@ -283,28 +308,28 @@ public final class ConnectionLimiter implements Connection.Listener {
     }
 
     /**
-     * Assigns a connection to the member that sent a request on it.
+     * Assigns a connection to the owner that sent a request on it.
      *
-     * @return false if the member is at its connection limit, in which case the caller must reject the request
+     * @return false if the owner is at its connection limit, in which case the caller must reject the request
      */
-    public static boolean admit(MemberId member, ConnectionMetaData connection) {
+    public static boolean admit(Object owner, ConnectionMetaData connection) {
         return !(connection.getAttribute(LIMITER) instanceof ConnectionLimiter limiter)
-                || limiter.admit(member, connection.getConnection().getEndPoint());
+                || limiter.admit(owner, connection.getConnection().getEndPoint());
     }
 
-    /** Implements {@link #admit(MemberId, ConnectionMetaData)} for this limiter. */
-    boolean admit(MemberId member, EndPoint endPoint) {
+    /** Implements {@link #admit(Object, ConnectionMetaData)} for this limiter. */
+    boolean admit(Object owner, EndPoint endPoint) {
         Optional<TrackedConnection> unused = Optional.empty();
         synchronized (this) {
             TrackedConnection tracked = all.get(outermost(endPoint));
-            if (tracked == null || member.equals(tracked.member)) {
-                // The connection is already closed or already assigned to this member.
+            if (tracked == null || owner.equals(tracked.owner)) {
+                // The connection is already closed or already assigned to this owner.
                 return true;
             }
-            Set<TrackedConnection> connections = byMember.getOrDefault(member, Set.of());
-            int limit = PROCESS_BYTES.get() > MemoryBudget.HEAP_BYTES
+            Set<TrackedConnection> connections = byOwner.getOrDefault(owner, Set.of());
+            int limit = isProcessLimitExceeded()
                     ? AccessLimits.MIN_CONNECTIONS_PER_MEMBER
-                    : limits.connectionsPerMember();
+                    : limits.perOwner();
             if (connections.size() >= limit) {
                 unused = connections.stream().filter(each -> !each.isInUse()).findFirst();
                 if (unused.isEmpty()) {
@@ -314,9 +339,9 @@ public final class ConnectionLimiter implements Connection.Listener {
                 untrack(unused.get());
             }
             untrack(tracked);
-            tracked.member = member;
+            tracked.owner = owner;
             register(tracked);
-            byMember.computeIfAbsent(member, any -> new LinkedHashSet<>()).add(tracked);
+            byOwner.computeIfAbsent(owner, any -> new LinkedHashSet<>()).add(tracked);
         }
         unused.ifPresent(each -> close(each, Reason.TOO_MANY_OF_MEMBER));
         return true;

@@ -1,6 +1,5 @@
 package dev.rafthttp.internal.http;
 
-import dev.rafthttp.MemberId;
 import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.EndPoint;
 import org.jspecify.annotations.Nullable;
@@ -14,8 +13,8 @@ final class TrackedConnection {
     /** The remote IP address. */
     final String address;
 
-    /** The owning member, or null if unauthenticated. Guarded by {@link ConnectionLimiter}. */
-    @Nullable MemberId member;
+    /** The owner, or null if unauthenticated. Guarded by {@link ConnectionLimiter}. */
+    @Nullable Object owner;
 
     /** The HTTP connection; null until Jetty opens it. */
     private volatile @Nullable Connection http;

@@ -14,6 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.eclipse.jetty.io.AbstractConnection;
 import org.eclipse.jetty.io.ByteArrayEndPoint;
+import org.eclipse.jetty.io.EndPoint;
 import org.junit.jupiter.api.Test;
 
 class ConnectionLimiterTest {
@@ -24,7 +25,7 @@ class ConnectionLimiterTest {
     private static final AccessLimits LIMITS = new AccessLimits(32, 8, Duration.ofSeconds(10), 0);
 
     private final AtomicLong nanos = new AtomicLong();
-    private final ConnectionLimiter limiter = new ConnectionLimiter(LIMITS, 0, nanos::get);
+    private final ConnectionLimiter limiter = new ConnectionLimiter(ConnectionLimiter.Limits.of(LIMITS, 0), nanos::get);
 
     /** A fake connection from the given address. */
     private final class FakeConnection extends AbstractConnection {
@@ -172,6 +173,28 @@ class ConnectionLimiterTest {
         assertThat(most).extracting(FakeConnection::isOpen).containsExactly(false, true, true, true);
         assertThat(few).allMatch(FakeConnection::isOpen);
         assertThat(latest).allMatch(FakeConnection::isOpen);
+    }
+
+    @Test
+    void shouldNotTimeOutTlsConnectionAfterUpgrade() {
+        FakeConnection tls = new FakeConnection("10.0.0.1");
+        class Decrypted extends ByteArrayEndPoint implements EndPoint.Wrapper {
+            @Override
+            public EndPoint unwrap() {
+                return tls.getEndPoint();
+            }
+        }
+        AbstractConnection http = new AbstractConnection(new Decrypted(), Runnable::run) {
+            @Override
+            public void onFillable() {}
+        };
+        limiter.onOpened(http);
+
+        limiter.onClosed(http);
+        advance(10);
+        limiter.closeTimedOut();
+
+        assertThat(tls.isOpen()).isTrue();
     }
 
     private void advance(int seconds) {

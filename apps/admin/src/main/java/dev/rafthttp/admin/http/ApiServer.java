@@ -6,6 +6,8 @@ import dev.rafthttp.admin.config.SidecarAddress;
 import dev.rafthttp.admin.config.TokenFile;
 import dev.rafthttp.admin.eventloop.EventLoopConnector;
 import dev.rafthttp.admin.eventloop.FieldLimit;
+import dev.rafthttp.internal.http.ConnectionLimiter;
+import dev.rafthttp.internal.http.ConnectionLimiter.Limits;
 import dev.rafthttp.internal.jetty.SharedBufferPool;
 import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.util.LimitedExecutor;
@@ -22,11 +24,16 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.UnaryOperator;
+import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.HttpConnectionFactory;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.handler.GracefulHandler;
+import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.HostPort;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -58,6 +65,9 @@ public final class ApiServer implements AutoCloseable {
 
     /** How long {@link #close} waits for clients that are still sending a request body after receiving the response. */
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(1);
+
+    /** Equals Jetty's idle timeout, so that it affects only clients that send their headers slowly. */
+    private static final Duration HEADER_TIMEOUT = Duration.ofSeconds(30);
 
     private final URI listen;
     private final Duration closeTimeout;
@@ -114,6 +124,22 @@ public final class ApiServer implements AutoCloseable {
         return token.isPresent() ? WebGuard.anywhere(listen, api) : WebGuard.onLoopback(listen, api);
     }
 
+    /** Marks a connection as authenticated once one of its requests has passed the guards. All share one limit. */
+    private static Handler admitting(int connections, Handler api) {
+        return new Handler.Wrapper(api) {
+            @Override
+            public boolean handle(Request request, Response response, Callback callback) throws Exception {
+                if (TokenGuard.isPublic(request) || ConnectionLimiter.admit(this, request.getConnectionMetaData())) {
+                    return super.handle(request, response, callback);
+                }
+                response.getHeaders().put(HttpHeader.CONNECTION, "close");
+                String error = "too many API connections (limit " + connections + ")";
+                Rejections.reject(request, response, callback, HttpStatus.SERVICE_UNAVAILABLE_503, error);
+                return true;
+            }
+        };
+    }
+
     private static boolean isUnix(URI listen) {
         return SidecarAddress.UNIX.equals(listen.getScheme());
     }
@@ -142,10 +168,13 @@ public final class ApiServer implements AutoCloseable {
         this.closeTimeout = closeTimeout;
         jetty = new Server(threads.pool(), null, SharedBufferPool.INSTANCE);
         jetty.setErrorHandler(new JsonErrors());
-        ConnectionQuota quota = new ConnectionQuota(connections, api);
-        requests = new GracefulHandler(guards.apply(quota));
+        int unauthenticated = Math.max(1, connections / 2);
+        ConnectionLimiter limiter = new ConnectionLimiter(
+                new Limits(Integer.MAX_VALUE, unauthenticated, unauthenticated, connections, HEADER_TIMEOUT, 0),
+                System::nanoTime);
+        requests = new GracefulHandler(guards.apply(admitting(connections, api)));
         RejectionLog.addTo(jetty);
-        jetty.setHandler(requests);
+        jetty.setHandler(limiter.before(requests));
         HttpConfiguration http = new HttpConfiguration();
         http.setSendServerVersion(false);
         http.setInputBufferSize(INPUT_BUFFER_BYTES);
@@ -161,7 +190,7 @@ public final class ApiServer implements AutoCloseable {
                 jetty, threads.loop(), new LimitedExecutor(threads.pool(), REQUEST_THREADS), http1);
         connector.setSendBufferBytes(SEND_BUFFER_BYTES);
         jetty.addConnector(connector);
-        http1.addEventListener(quota);
+        limiter.addTo(connector);
         this.tls = tls.map(ApiTls::new);
         this.tls.ifPresent(files -> files.addTo(connector));
     }

@@ -3,6 +3,7 @@ package dev.rafthttp.internal.server.connector;
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.http.ConnectionLimiter;
+import dev.rafthttp.internal.http.ConnectionLimiter.Limits;
 import dev.rafthttp.internal.http.ConnectorFactory;
 import dev.rafthttp.internal.jetty.TrustSweep;
 import dev.rafthttp.internal.tls.TlsReloader;
@@ -83,7 +84,7 @@ public final class PeerConnectors {
         this.idleTimeout = idleTimeout;
         this.tls = tls;
         this.factory = factory;
-        this.limiter = new ConnectionLimiter(access, factory.heapBytesPerConnection(), nanoTime);
+        this.limiter = new ConnectionLimiter(Limits.of(access, factory.heapBytesPerConnection()), nanoTime);
     }
 
     /** Wraps the server's handler to enforce the limits and verify certificates. */
