@@ -14,9 +14,7 @@ import org.eclipse.jetty.client.Origin;
 import org.eclipse.jetty.client.Request;
 import org.eclipse.jetty.client.Response;
 import org.eclipse.jetty.client.transport.HttpClientTransportOverHTTP;
-import org.eclipse.jetty.client.transport.HttpResponse;
 import org.eclipse.jetty.http.HttpCookieStore;
-import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.util.Promise;
 import org.eclipse.jetty.util.SocketAddressResolver;
@@ -106,13 +104,12 @@ public class AnyHostClient extends HttpClient {
         });
     }
 
-    /** Closes the connection after the response instead of pooling it. Must be called from the headers callback. */
+    /**
+     * Closes the connection after the response instead of pooling it. Must be called from the headers callback, on a
+     * transport created by {@link ClientTls}.
+     */
     public static void closeAfter(Response response) {
-        // If the response is not an HttpResponse, it is a copy that Jetty forwards after a failed "Expect:
-        // 100-continue". Jetty closes the connection itself in that case.
-        if (response instanceof HttpResponse httpResponse) {
-            httpResponse.addHeader(HttpFields.CONNECTION_CLOSE);
-        }
+        PeerConnectionPool.closeOnRelease(response.getRequest().getConnection());
     }
 
     @Override

@@ -16,7 +16,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import javax.net.ssl.SSLContext;
-import org.eclipse.jetty.client.DuplexConnectionPool;
 import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.client.Origin;
 import org.eclipse.jetty.client.Request;
@@ -39,7 +38,7 @@ public final class ClientTls {
      * @param files the TLS files for https peers, or empty to use the JVM defaults
      */
     public static HttpClientTransportOverHTTP transport(Optional<TlsReloader> files) {
-        return withoutHeaderCache(files.<HttpClientTransportOverHTTP>map(
+        return configure(files.<HttpClientTransportOverHTTP>map(
                         tls -> new PeerTransport(tls, new ConcurrentHashMap<>()))
                 .orElseGet(() -> new HttpClientTransportOverHTTP(new PeerConnector((member, certificate) -> {}))));
     }
@@ -51,12 +50,13 @@ public final class ClientTls {
         tls.setSNIProvider(new ServerNames());
         PeerConnector connector = new PeerConnector((member, certificate) -> {});
         connector.setSslContextFactory(tls);
-        return withoutHeaderCache(new HttpClientTransportOverHTTP(connector));
+        return configure(new HttpClientTransportOverHTTP(connector));
     }
 
-    /** Disables Jetty's header cache, which would occupy 100 KiB per connection outside the memory budget. */
-    private static HttpClientTransportOverHTTP withoutHeaderCache(HttpClientTransportOverHTTP transport) {
+    private static HttpClientTransportOverHTTP configure(HttpClientTransportOverHTTP transport) {
+        // Disable Jetty's header cache, which would occupy 100 KiB per connection outside the memory budget.
         transport.setHeaderCacheSize(0);
+        transport.setConnectionPoolFactory(PeerConnectionPool::new);
         return transport;
     }
 
@@ -78,8 +78,7 @@ public final class ClientTls {
     /** Prevents new requests on connections older than {@code age}. */
     public static void limitAge(HttpClientTransportOverHTTP transport, Duration age) {
         transport.setConnectionPoolFactory(destination -> {
-            DuplexConnectionPool pool = new DuplexConnectionPool(
-                    destination, destination.getHttpClient().getMaxConnectionsPerDestination());
+            PeerConnectionPool pool = new PeerConnectionPool(destination);
             // Use at least 1 ms, because zero would disable the limit.
             pool.setMaxDuration(Math.max(1, age.toMillis()));
             return pool;
