@@ -1,10 +1,12 @@
 package dev.rafthttp.internal.config;
 
 import dev.rafthttp.Direction;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.RaftCallback;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.error.CustomResponse;
 import dev.rafthttp.internal.tls.CertificateCheck;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
@@ -33,11 +35,7 @@ public interface TransportHooks extends TransportListener {
         /** Opens the stream. */
         void accept();
 
-        /**
-         * Rejects the stream with the status and text that etcd uses for the given failure. If the exception's cause is
-         * a {@link RejectionResponse}, that response is forwarded instead.
-         */
-        void reject(RaftTransportException cause);
+        void reject(CustomResponse response);
     }
 
     /**
@@ -49,11 +47,11 @@ public interface TransportHooks extends TransportListener {
     }
 
     /**
-     * Returns the handler for posted messages and snapshots, or empty to deliver them to Raft and the snapshot
-     * receiver.
+     * Processes the validated message of a {@code POST /raft} request, with the contract of {@link
+     * RaftCallback#process}. The stage may fail with a {@link CustomResponse}.
      */
-    default Optional<PostForwarder> forwarder() {
-        return Optional.empty();
+    default CompletionStage<Void> processPost(Envelope envelope, RaftCallback node) throws Exception {
+        return node.process(envelope);
     }
 
     /**

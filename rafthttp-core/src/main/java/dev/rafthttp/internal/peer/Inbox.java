@@ -6,6 +6,7 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.error.CustomResponse;
 import dev.rafthttp.internal.error.NodeDetachedException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.LocalNode.Recipient;
@@ -160,8 +161,8 @@ public final class Inbox {
         events.droppedReceived(lane, envelope, reason);
     }
 
-    private static CompletionStage<Void> callRaft(RaftCallback node, Envelope envelope) throws Exception {
-        return Objects.requireNonNull(node.process(envelope), "RaftCallback.process returned null");
+    private static CompletionStage<Void> requireStage(CompletionStage<Void> result) {
+        return Objects.requireNonNull(result, "RaftCallback.process returned null");
     }
 
     /** Passes a message to Raft. Returns null if it was dropped instead. */
@@ -173,7 +174,7 @@ public final class Inbox {
         MessageType type = envelope.message().getType();
         CompletionStage<Void> accepted;
         try {
-            accepted = callRaft(node, envelope);
+            accepted = requireStage(node.process(envelope));
         } catch (Exception | Error e) {
             return failed(recipient, lane, type, e);
         }
@@ -195,7 +196,7 @@ public final class Inbox {
         if (failure instanceof InterruptedException) {
             Thread.currentThread().interrupt();
         }
-        // Do not count the failure if the Raft node has detached. In that case, the sidecar fails the pending messages
+        // Do not count the failure if the Raft node has detached. In that case, the node fails the pending messages
         // and counts them itself.
         if (recipient.isAttached()) {
             events.emit(new PeerEvent.ProcessFailed(lane, type, failure));
@@ -267,7 +268,7 @@ public final class Inbox {
         RaftCallback node = requireNode(recipient, envelope);
         acceptPost(m);
         try {
-            CompletionStage<Void> accepted = callRaft(node, envelope);
+            CompletionStage<Void> accepted = requireStage(environment.hooks().processPost(envelope, node));
             return Stages.isDone(accepted)
                     ? RaftCallback.ACCEPTED
                     : accepted.whenComplete((done, failure) -> {
@@ -284,7 +285,7 @@ public final class Inbox {
     private void postFailed(Message m, Throwable failure) {
         if (failure instanceof Error error) {
             FatalErrors.report(error);
-        } else {
+        } else if (!(failure instanceof CustomResponse)) {
             events.emit(new PeerEvent.ProcessFailed(Lane.PIPELINE, m.getType(), failure));
         }
     }

@@ -47,7 +47,6 @@ import org.eclipse.jetty.server.ConnectionMetaData;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.slf4j.event.Level;
 
 /**
  * Validates the headers of incoming requests and the messages in posts. The checks and their order match etcd's {@code
@@ -561,8 +560,7 @@ final class ClusterGuard {
             default -> log.forReason(reason);
         };
         if (limiter != null) {
-            limiter.log(
-                    rejection.isFromNextHop() ? environment.outageLevel() : Level.WARN,
+            limiter.warn(
                     "rejected {} {} from member {} at {} with {} \"{}\": {}",
                     request.getMethod(),
                     request.getRequestURI(),

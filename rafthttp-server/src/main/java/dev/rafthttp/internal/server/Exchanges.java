@@ -1,7 +1,9 @@
 package dev.rafthttp.internal.server;
 
+import dev.rafthttp.internal.error.CustomResponse;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import org.eclipse.jetty.ee11.servlet.ServletContextRequest;
@@ -152,6 +154,27 @@ final class Exchanges {
             exchange.complete();
         } catch (IllegalStateException e) {
             LOG.debug("request already completed after a connection failure", e);
+        }
+    }
+
+    /** Sends the application's response, and completes the exchange. */
+    static void respond(AsyncContext exchange, CustomResponse custom) {
+        if (custom.isAbort()) {
+            abort(exchange);
+            return;
+        }
+        try {
+            HttpServletResponse response = (HttpServletResponse) exchange.getResponse();
+            response.setStatus(custom.status());
+            custom.headers().forEach((name, values) -> {
+                response.setHeader(name, values.isEmpty() ? null : values.get(0));
+                values.stream().skip(1).forEach(value -> response.addHeader(name, value));
+            });
+            respond(exchange, custom.body(), () -> complete(exchange));
+        } catch (RuntimeException e) {
+            // Jetty has already ended the request. Abort so that the sender does not hang.
+            abort(exchange);
+            throw e;
         }
     }
 }

@@ -5,7 +5,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
-import dev.rafthttp.internal.config.PostForwarder;
+import dev.rafthttp.internal.error.CustomResponse;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.internal.error.NodeDetachedException;
@@ -118,10 +118,9 @@ final class MessagePost implements ContentReader.Sink {
             delivery.whenComplete((done, failure) -> {
                 if (failure == null) {
                     respondAccepted();
-                } else if (environment.hooks().forwarder().isPresent()) {
+                } else if (Failures.cause(failure) instanceof CustomResponse response) {
                     charge.close();
-                    RejectedException.ofForwardedPost(failure)
-                            .ifPresentOrElse(this::reject, () -> Exchanges.abort(exchange));
+                    Exchanges.respond(exchange, response);
                 } else {
                     reject(rejection(message, Failures.cause(failure)));
                 }
@@ -206,16 +205,6 @@ final class MessagePost implements ContentReader.Sink {
 
     private CompletionStage<Void> deliver(Peer peer, Envelope envelope) throws RejectedException {
         Message message = envelope.message();
-        Optional<PostForwarder> forwarder = environment.hooks().forwarder();
-        if (forwarder.isPresent()) {
-            peer.inbox().requireNode(recipient, envelope);
-            peer.inbox().acceptPost(message);
-            try {
-                return forwarder.get().forward(envelope);
-            } catch (IllegalArgumentException e) {
-                throw new RejectedException(RejectionReason.POST_NO_MESSAGE, String.valueOf(e.getMessage()), e);
-            }
-        }
         try {
             return peer.inbox().deliverPost(recipient, message);
         } catch (NodeDetachedException e) {

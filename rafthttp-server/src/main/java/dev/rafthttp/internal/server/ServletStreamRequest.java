@@ -1,10 +1,10 @@
 package dev.rafthttp.internal.server;
 
 import dev.rafthttp.Direction;
-import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.config.TransportHooks.StreamRequest;
+import dev.rafthttp.internal.error.CustomResponse;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Batch;
 import dev.rafthttp.internal.peer.BatchReceiver;
@@ -17,7 +17,6 @@ import dev.rafthttp.internal.peer.RequestId;
 import dev.rafthttp.internal.peer.StreamLimits;
 import dev.rafthttp.internal.peer.StreamReceiver;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.protocol.RejectionReason.RequestKind;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
@@ -166,8 +165,7 @@ final class ServletStreamRequest implements StreamRequest {
 
     /** Accepts a stream whose response body carries the local member's messages. */
     private void acceptPull() {
-        // Set the version header again, because a relay may have learned the member's version since the request
-        // arrived.
+        // Set the version header again, because the version may have changed since the request arrived.
         response()
                 .setHeader(
                         Protocol.SERVER_VERSION, environment.announcedVersion().toString());
@@ -182,9 +180,9 @@ final class ServletStreamRequest implements StreamRequest {
     }
 
     @Override
-    public void reject(RaftTransportException cause) {
+    public void reject(CustomResponse response) {
         if (responded.compareAndSet(false, true)) {
-            reject(RejectedException.ofNextHop(RequestKind.STREAM, cause));
+            Exchanges.respond(exchange, response);
         }
     }
 

@@ -4,6 +4,7 @@ import dev.rafthttp.Checksums;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.error.CustomResponse;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.jetty.MinDataRate;
 import dev.rafthttp.internal.memory.Quota;
@@ -67,17 +68,10 @@ final class SnapshotServlet extends HttpServlet {
         if (failure == null) {
             ((HttpServletResponse) exchange.getResponse()).setStatus(HttpServletResponse.SC_NO_CONTENT);
             Exchanges.complete(exchange);
-            return;
-        }
-        Throwable cause = Failures.cause(failure);
-        if (cause instanceof SnapshotRejectedException rejected
-                && rejected.rejection() == RejectionReason.OUTCOME_UNKNOWN) {
-            // WIRE: etcd has no response for an unknown outcome, so repeat what happened to the receiver's own request.
-            Optional.ofNullable(cause.getCause())
-                    .flatMap(RejectedException::ofForwardedPost)
-                    .ifPresentOrElse(rejection -> guard.reject(exchange, rejection), () -> Exchanges.abort(exchange));
+        } else if (Failures.cause(failure).getCause() instanceof CustomResponse response) {
+            Exchanges.respond(exchange, response);
         } else {
-            guard.reject(exchange, RejectedException.ofForwardedPost(cause).orElseGet(() -> rejectionFor(cause)));
+            guard.reject(exchange, rejectionFor(Failures.cause(failure)));
         }
     }
 
@@ -202,10 +196,8 @@ final class SnapshotServlet extends HttpServlet {
 
     private static RejectedException rejectionFor(Throwable cause) {
         String message = String.valueOf(cause.getMessage());
-        if (cause instanceof SnapshotRejectedException rejected) {
-            return rejected.rejection() == RejectionReason.SNAPSHOT_NO_MESSAGE
-                    ? new RejectedException(rejected.rejection(), message, message, cause)
-                    : notSaved(cause);
+        if (cause instanceof SnapshotRejectedException) {
+            return notSaved(cause);
         }
         RejectionReason reason = RejectionReason.ofSnapshot(cause);
         return switch (reason) {

@@ -5,7 +5,7 @@ import dev.rafthttp.Direction;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.CustomResponse;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.Batch;
 import dev.rafthttp.internal.peer.BatchReceiver;
@@ -15,7 +15,6 @@ import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectionReason;
-import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.spi.PeerEvent;
 import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;
@@ -93,7 +92,7 @@ final class StreamServlet extends HttpServlet {
                 // The stream continues one that the hooks have already accepted.
                 stream.accept();
             } else {
-                couple(peer, spec, stream);
+                offerToHooks(peer, spec, stream);
             }
         } catch (RejectedException e) {
             new RejectedBody(environment, guard).rejectStream(request, e);
@@ -121,12 +120,12 @@ final class StreamServlet extends HttpServlet {
         return stream.isPresent();
     }
 
-    private void couple(Peer peer, StreamSpec spec, ServletStreamRequest request) {
+    private void offerToHooks(Peer peer, StreamSpec spec, ServletStreamRequest request) {
         try {
             environment.hooks().requested(peer.id(), spec.type, spec.direction, request);
         } catch (RuntimeException | Error e) {
-            LOG.error("failed to relay {} stream for peer {}", spec.type.label(), peer.id(), e);
-            request.reject(new PeerUnreachableException("failed to relay stream: " + Failures.brief(e), e));
+            LOG.error("failed to open {} stream for peer {}", spec.type.label(), peer.id(), e);
+            request.reject(CustomResponse.abort(e));
         }
     }
 

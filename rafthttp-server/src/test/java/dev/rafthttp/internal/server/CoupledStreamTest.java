@@ -8,14 +8,11 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.Direction;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.RaftTransportException;
-import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.config.TransportHooks.StreamRequest;
-import dev.rafthttp.internal.error.ClusterMismatchException;
-import dev.rafthttp.internal.error.IncompatibleVersionException;
+import dev.rafthttp.internal.error.CustomResponse;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
@@ -24,19 +21,16 @@ import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.Arguments;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests stream requests that a coupler accepts or rejects asynchronously. */
 class CoupledStreamTest {
@@ -117,24 +111,15 @@ class CoupledStreamTest {
         }
     }
 
-    static Stream<Arguments> rejections() {
-        return Stream.of(
-                Arguments.of(new RemovedMemberException(ReceivingMember.PEER, "gone"), 410, "removed member"),
-                Arguments.of(new IncompatibleVersionException("old"), 412, "incompatible version"),
-                Arguments.of(new ClusterMismatchException("other"), 412, "cluster ID mismatch"),
-                Arguments.of(new PeerUnreachableException("down"), 503, "peer unreachable"));
-    }
-
-    @ParameterizedTest
-    @MethodSource("rejections")
-    void shouldRespondWithEtcdErrorWhenCouplerRejects(RaftTransportException cause, int status, String body)
-            throws Exception {
+    @Test
+    void shouldSendCustomResponseWhenCouplerRejects() throws Exception {
         try (ScriptedPeer reader = requestStream(StreamType.MESSAGE)) {
-            coupler.next().reject(cause);
+            coupler.next().reject(new CustomResponse(410, Map.of("X-Why", List.of("test")), "gone\n", new Exception()));
 
             Response response = reader.readResponse();
-            assertThat(response.status()).isEqualTo(status);
-            assertThat(response.body()).isEqualTo(body + "\n");
+            assertThat(response.status()).isEqualTo(410);
+            assertThat(response.body()).isEqualTo("gone\n");
+            assertThat(response.header("X-Why")).isEqualTo("test");
             assertThat(response.header("X-Server-Version")).isEqualTo("3.6.0");
         }
         awaitEvents("requested message OUTBOUND");
@@ -158,7 +143,7 @@ class CoupledStreamTest {
         try (ScriptedPeer reader = requestStream(StreamType.MESSAGE)) {
             TransportHooks.StreamRequest request = coupler.next();
             request.accept();
-            request.reject(new PeerUnreachableException("too late"));
+            request.reject(CustomResponse.abort(new PeerUnreachableException("too late")));
             request.accept();
 
             assertThat(reader.readHeaders().status()).isEqualTo(200);

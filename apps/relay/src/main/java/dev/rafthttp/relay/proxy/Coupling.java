@@ -112,7 +112,7 @@ final class Coupling {
         post(() -> {
             reject(new PeerUnreachableException("replaced by a newer request for the same stream"));
             if (status == Status.REMOVED) {
-                request.reject(removed());
+                request.reject(ErrorResponses.forStream(removed()));
             } else if (sink == Sink.REOPENING) {
                 request.accept();
             } else {
@@ -152,7 +152,7 @@ final class Coupling {
                 source = Source.OPENING;
                 offer.accept();
             } else {
-                offer.reject(rejection);
+                offer.reject(ErrorResponses.forStream(rejection));
                 if (source != Source.CLOSED) {
                     // The other relay detected the failure of the previous stream before this relay did.
                     closeBoth(new PeerUnreachableException(
@@ -316,7 +316,7 @@ final class Coupling {
         StreamRequest waiting = reader;
         reader = null;
         if (waiting != null) {
-            waiting.reject(cause);
+            waiting.reject(ErrorResponses.forStream(cause));
         }
     }
 

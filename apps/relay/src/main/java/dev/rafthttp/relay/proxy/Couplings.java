@@ -1,12 +1,13 @@
 package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.Direction;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.config.PostForwarder;
 import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.error.ClusterMismatchException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
@@ -95,9 +96,9 @@ final class Couplings {
         this.outages = new OutageLog(scheduler);
     }
 
-    /** Returns the coupler for a member's proxy. */
-    TransportHooks of(MemberId proxied, PostForwarder forwarder) {
-        return new ProxyCoupler(proxied, forwarder);
+    /** Returns the hooks for a member's proxy, which forward posted messages with {@code posts}. */
+    TransportHooks of(MemberId proxied, Function<Envelope, CompletionStage<Void>> posts) {
+        return new ProxyHooks(proxied, posts);
     }
 
     /** Creates the links from a member to a peer. Call once per pair, and again after {@link #forget}. */
@@ -213,13 +214,13 @@ final class Couplings {
         return new PeerUnreachableException("no proxy for member " + member);
     }
 
-    private final class ProxyCoupler implements TransportHooks {
+    private final class ProxyHooks implements TransportHooks {
         private final MemberId proxied;
-        private final PostForwarder forwarder;
+        private final Function<Envelope, CompletionStage<Void>> posts;
 
-        ProxyCoupler(MemberId proxied, PostForwarder forwarder) {
+        ProxyHooks(MemberId proxied, Function<Envelope, CompletionStage<Void>> posts) {
             this.proxied = proxied;
-            this.forwarder = forwarder;
+            this.posts = posts;
         }
 
         private Link inbound(MemberId peer, StreamType type) {
@@ -231,8 +232,8 @@ final class Couplings {
         }
 
         @Override
-        public Optional<PostForwarder> forwarder() {
-            return Optional.of(forwarder);
+        public CompletionStage<Void> processPost(Envelope envelope, RaftCallback node) {
+            return posts.apply(envelope);
         }
 
         @Override
@@ -271,8 +272,8 @@ final class Couplings {
         @Override
         public void requested(MemberId peer, StreamType type, Direction direction, StreamRequest request) {
             if (isDialed(peer, direction)) {
-                request.reject(new PeerUnreachableException(
-                        "cannot accept stream from member " + peer + ": the request uses the wrong dialect"));
+                request.reject(ErrorResponses.forStream(new PeerUnreachableException(
+                        "cannot accept stream from member " + peer + ": the request uses the wrong dialect")));
             } else if (direction == Direction.OUTBOUND) {
                 getOrCreate(outbound(peer, type)).onSinkRequested(request);
             } else {

@@ -93,7 +93,7 @@ public final class MemberProxy implements AutoCloseable {
         JettyRaftTransport.Builder builder = builder(member, topology, grace, settings)
                 .executor(threads.pool())
                 .scheduler(threads.timer());
-        ((TransportInternals.Builder) builder).hooks(couplings.of(member.id(), messages));
+        ((TransportInternals.Builder) builder).hooks(couplings.of(member.id(), messages::forwardPost));
         builder.snapshotReceiver(snapshots);
         EventLoop loop = new EventLoop(threads.pool());
         ((TransportInternals.Builder) builder).connectors(loop);

@@ -11,7 +11,7 @@ import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.admin.faults.FaultInjector;
 import dev.rafthttp.admin.faults.FaultsApi;
-import dev.rafthttp.internal.config.PostForwarder;
+import dev.rafthttp.internal.error.CustomResponse;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.protocol.RejectionResponse;
@@ -44,7 +44,7 @@ import org.slf4j.event.Level;
  * <p>The inbound transport validates each message, and the outbound transport re-encodes it with new headers, so the
  * member receives exactly what was validated. Thread-safe.
  */
-final class MessageForwarder implements RaftCallback, PostForwarder {
+final class MessageForwarder implements RaftCallback {
     private static final String MALFORMED = "a field has the wrong wire type";
 
     private final MemberId proxied;
@@ -131,10 +131,11 @@ final class MessageForwarder implements RaftCallback, PostForwarder {
         return proxy == null ? ACCEPTED : proxy.send(message);
     }
 
-    @Override
-    public CompletionStage<Void> forward(Envelope envelope) {
+    /** Forwards a posted message. A failed stage determines the response. */
+    CompletionStage<Void> forwardPost(Envelope envelope) {
         if (!validate(envelope)) {
-            throw new IllegalArgumentException(MALFORMED);
+            return CompletableFuture.failedStage(
+                    ErrorResponses.of(RejectionReason.POST_NO_MESSAGE, new IllegalArgumentException(MALFORMED)));
         }
         Message message = envelope.message();
         MemberId sender = envelope.peer();
@@ -143,13 +144,15 @@ final class MessageForwarder implements RaftCallback, PostForwarder {
         }
         MemberProxy proxy = outboundProxy(message, sender);
         if (proxy == null) {
-            return CompletableFuture.failedStage(noProxy(sender));
+            return CompletableFuture.failedStage(ErrorResponses.forPost(noProxy(sender)));
         }
         AtomicBoolean isWritten = new AtomicBoolean();
         return verification
                 .get()
                 .thenCompose(verified -> proxy.streams().post(Envelope.of(message), () -> isWritten.set(true)))
-                .whenComplete((done, failure) -> countPost(envelope, isWritten.get(), failure));
+                .whenComplete((done, failure) -> countPost(envelope, isWritten.get(), failure))
+                .exceptionallyCompose(
+                        failure -> CompletableFuture.failedStage(ErrorResponses.forPost(Failures.cause(failure))));
     }
 
     private void countPost(Envelope post, boolean isWritten, @Nullable Throwable failure) {
@@ -168,9 +171,10 @@ final class MessageForwarder implements RaftCallback, PostForwarder {
     }
 
     /** Forwards a snapshot whose data has been stored completely. */
-    CompletionStage<Void> forwardSnapshot(Envelope snapshot, Path data) throws SnapshotRejectedException {
+    CompletionStage<Void> forwardSnapshot(Envelope snapshot, Path data) {
         if (!validate(snapshot)) {
-            throw new SnapshotRejectedException(RejectionReason.SNAPSHOT_NO_MESSAGE, MALFORMED);
+            RejectionReason reason = RejectionReason.SNAPSHOT_NO_MESSAGE;
+            return rejectSnapshot(reason, ErrorResponses.of(reason, MALFORMED, new IllegalArgumentException(MALFORMED)));
         }
         return sendSnapshot(snapshot, SnapshotSource.of(data)).exceptionallyCompose(MessageForwarder::snapshotFailure);
     }
@@ -203,11 +207,15 @@ final class MessageForwarder implements RaftCallback, PostForwarder {
     private static CompletionStage<Void> snapshotFailure(Throwable failure) {
         Throwable cause = Failures.cause(failure);
         boolean isDefinite = cause.getCause() instanceof RejectionResponse response && response.isDefinite();
+        return rejectSnapshot(
+                isDefinite ? RejectionReason.ofSnapshot(cause) : RejectionReason.OUTCOME_UNKNOWN,
+                ErrorResponses.forPost(cause));
+    }
+
+    /** Rejects an upload with the reason, and etcd's single request with the response. */
+    private static CompletionStage<Void> rejectSnapshot(RejectionReason reason, CustomResponse response) {
         return CompletableFuture.failedStage(
-                isDefinite
-                        ? cause
-                        : new SnapshotRejectedException(RejectionReason.OUTCOME_UNKNOWN, Failures.brief(cause))
-                                .initCause(cause));
+                new SnapshotRejectedException(reason, String.valueOf(response.getMessage())).initCause(response));
     }
 
     @Override

@@ -3,11 +3,11 @@ package dev.rafthttp.relay.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.VirtualScheduler;
 import dev.rafthttp.internal.config.TransportHooks.StreamRequest;
+import dev.rafthttp.internal.error.CustomResponse;
 import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.relay.fixture.Relays;
@@ -82,7 +82,7 @@ class CouplingTest {
             }
 
             @Override
-            public void reject(RaftTransportException cause) {
+            public void reject(CustomResponse cause) {
                 log.add("reject " + name + ": " + cause.getMessage());
             }
         };

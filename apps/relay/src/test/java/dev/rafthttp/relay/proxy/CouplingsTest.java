@@ -5,15 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.rafthttp.Direction;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.fixture.VirtualScheduler;
-import dev.rafthttp.internal.config.PostForwarder;
 import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.config.TransportHooks.StreamRequest;
+import dev.rafthttp.internal.error.CustomResponse;
 import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.server.TransportInternals;
@@ -29,18 +28,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests a relay whose local member is a and that reaches member b through an uplink. */
 class CouplingsTest {
-    private static final PostForwarder NO_POSTS = new PostForwarder() {
-        @Override
-        public CompletionStage<Void> forward(Envelope message) {
-            throw new UnsupportedOperationException();
-        }
-
+    private static final Function<Envelope, CompletionStage<Void>> NO_POSTS = envelope -> {
+        throw new AssertionError("unexpected post");
     };
 
     private static final Topology BESIDE_A = new Topology(
@@ -68,7 +64,7 @@ class CouplingsTest {
         }
 
         @Override
-        public void reject(RaftTransportException cause) {
+        public void reject(CustomResponse cause) {
             rejections.add(cause.getMessage());
         }
     };
@@ -119,7 +115,7 @@ class CouplingsTest {
             public void accept() {}
 
             @Override
-            public void reject(RaftTransportException cause) {
+            public void reject(CustomResponse cause) {
                 throw cause;
             }
         };
