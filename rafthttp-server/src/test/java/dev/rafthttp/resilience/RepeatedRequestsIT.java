@@ -179,8 +179,8 @@ class RepeatedRequestsIT {
         };
         sender.send(TestMember.message(MessageType.MsgProp, 1, 2, 1));
         await().until(() -> lane(Lane.PIPELINE).inDoubt() == 2);
-        TransportInternals.of(receiver).stopReceiving();
-        TransportInternals.of(receiver).startReceiving();
+        TransportInternals.of(receiver).replaceNode(null);
+        TransportInternals.of(receiver).replaceNode(raft);
 
         replayAll();
 

@@ -12,7 +12,6 @@ import dev.rafthttp.session.Goodbye;
 import dev.rafthttp.sidecar.events.NodeEvents;
 import dev.rafthttp.sidecar.peers.Peers;
 import dev.rafthttp.sidecar.session.Attachment;
-import dev.rafthttp.sidecar.session.Incoming;
 import dev.rafthttp.sidecar.session.OutgoingSnapshots;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
@@ -24,7 +23,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 
-/** The transport's callback and listener. Passes messages and reports to the node's session. Thread-safe. */
+/** The transport's callback and listener. Passes reports to the node's session. Thread-safe. */
 final class NodeCallback implements RaftCallback, TransportListener {
     private static final Drop OUTAGE = new Drop(DropReason.UNREACHABLE, "");
 
@@ -34,7 +33,7 @@ final class NodeCallback implements RaftCallback, TransportListener {
     private final Map<MemberId, Link> links = new ConcurrentHashMap<>();
 
     /** The parts of the sidecar that depend on the transport, and are therefore created after it. */
-    record Node(Peers peers, Attachment attachment, Incoming incoming, OutgoingSnapshots snapshots) {}
+    record Node(Peers peers, Attachment attachment, OutgoingSnapshots snapshots) {}
 
     private record Drop(DropReason reason, String detail) {}
 
@@ -44,9 +43,10 @@ final class NodeCallback implements RaftCallback, TransportListener {
         this.node = node;
     }
 
+    /** Not called, because {@link Attachment} attaches a callback of its own for each session. */
     @Override
     public CompletionStage<Void> process(Envelope envelope) {
-        return node.get().incoming.process(envelope);
+        throw new IllegalStateException("cannot process a message without a session");
     }
 
     @Override

@@ -24,7 +24,6 @@ import dev.rafthttp.sidecar.session.OutgoingSnapshots;
 import dev.rafthttp.sidecar.session.SessionApi;
 import dev.rafthttp.sidecar.session.SessionThreads;
 import dev.rafthttp.spi.FileSnapshotStore;
-import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -106,11 +105,11 @@ public final class Sidecar implements Service {
                         events.unsent(message, reason, error);
                         node().attachment().reportLoss(message.to(), message.group(), reason, error);
                     });
-            Attachment attachment = new Attachment(internals, peers, outgoing, sessionThreads, clock);
+            Incoming incoming = new Incoming(member, instruments, internals, peers);
+            Attachment attachment = new Attachment(internals, peers, outgoing, incoming, sessionThreads, clock);
             node = new NodeCallback.Node(
                     peers,
                     attachment,
-                    new Incoming(member, instruments, internals, attachment, peers),
                     new OutgoingSnapshots(internals, outgoing, store, progress, sessionThreads));
         } catch (RuntimeException e) {
             directories.close();
@@ -126,12 +125,7 @@ public final class Sidecar implements Service {
                 threads);
     }
 
-    private record Hooks(SnapshotReceiver inline) implements TransportHooks {
-        @Override
-        public Optional<SnapshotReceiver> inlineSnapshots() {
-            return Optional.of(inline);
-        }
-
+    private static final class Hooks implements TransportHooks {
         /** {@link NodeCallback} never blocks. */
         @Override
         public Executor reportExecutor(Executor standard) {
@@ -153,9 +147,9 @@ public final class Sidecar implements Service {
                 .groups(true)
                 .executor(threads.pool())
                 .closeTimeout(options.grace())
-                .snapshotReceiver(new IncomingSnapshots(store, () -> node().incoming(), false));
+                .snapshotReceiver(store);
         ((TransportInternals.Builder) builder).connectors(threads.loop());
-        ((TransportInternals.Builder) builder).hooks(new Hooks(new IncomingSnapshots(store, () -> node().incoming(), true)));
+        ((TransportInternals.Builder) builder).hooks(new Hooks());
         for (URI url : cluster.self().listen()) {
             UrlHost host = UrlHost.of(url);
             builder.listen(host.name(), host.port());

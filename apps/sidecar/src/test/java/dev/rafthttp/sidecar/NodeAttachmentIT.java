@@ -14,7 +14,11 @@ import dev.rafthttp.sidecar.fixture.NodeSocket;
 import dev.rafthttp.sidecar.fixture.SidecarPair;
 import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.sidecar.fixture.TestNode;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.FutureTask;
@@ -132,5 +136,31 @@ class NodeAttachmentIT extends SidecarPair {
         await().atMost(AWAIT_TIMEOUT).until(() -> !firstPeerOf(nodeA).has("activeSince"));
         send(1, 1);
         assertThat(sender().next(ToNode.FrameCase.LOSS).getLoss().getMember()).isEqualTo(Sidecars.B.value());
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void shouldRejectPostThatBeganBeforeNodeAttached(Dialect dialect) throws Exception {
+        startBoth(dialect);
+        attach(optionsOfB());
+        awaitStreams();
+        Message proposal =
+                Sidecars.message(1).toBuilder().setType(MessageType.MsgProp).build();
+        String headers = "POST /raft HTTP/1.1\r\nHost: b\r\nX-Server-From: a\r\nX-Etcd-Cluster-ID: cafe\r\n"
+                + "X-Server-Version: 3.6.0\r\nExpect: 100-continue\r\nContent-Length: " + proposal.getSerializedSize();
+        try (Socket post = new Socket(peerB.getHost(), peerB.getPort())) {
+            post.setSoTimeout((int) TIMEOUT.toMillis());
+            BufferedReader response =
+                    new BufferedReader(new InputStreamReader(post.getInputStream(), StandardCharsets.US_ASCII));
+            post.getOutputStream().write((headers + "\r\n\r\n").getBytes(StandardCharsets.US_ASCII));
+            assertThat(response.readLine() + response.readLine()).isEqualTo("HTTP/1.1 100 Continue");
+            TestNode replacement = attach(optionsOfB());
+
+            proposal.writeTo(post.getOutputStream());
+
+            assertThat(response.readLine()).startsWith("HTTP/1.1 503 ");
+            assertThat(firstMessage(replacement, MessageType.MsgProp, 0).getIndex())
+                    .isEqualTo(FRESH);
+        }
     }
 }

@@ -42,6 +42,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The outbound half of a transport, which routes each call to the target peer. The listening transport extends this
@@ -291,12 +292,8 @@ public class PeerManager implements RaftTransport {
         return threads;
     }
 
-    public void stopReceiving() {
-        peers.replaceNode(null);
-    }
-
-    public void startReceiving() {
-        peers.replaceNode(environment.callback());
+    public void replaceNode(@Nullable RaftCallback next) {
+        peers.replaceNode(next);
     }
 
     public boolean isRemote(MemberId member) {

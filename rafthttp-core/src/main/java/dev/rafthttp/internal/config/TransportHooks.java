@@ -10,7 +10,6 @@ import dev.rafthttp.internal.error.CustomResponse;
 import dev.rafthttp.internal.tls.CertificateCheck;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
-import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.spi.TransportListener;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -114,13 +113,5 @@ public interface TransportHooks extends TransportListener {
     /** Returns the check of the names in the transport's own client certificate. By default, they name its member. */
     default CertificateCheck clientCertificateCheck(CertificateCheck standard) {
         return standard;
-    }
-
-    /**
-     * Returns the receiver for files that hold the {@code snapshot.data} field of their message. It must use the same
-     * directory as the transport's snapshot receiver. By default, such uploads are declined.
-     */
-    default Optional<SnapshotReceiver> inlineSnapshots() {
-        return Optional.empty();
     }
 }

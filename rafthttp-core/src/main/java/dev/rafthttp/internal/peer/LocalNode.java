@@ -29,6 +29,12 @@ public final class LocalNode {
             return node != null;
         }
 
+        /** Returns whether a node is attached that cannot read a message's {@code snapshot.data} from a file. */
+        public boolean declinesInlineSnapshots() {
+            RaftCallback attached = node;
+            return attached != null && !(attached instanceof SnapshotFileCallback);
+        }
+
         @Nullable RaftCallback node() {
             return node;
         }

@@ -3,7 +3,7 @@ package dev.rafthttp.internal.snapshot;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.internal.peer.Inbox;
 import dev.rafthttp.internal.peer.LocalNode.Recipient;
-import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.peer.SnapshotFileCallback;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.SafeFiles;
 import dev.rafthttp.spi.SnapshotReceiver;
@@ -29,13 +29,11 @@ public final class StagedSnapshot {
 
     private final StagingDirectory directory;
     private final SnapshotReceiver receiver;
-    private final PeerEnvironment environment;
     private final Path file;
 
-    StagedSnapshot(StagingDirectory directory, SnapshotReceiver receiver, PeerEnvironment environment) {
+    StagedSnapshot(StagingDirectory directory, SnapshotReceiver receiver) {
         this.directory = directory;
         this.receiver = receiver;
-        this.environment = environment;
         file = directory.newTemporary();
     }
 
@@ -67,11 +65,11 @@ public final class StagedSnapshot {
     /** Passes the complete file to the receiver. Never throws. Call {@link #discard} when the stage completes. */
     public CompletionStage<Void> deliver(Inbox inbox, Recipient recipient, Envelope snapshot, boolean inline) {
         try {
-            inbox.requireNode(recipient, snapshot);
-            SnapshotReceiver target =
-                    inline ? environment.hooks().inlineSnapshots().orElseThrow() : receiver;
+            if (inbox.requireNode(recipient, snapshot) instanceof SnapshotFileCallback node) {
+                return node.processFile(snapshot, file, inline);
+            }
             return Objects.requireNonNull(
-                    target.receive(snapshot, file, stored -> process(inbox, recipient, stored)),
+                    receiver.receive(snapshot, file, stored -> process(inbox, recipient, stored)),
                     "SnapshotReceiver.receive returned null");
         } catch (IOException e) {
             return CompletableFuture.failedStage(SnapshotRejectedException.notSaved(e));

@@ -79,7 +79,7 @@ public final class Uploads {
 
     /** Returns a new temporary file for snapshot data. */
     public StagedSnapshot stage() {
-        return new StagedSnapshot(directory, receiver, environment);
+        return new StagedSnapshot(directory, receiver);
     }
 
     /** Cleans up the directory now and periodically. Call once, before the first request. */
@@ -177,7 +177,7 @@ public final class Uploads {
                     RejectionReason.INVALID_UPLOAD,
                     "cannot accept snapshot" + LogText.ofGroup(offer.group()) + ": groups are disabled");
         }
-        if (offer.inline() && environment.hooks().inlineSnapshots().isEmpty()) {
+        if (offer.inline() && sender.inbox().recipient().declinesInlineSnapshots()) {
             throw new SnapshotRejectedException(
                     RejectionReason.NOT_FOUND, "this member does not accept inline snapshot uploads");
         }

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The internal interface of a transport, for applications that are released together with the library (ADR 1).
@@ -78,7 +79,7 @@ public interface TransportInternals extends RaftTransport {
 
     /**
      * Uploads a MsgSnap whose {@code snapshot.data} field is too large for memory. Behaves like {@link #sendSnapshot},
-     * but the peer needs {@link TransportHooks#inlineSnapshots}.
+     * but the peer's node must be a {@code SnapshotFileCallback}.
      *
      * @param snapshot the message without its data
      * @param data the contents of the {@code snapshot.data} field
@@ -97,16 +98,13 @@ public interface TransportInternals extends RaftTransport {
     boolean isRemote(MemberId id);
 
     /**
-     * Makes this member appear down to its peers, for example while its Raft node restarts. Closes all inbound streams,
-     * discards received messages that have not been passed to Raft, and fails incoming snapshots. Peers get status 503
-     * until {@link #startReceiving}. Sending is not affected.
+     * Detaches the current Raft node, which at first is the transport's callback. Closes that node's inbound streams,
+     * discards the messages that wait for it, and fails its posts and snapshots. Sending and reports are not affected.
      *
-     * <p>Must not be called concurrently with {@link #startReceiving}.
+     * @param next processes the messages of streams, posts and snapshots that begin from now on. If null, this member
+     *     appears down to its peers, which get status 503
      */
-    void stopReceiving();
-
-    /** Accepts messages again after {@link #stopReceiving}. */
-    void startReceiving();
+    void replaceNode(@Nullable RaftCallback next);
 
     /**
      * Reports that the application dropped a group's message after accepting it in {@link RaftCallback#process}. The
@@ -138,5 +136,6 @@ public interface TransportInternals extends RaftTransport {
     /** Logs a warning at the next dial of a remote peer if such a peer cannot reach the listen URLs. */
     void checkListener(List<URI> listen, List<URI> advertised);
 
+    /** Returns the incarnation that the transport currently states in its requests. */
     Incarnation incarnation();
 }

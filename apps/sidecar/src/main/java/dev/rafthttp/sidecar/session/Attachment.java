@@ -31,6 +31,7 @@ public final class Attachment {
     private final TransportInternals transport;
     private final Peers peers;
     private final Outgoing outgoing;
+    private final Incoming incoming;
     private final SessionThreads threads;
     private final LongSupplier clock;
     private final Inbox.Counters counters = new Inbox.Counters();
@@ -54,13 +55,19 @@ public final class Attachment {
 
     /** Creates an instance without a session, and makes the transport reject its peers. */
     public Attachment(
-            TransportInternals transport, Peers peers, Outgoing outgoing, SessionThreads threads, LongSupplier clock) {
+            TransportInternals transport,
+            Peers peers,
+            Outgoing outgoing,
+            Incoming incoming,
+            SessionThreads threads,
+            LongSupplier clock) {
         this.transport = transport;
         this.peers = peers;
         this.outgoing = outgoing;
+        this.incoming = incoming;
         this.threads = threads;
         this.clock = clock;
-        transport.stopReceiving();
+        transport.replaceNode(null);
     }
 
     /** Opens a session on a connection, and ends the current one. Call on the connection's reading thread. */
@@ -89,7 +96,7 @@ public final class Attachment {
             session.write(draining);
         }
         current = session;
-        transport.startReceiving();
+        transport.replaceNode(incoming.to(session));
         LOG.info("node attached");
         connection.switchTo(session);
         tick(session);
@@ -113,7 +120,7 @@ public final class Attachment {
     synchronized void detach(Session session, String reason) {
         if (session.equals(current)) {
             // Stop receiving first, because closing the session resumes paused streams.
-            transport.stopReceiving();
+            transport.replaceNode(null);
             current = null;
             int queued = session.inbox().size();
             LOG.info("node detached: {}{}", reason, queued == 0 ? "" : " (queued messages discarded: " + queued + ")");
@@ -158,12 +165,6 @@ public final class Attachment {
     @Nullable Session session() {
         Session session = current;
         return session != null && session.checkAlive() ? session : null;
-    }
-
-    /** Counts a message that arrived without a session, and returns a failed stage. */
-    CompletionStage<Void> discard() {
-        counters.discarded().increment();
-        return CompletableFuture.failedStage(Session.detached());
     }
 
     /**

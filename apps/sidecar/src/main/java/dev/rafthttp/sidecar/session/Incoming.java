@@ -11,11 +11,14 @@ import dev.rafthttp.admin.faults.FaultInjector;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.memory.Quota;
+import dev.rafthttp.internal.peer.SnapshotFileCallback;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecar.peers.Peers;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -23,34 +26,42 @@ import java.util.function.Supplier;
 import org.eclipse.jetty.util.IO;
 
 /**
- * Passes received messages and snapshots through the observers and the fault rules to the session that is open when
- * they arrive. Thread-safe.
+ * Passes received messages and snapshots through the observers and the fault rules to the session that they were sent
+ * to. Thread-safe.
  */
 public final class Incoming {
     private final MemberId member;
     private final Instruments instruments;
     private final TransportInternals transport;
-    private final Attachment attachment;
     private final Peers peers;
     private final Quota snapshots = new Quota(MemoryBudget.ofProcess(), "snapshots for the node", Long.MAX_VALUE);
 
     public Incoming(
-            MemberId member, Instruments instruments, TransportInternals transport, Attachment attachment, Peers peers) {
+            MemberId member, Instruments instruments, TransportInternals transport, Peers peers) {
         this.member = member;
         this.instruments = instruments;
         this.transport = transport;
-        this.attachment = attachment;
         this.peers = peers;
     }
 
-    /** Implements {@link RaftCallback#process}. */
-    public CompletionStage<Void> process(Envelope envelope) {
+    /** Returns the node that the transport sees during a session. It cannot deliver to any other session. */
+    SnapshotFileCallback to(Session session) {
+        return new SnapshotFileCallback() {
+            @Override
+            public CompletionStage<Void> process(Envelope envelope) {
+                return deliver(session, envelope);
+            }
+
+            @Override
+            public CompletionStage<Void> processFile(Envelope snapshot, Path data, boolean inline) throws IOException {
+                return offer(session, snapshot, SnapshotSource.of(FileChannel.open(data)), inline);
+            }
+        };
+    }
+
+    private CompletionStage<Void> deliver(Session session, Envelope envelope) {
         if (envelope.message().getType() == MessageType.MsgSnap) {
-            return offerFromMemory(envelope);
-        }
-        Session session = attachment.session();
-        if (session == null) {
-            return attachment.discard();
+            return offerFromMemory(session, envelope);
         }
         RoutedMessage routed = observe(envelope);
         Optional<FaultInjector> faults = instruments.faults();
@@ -66,12 +77,7 @@ public final class Incoming {
      * @param inline whether the data belongs in the message's {@code snapshot.data}
      * @return a stage that completes when the node has accepted the snapshot
      */
-    public CompletionStage<Void> offer(Envelope snapshot, SnapshotSource data, boolean inline) {
-        Session session = attachment.session();
-        if (session == null) {
-            IO.close(data);
-            return attachment.discard();
-        }
+    private CompletionStage<Void> offer(Session session, Envelope snapshot, SnapshotSource data, boolean inline) {
         RoutedMessage routed = observe(snapshot);
         if (instruments
                 .faults()
@@ -84,7 +90,7 @@ public final class Incoming {
     }
 
     /** Offers a MsgSnap that arrived as one message, so that the node receives all snapshots in the same way. */
-    private CompletionStage<Void> offerFromMemory(Envelope envelope) {
+    private CompletionStage<Void> offerFromMemory(Session session, Envelope envelope) {
         Message message = envelope.message();
         ByteString bytes = message.getSnapshot().getData();
         Message rest = bytes.isEmpty()
@@ -93,6 +99,7 @@ public final class Incoming {
                         .setSnapshot(message.getSnapshot().toBuilder().clearData())
                         .build();
         Supplier<CompletionStage<Void>> offer = () -> offer(
+                session,
                 new Envelope(envelope.peer(), envelope.group(), rest),
                 SnapshotSource.of(bytes.newInput(), bytes.size()),
                 true);

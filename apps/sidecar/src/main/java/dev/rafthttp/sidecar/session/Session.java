@@ -196,6 +196,7 @@ final class Session implements NodeConnection.Exchange {
 
     /** Queues a message, and returns a stage that completes when its sender may continue. */
     CompletionStage<Void> deliver(Envelope envelope) {
+        checkAlive();
         CompletionStage<Void> accepted = inbox.put(envelope);
         connection.signal();
         return closed ? CompletableFuture.failedStage(detached()) : accepted;
