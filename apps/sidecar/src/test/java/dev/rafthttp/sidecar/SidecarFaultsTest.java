@@ -1,6 +1,7 @@
 package dev.rafthttp.sidecar;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import dev.rafthttp.Envelope;
@@ -74,5 +75,25 @@ class SidecarFaultsTest extends SidecarPair {
 
         assertThat(TestNode.result(sender().sendSnapshot(Envelope.of(Sidecars.snapshot(10)))))
                 .contains("fault injection");
+    }
+
+    @Test
+    void shouldDropDelayedMessageWhenReceivingNodeIsReplaced() throws Exception {
+        aWithExperiments();
+        b();
+        awaitStreams();
+        faults("PUT", "{\"rules\":[{\"action\":\"reorder\",\"delay\":\"60s\",\"limit\":1}]}");
+        send(1, 1);
+        await().until(() -> faults("GET", "").body().matches("(?s).*\"applied\": ?1.*"));
+        receiver().close();
+        await().until(() -> firstPeerOf(nodeA).getAsJsonObject("lanes").asMap().values().stream()
+                .noneMatch(lane -> lane.getAsJsonObject().get("attached").getAsBoolean()));
+        TestNode replacement = attach(optionsOfB());
+        awaitStreams();
+
+        send(2, 3);
+
+        assertThat(replacement.nextMessage().getIndex()).isEqualTo(2);
+        assertThat(replacement.nextMessage().getIndex()).isEqualTo(3);
     }
 }

@@ -41,6 +41,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -294,6 +295,11 @@ public class PeerManager implements RaftTransport {
 
     public void replaceNode(@Nullable RaftCallback next) {
         peers.replaceNode(next);
+    }
+
+    public BooleanSupplier watchQueue(Envelope envelope) {
+        PeerConnections to = peers.get(envelope.peer());
+        return to == null ? () -> false : to.peerFor(envelope).watchQueue(envelope);
     }
 
     public boolean isRemote(MemberId member) {

@@ -18,6 +18,7 @@ import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.memory.MessageSize;
+import dev.rafthttp.internal.queue.MessageQueue;
 import dev.rafthttp.internal.queue.QueuedMessage;
 import dev.rafthttp.internal.stats.PeerEvents;
 import dev.rafthttp.internal.stats.PeerHealth;
@@ -38,6 +39,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -202,6 +204,15 @@ public final class Peer {
             return RaftCallback.ACCEPTED;
         }
         return (lane == Lane.MSGAPP ? msgApp : message).put(queued);
+    }
+
+    /** Returns a condition that holds while the message's lane is the same, and its queue has not been discarded. */
+    public BooleanSupplier watchQueue(Envelope envelope) {
+        Lane lane = laneOf(envelope);
+        MessageQueue queue =
+                lane == Lane.PIPELINE ? pipeline.queue() : (lane == Lane.MSGAPP ? msgApp : message).queue();
+        long clears = queue.clears();
+        return () -> !isClosed() && laneOf(envelope) == lane && queue.clears() == clears;
     }
 
     /** Returns the lane that a message would use now. */

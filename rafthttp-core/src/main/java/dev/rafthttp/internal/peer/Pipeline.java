@@ -107,6 +107,10 @@ final class Pipeline {
         mailbox.execute(() -> queue.close(null));
     }
 
+    MessageQueue queue() {
+        return queue;
+    }
+
     LaneStatus status() {
         return events.stats().status(Lane.PIPELINE, false, queue.messages(), queue.bytes(), inFlight.get());
     }

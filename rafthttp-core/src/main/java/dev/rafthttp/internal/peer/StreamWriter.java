@@ -446,6 +446,10 @@ final class StreamWriter {
         return isAttached() ? nowNanos - lastAckNanos - idleAllowanceNanos : Long.MAX_VALUE;
     }
 
+    MessageQueue queue() {
+        return queue;
+    }
+
     LaneStatus status() {
         return events.stats().status(lane, isAttached(), queue.messages(), queue.bytes(), inFlight);
     }

@@ -62,6 +62,7 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
     private long ungroupedAdded;
     private long ungroupedRemoved;
     private volatile long progressNanos;
+    private long clears;
     private boolean registered;
     private boolean closed;
 
@@ -307,7 +308,15 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
 
     /** Drops all queued messages. */
     public void clear(DropReason reason) {
+        synchronized (this) {
+            clears++;
+        }
         report(remove(queue::drain), reason, null);
+    }
+
+    /** Returns the number of calls to {@link #clear}. */
+    public synchronized long clears() {
+        return clears;
     }
 
     /**

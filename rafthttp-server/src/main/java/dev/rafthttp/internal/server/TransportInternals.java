@@ -18,6 +18,7 @@ import java.net.URI;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -56,6 +57,12 @@ public interface TransportInternals extends RaftTransport {
      * already been flushed.
      */
     void flush(Envelope envelope);
+
+    /**
+     * Returns a condition that holds as long as a message that is queued now could still be sent. An application that
+     * delays the message must drop it otherwise, because the peer may have restarted.
+     */
+    BooleanSupplier watchQueue(Envelope envelope);
 
     /**
      * Like {@link #send(Envelope)}, but if the queue is full, an ungrouped message waits for space instead of being

@@ -1,8 +1,11 @@
 package dev.rafthttp.relay.faults;
 
 import dev.rafthttp.Direction;
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.admin.faults.FaultInjector;
 import dev.rafthttp.admin.faults.FaultsApi;
@@ -15,6 +18,7 @@ import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
@@ -47,7 +51,7 @@ public final class RelayFaults {
 
     /** Forwards a streamed message, applying any matching fault. */
     public CompletionStage<Void> pass(Message message, MemberId sender) {
-        return faults.pass(RoutedMessage.of(message), new FromSender(sender));
+        return faults.pass(RoutedMessage.of(message), new FromSender(sender, message));
     }
 
     /**
@@ -55,13 +59,13 @@ public final class RelayFaults {
      * must acknowledge the post.
      */
     public boolean intercepts(Message message, MemberId sender) {
-        return faults.fault(RoutedMessage.of(message), Lane.PIPELINE, new FromSender(sender))
+        return faults.fault(RoutedMessage.of(message), Lane.PIPELINE, new FromSender(sender, message))
                 .isPresent();
     }
 
     /** Returns whether a fault rule drops the snapshot. */
     public boolean dropsSnapshot(Message snapshot, MemberId sender) {
-        return faults.dropsSnapshot(RoutedMessage.of(snapshot), new FromSender(sender));
+        return faults.dropsSnapshot(RoutedMessage.of(snapshot), new FromSender(sender, snapshot));
     }
 
     /**
@@ -70,14 +74,22 @@ public final class RelayFaults {
      */
     private final class FromSender implements MessagePath {
         private final MemberId sender;
+        private final BooleanSupplier isSendable;
 
-        FromSender(MemberId sender) {
+        FromSender(MemberId sender, Message message) {
             this.sender = sender;
+            this.isSendable = streams.apply(sender)
+                    .map(transport -> transport.watchQueue(Envelope.of(message)))
+                    .orElse(() -> false);
         }
 
         @Override
         public CompletionStage<Void> send(Message message) {
-            return onward.apply(message, sender);
+            if (isSendable.getAsBoolean()) {
+                return onward.apply(message, sender);
+            }
+            dropped(message, DropReason.STREAM_LOST.label());
+            return RaftCallback.ACCEPTED;
         }
 
         @Override

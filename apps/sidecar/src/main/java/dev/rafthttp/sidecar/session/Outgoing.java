@@ -26,6 +26,7 @@ import dev.rafthttp.session.RaftMessage;
 import dev.rafthttp.sidecar.peers.Peers;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -225,8 +226,13 @@ public final class Outgoing {
     }
 
     private NodePath pathToPeer(RoutedMessage routed) {
+        BooleanSupplier isSendable = transport.watchQueue(routed.toEnvelope());
         Supplier<CompletionStage<Void>> send = () -> {
-            transport.send(routed.toEnvelope());
+            if (isSendable.getAsBoolean()) {
+                transport.send(routed.toEnvelope());
+            } else {
+                drops.dropped(routed, DropReason.STREAM_LOST, "the connection changed while the message was delayed");
+            }
             return RaftCallback.ACCEPTED;
         };
         return new NodePath(transport, Direction.OUTBOUND, routed, send);
