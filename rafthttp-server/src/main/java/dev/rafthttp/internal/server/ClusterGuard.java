@@ -555,6 +555,8 @@ final class ClusterGuard {
         RateLimitedLogger limiter = switch (reason) {
             // Routine during startup and shutdown.
             case NO_NODE, NOT_RUNNING -> null;
+            // Routine after a restart or behind a retrying proxy. The sender counts and logs it.
+            case OUTCOME_UNKNOWN -> null;
             // Declines a snapshot upload, after which the sender falls back to a post or a message.
             case NOT_FOUND -> null;
             default -> log.forReason(reason);

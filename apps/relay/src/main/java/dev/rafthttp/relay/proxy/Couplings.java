@@ -11,6 +11,7 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.error.ClusterMismatchException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.internal.tls.CertificateCheck;
 import dev.rafthttp.internal.util.Scheduler;
@@ -20,6 +21,7 @@ import dev.rafthttp.spi.PeerListener;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -56,6 +58,9 @@ final class Couplings {
     private final OutageLog outages;
     private final Map<Link, Coupling> couplings = new ConcurrentHashMap<>();
     private final Map<Link, UplinkDialer> dialers = new ConcurrentHashMap<>();
+
+    /** The directly connected members that have accepted a stream since they were last found to be down. */
+    private final Set<MemberId> running = ConcurrentHashMap.newKeySet();
 
     /** The etcd version that each member announced. The member's proxy announces the same version. */
     private final Map<MemberId, ServerVersion> versions = new ConcurrentHashMap<>();
@@ -117,6 +122,7 @@ final class Couplings {
     /** Discards the links and all other state of a removed member. */
     void forget(MemberId member) {
         versions.remove(member);
+        running.remove(member);
         outages.forget(member);
         forgetRemoval(member);
         couplings.forEach((link, coupling) -> {
@@ -178,6 +184,18 @@ final class Couplings {
     private void onSinkClosed(Link link, Throwable cause) {
         withCoupling(link, coupling -> coupling.onSinkClosed(cause));
         withDialer(link, dialer -> dialer.redial(cause));
+    }
+
+    /**
+     * Starts a new incarnation of a member's proxy when the member goes down, so that posts and snapshots that are still
+     * arriving do not reach its next process. WIRE: etcd states no incarnation, so an outage is the only evidence.
+     */
+    private void onNoResponse(MemberId member) {
+        if (running.contains(member) && !isAttachedFrom(member) && running.remove(member)) {
+            streams.apply(member)
+                    .ifPresent(proxy ->
+                            proxy.replaceNode(proxy.runtime().environment().callback()));
+        }
     }
 
     /**
@@ -336,6 +354,9 @@ final class Couplings {
                     if (!dial.canceled() && !(dial.cause() instanceof RemovedMemberException)) {
                         outages.onDialFailed(peer, dial.cause());
                     }
+                    if (!dial.canceled() && !(dial.cause().getCause() instanceof RejectionResponse)) {
+                        onNoResponse(peer);
+                    }
                     dialFailed(dial.type(), dial.cause());
                 }
             }
@@ -344,6 +365,9 @@ final class Couplings {
                 if (isDialed(peer, direction)) {
                     outages.onDialSucceeded(peer);
                     targets.confirmed(peer);
+                    if (topology.isDirect(peer)) {
+                        running.add(peer);
+                    }
                 }
                 removals.computeIfPresent(
                         proxied, (member, removal) -> removal.reportedBy().equals(Optional.of(peer)) ? null : removal);
