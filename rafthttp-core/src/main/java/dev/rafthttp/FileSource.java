@@ -39,7 +39,7 @@ final class FileSource implements SnapshotSource {
     private record Unreadable(IOException cause) implements SnapshotSource {
         @Override
         public long size() {
-            return UNKNOWN_SIZE;
+            return 0;
         }
 
         @Override
@@ -59,11 +59,6 @@ final class FileSource implements SnapshotSource {
     @Override
     public int read(long position, ByteBuffer target) throws IOException {
         return file.read(target, position);
-    }
-
-    @Override
-    public boolean canRewind() {
-        return true;
     }
 
     @Override

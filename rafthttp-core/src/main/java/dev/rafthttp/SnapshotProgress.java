@@ -14,8 +14,8 @@ import java.util.OptionalLong;
  * @param term the snapshot's term, unsigned
  * @param index the index of the snapshot's last entry, unsigned
  * @param state the current phase
- * @param bytes the bytes that the receiver has stored, including the message and earlier attempts. For an etcd peer,
- *     the bytes written to the network
+ * @param bytes the bytes sent or stored so far, including the message and earlier attempts. Can decrease when an
+ *     interrupted transfer resumes
  * @param totalBytes the size of the message and its data, or empty if unknown
  * @param bytesPerSecond the average rate over the last two to four seconds
  * @param retries the number of retries for each reason that has occurred

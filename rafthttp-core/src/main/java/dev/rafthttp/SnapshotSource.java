@@ -1,8 +1,8 @@
 package dev.rafthttp;
 
+import com.google.protobuf.ByteString;
 import java.io.Closeable;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
@@ -11,12 +11,9 @@ import java.nio.file.Path;
  * The data of an outbound snapshot. The transport reads it from one thread at a time, and always closes it. The data
  * must not change during the transfer.
  *
- * <p>Most applications use {@link #of(Path)} or {@link #of(InputStream, long)}. Implement this interface to supply data
- * without blocking, or to make other data rewindable.
+ * <p>An interrupted transfer reads parts of the data again, so write data that can be read only once to a file first.
  */
 public interface SnapshotSource extends Closeable {
-    /** Indicates that the size is unknown until all data has been read. */
-    long UNKNOWN_SIZE = -1;
 
     /**
      * Returns a source for a file. The file is opened immediately, so on POSIX systems it may be deleted afterwards. If
@@ -35,32 +32,24 @@ public interface SnapshotSource extends Closeable {
         return FileSource.of(file);
     }
 
-    /**
-     * Returns a source for an input stream, which can be read only once. The upload resumes after a lost connection,
-     * but fails if the peer loses the data that it has already stored.
-     *
-     * @param data the stream. Closing it should interrupt a blocked read
-     * @param size the size in bytes, or {@link #UNKNOWN_SIZE}
-     * @throws IllegalArgumentException if {@code size} is less than -1
-     */
-    static SnapshotSource of(InputStream data, long size) {
-        return new StreamSource(data, size);
+    /** Returns a source for data in memory. */
+    static SnapshotSource of(ByteString data) {
+        return new BytesSource(data);
     }
 
     /**
-     * Returns the size in bytes, or {@link #UNKNOWN_SIZE}. Called once, on the thread that calls {@code sendSnapshot}.
-     * A known size lets the peer reject oversized data early. The snapshot fails if the actual size differs.
+     * Returns the size in bytes. Called once, on the thread that calls {@code sendSnapshot}. The snapshot fails if the
+     * actual size differs.
      */
     long size();
 
     /**
-     * Reads the next bytes. Runs on the transport's thread pool and may block, but should return when the source is
+     * Reads from an offset. Runs on the transport's thread pool and may block, but should return when the source is
      * closed.
      *
-     * @param position the offset at which the previous read ended, or 0 to rewind if {@link #canRewind} returned true
+     * @param position any offset from 0 to the size
      * @param target an array-backed buffer with at least one byte remaining. Implementations must advance its position
-     * @return the number of bytes read, -1 at the end of the data, or 0 if no data is available yet. After a result of
-     *     0, the transport calls {@link #demand}
+     * @return the number of bytes read, which is at least 1, or -1 at the end of the data
      * @throws IOException to fail the snapshot
      */
     int read(long position, ByteBuffer target) throws IOException;
@@ -73,20 +62,4 @@ public interface SnapshotSource extends Closeable {
      *     a snapshot that it has already stored completely
      */
     default void cancelWith(Runnable cancel) {}
-
-    /**
-     * Requests a notification when more data is available. Must not block.
-     *
-     * @param readable a non-blocking task to run once, on any thread, when a read would no longer return 0
-     */
-    default void demand(Runnable readable) {
-        readable.run();
-    }
-
-    /**
-     * Returns whether the data read so far can be read again. False by default. Called on any thread; must not block.
-     */
-    default boolean canRewind() {
-        return false;
-    }
 }

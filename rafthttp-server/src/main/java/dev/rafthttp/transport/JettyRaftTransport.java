@@ -22,7 +22,7 @@ import dev.rafthttp.internal.http.ConnectorFactory;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.net.PeerUrls;
-import dev.rafthttp.internal.snapshot.SnapshotScheduler;
+import dev.rafthttp.internal.snapshot.SnapshotRateLimiter;
 import dev.rafthttp.internal.tls.TlsFileException;
 import dev.rafthttp.internal.tls.TlsFilesException;
 import dev.rafthttp.internal.tls.TlsMaterial;
@@ -284,7 +284,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
          * unlimited.
          */
         public Builder snapshotRate(long bytesPerSecond) {
-            snapshotRate = SnapshotScheduler.checkRate(bytesPerSecond);
+            snapshotRate = SnapshotRateLimiter.checkRate(bytesPerSecond);
             return this;
         }
 

@@ -24,9 +24,7 @@ import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.FileSnapshotStore.Key;
 import dev.rafthttp.transport.JettyRaftTransport;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -341,7 +339,7 @@ class GroupsIT {
         List<CompletableFuture<Void>> sent = LongStream.rangeClosed(1, 70)
                 .mapToObj(group -> sender.sendSnapshot(
                                 snapshot(group),
-                                SnapshotSource.of(new ByteArrayInputStream(new byte[] {(byte) group}), 1))
+                                SnapshotSource.of(ByteString.copyFrom(new byte[] {(byte) group})))
                         .toCompletableFuture())
                 .toList();
 
@@ -385,7 +383,7 @@ class GroupsIT {
         sendRound(0, 1, ofNoGroup);
         sender.send(new Envelope(new MemberId(0xc), 2, ofNoGroup));
         CompletionStage<Void> upload =
-                sender.sendSnapshot(snapshot(3), SnapshotSource.of(InputStream.nullInputStream(), 0));
+                sender.sendSnapshot(snapshot(3), SnapshotSource.of(ByteString.EMPTY));
 
         assertThat(upload)
                 .failsWithin(TIMEOUT)

@@ -27,7 +27,10 @@ final class HttpProxy implements AutoCloseable {
     volatile int maxBodyBytes = 1_000_000;
     volatile Filter filter = (headers, body) -> {};
 
-    /** Intercepts each fixed-length request. May block, modify the body, or throw to close the connection. */
+    /**
+     * Intercepts each fixed-length request, and the headers of each chunked upload part. May block, modify the body, or
+     * throw to close the connection.
+     */
     interface Filter {
         void pass(String headers, byte[] body) throws IOException;
     }
@@ -114,6 +117,9 @@ final class HttpProxy implements AutoCloseable {
             }
         } else if (chunked == Chunked.PASSED) {
             renewals.addAndGet(headers.contains("standby") ? 1 : 0);
+            if (headers.startsWith("PATCH ")) {
+                filter.pass(headers, new byte[0]);
+            }
             write(server, headers);
             passChunks(in, server);
             endedStreams.incrementAndGet();

@@ -60,7 +60,9 @@ class LargeSnapshotIT {
                 from.addPeer(new MemberId(2), to.urls());
                 to.addPeer(new MemberId(1), from.urls());
                 GeneratedData snapshotData = new GeneratedData(1, SNAPSHOT_DATA_BYTES);
-                from.sendSnapshot(Envelope.of(snapshot()), SnapshotSource.of(snapshotData, SNAPSHOT_DATA_BYTES))
+                Path file = Path.of(args[0], "data");
+                Files.copy(snapshotData, file);
+                from.sendSnapshot(Envelope.of(snapshot()), SnapshotSource.of(file))
                         .toCompletableFuture()
                         .get(10, TimeUnit.MINUTES);
                 System.out.printf(

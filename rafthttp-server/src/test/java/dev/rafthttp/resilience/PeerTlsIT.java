@@ -147,7 +147,7 @@ class PeerTlsIT {
 
             from.sendSnapshot(
                             Envelope.of(TestMember.message(MessageType.MsgSnap, 1, 2, 7)),
-                            SnapshotSource.of(snapshotData, 10 << 20))
+                            SnapshotSource.of(ByteString.readFrom(snapshotData)))
                     .toCompletableFuture()
                     .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
 

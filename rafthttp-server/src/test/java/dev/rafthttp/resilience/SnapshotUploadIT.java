@@ -16,8 +16,8 @@ import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.CountedDeflate;
 import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.fixture.TestSnapshots;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.snapshot.UploadRequest;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.Snapshot;
@@ -45,7 +45,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
@@ -63,7 +62,7 @@ class SnapshotUploadIT {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final Pattern OFFSET = Pattern.compile("\r\nUpload-Offset: (\\d+)");
     private static final int BYTES = 3_000_000;
-    private static final int HELD_FROM = 1_000_000;
+    private static final int HELD_FROM = 50_000;
 
     private final RecordingCallback leaderRaft = new RecordingCallback();
     private final RecordingCallback followerRaft = new RecordingCallback();
@@ -141,7 +140,7 @@ class SnapshotUploadIT {
 
     private static long offsetOf(String headers) {
         Matcher offset = OFFSET.matcher(headers);
-        return offset.find() && headers.contains("Content-Digest") ? Long.parseLong(offset.group(1)) : -1;
+        return offset.find() && headers.contains("Upload-Complete: ?0") ? Long.parseLong(offset.group(1)) : -1;
     }
 
     /**
@@ -267,7 +266,7 @@ class SnapshotUploadIT {
     }
 
     @Test
-    void shouldResumeStreamSourceAfterSenderRestart() throws IOException {
+    void shouldResumeAfterSenderRestart() throws IOException {
         CompletionStage<Void> first = sendPrefix();
 
         leader.close();
@@ -275,10 +274,7 @@ class SnapshotUploadIT {
         resetHeld();
         leader = startLeader();
 
-        assertArrived(
-                leader.sendSnapshot(Envelope.of(message(0)), SnapshotSource.of(Files.newInputStream(file), -1)),
-                FAILURE,
-                FINISH);
+        assertArrived(send(), FAILURE, FINISH);
         assertResumed();
     }
 
@@ -311,7 +307,7 @@ class SnapshotUploadIT {
             assertThat(retries).containsOnlyOnce("INBOUND DAMAGED", "OUTBOUND DAMAGED");
             assertThat(encoding(follower).checksumMismatches()).isOne();
             assertThat(log.warnings())
-                    .anyMatch(line -> line.contains("(damaged)") && line.contains("checksum mismatch (bytes 0 to "));
+                    .anyMatch(line -> line.contains("(damaged)") && line.contains("checksum mismatch (part at offset 0"));
         }
     }
 
@@ -320,7 +316,7 @@ class SnapshotUploadIT {
         long length = 3L * BYTES + message(0).getSerializedSize() + Long.BYTES;
         GeneratedData data = new GeneratedData(1, 3L * BYTES);
 
-        assertThat(leader.sendSnapshot(Envelope.of(message(0)), SnapshotSource.of(data, 3L * BYTES)))
+        assertThat(leader.sendSnapshot(Envelope.of(message(0)), TestSnapshots.readOnce(data, 3L * BYTES)))
                 .failsWithin(TIMEOUT)
                 .withThrowableThat()
                 .withMessageContainingAll("507", length + " more bytes needed", 2 * BYTES + " available");
@@ -333,18 +329,23 @@ class SnapshotUploadIT {
 
     @Test
     void shouldShrinkPartsWhenProxyRespondsWith413() throws IOException {
-        // Make the proxy reject the very first part, because the sizes of later parts depend on the speed of the
-        // machine.
-        proxy.maxBodyBytes = 1_000;
-        AtomicInteger largest = new AtomicInteger();
-        proxy.filter = (headers, body) -> largest.accumulateAndGet(body.length, Math::max);
-        CompletionStage<Void> outcome = send();
-        await().until(() -> retries.contains("OUTBOUND PART_TOO_LARGE"));
+        proxy.maxBodyBytes = 16 << 10;
 
-        proxy.maxBodyBytes = BYTES;
+        assertArrived(send(), FINISH);
 
-        assertArrived(outcome, FINISH);
-        assertThat(largest).hasValue(UploadRequest.MIN_PART_BYTES);
+        assertThat(retries).contains("OUTBOUND PART_TOO_LARGE");
+    }
+
+    @Test
+    void shouldStopCompressingWhenProxyRequiresContentLength() throws IOException {
+        leader.close();
+        follower.close();
+        proxy.chunked = HttpProxy.Chunked.REFUSED;
+        compressing.addAll(List.of(LEADER, FOLLOWER));
+        follower = startFollower();
+        leader = startLeader();
+
+        assertArrived(send(), FINISH);
     }
 
     @Test

@@ -3,6 +3,7 @@ package dev.rafthttp.resilience;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
@@ -11,7 +12,6 @@ import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.internal.error.ClusterMismatchException;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import java.io.ByteArrayInputStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -61,7 +61,7 @@ class SwappedAddressesTest {
         assertThat(one.transport()
                         .sendSnapshot(
                                 Envelope.of(TestMember.message(MessageType.MsgSnap, 1, 2, 1)),
-                                SnapshotSource.of(new ByteArrayInputStream(new byte[1000]), 1000))
+                                SnapshotSource.of(ByteString.copyFrom(new byte[1000])))
                         .toCompletableFuture())
                 .failsWithin(Duration.ofMinutes(1))
                 .withThrowableOfType(ExecutionException.class)

@@ -3,6 +3,7 @@ package dev.rafthttp.resilience;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
@@ -15,7 +16,6 @@ import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -158,7 +158,7 @@ class UnchangedConfigurationIT {
         CompletionStage<Void> snapshot = one.transport()
                 .sendSnapshot(
                         Envelope.of(TestMember.message(MessageType.MsgSnap, 1, 2, 1)),
-                        SnapshotSource.of(new ByteArrayInputStream(new byte[4 << 20]), 4 << 20));
+                        SnapshotSource.of(ByteString.copyFrom(new byte[4 << 20])));
 
         assertUninterruptedWhileRepeating(() -> {
             repeatMembership(one, two.id(), outdated);

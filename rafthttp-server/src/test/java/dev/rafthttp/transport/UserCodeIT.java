@@ -3,6 +3,7 @@ package dev.rafthttp.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
@@ -18,7 +19,6 @@ import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.spi.TransportListener;
 import dev.rafthttp.testkit.FreeUrls;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MonitorInfo;
@@ -346,7 +346,7 @@ class UserCodeIT {
     private CompletableFuture<Void> sendSnapshot(JettyRaftTransport sender, MemberId from, MemberId to) {
         Message.Builder snapshot = message(from, to).toBuilder().setType(MessageType.MsgSnap);
         snapshot.getSnapshotBuilder().getMetadataBuilder().setTerm(1).setIndex(snapshot.getIndex());
-        SnapshotSource data = SnapshotSource.of(new ByteArrayInputStream(new byte[100]), 100);
+        SnapshotSource data = SnapshotSource.of(ByteString.copyFrom(new byte[100]));
         return sender.sendSnapshot(Envelope.of(snapshot.build()), spy(SnapshotSource.class, data))
                 .whenComplete((done, failure) -> enter("CompletionStage.whenComplete"))
                 .toCompletableFuture();

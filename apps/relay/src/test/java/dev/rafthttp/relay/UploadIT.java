@@ -30,7 +30,6 @@ import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.relay.traffic.DirectionCounts.TypeCounts;
 import dev.rafthttp.transport.JettyRaftTransport;
 import dev.rafthttp.zstd.ZstdCompression;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -346,7 +345,7 @@ class UploadIT {
                 .build();
 
         assertThat(evil.sendSnapshot(
-                        Envelope.of(termAsBytes), SnapshotSource.of(new ByteArrayInputStream(new byte[1]), 1)))
+                        Envelope.of(termAsBytes), SnapshotSource.of(ByteString.copyFrom(new byte[1]))))
                 .failsWithin(Duration.ofMinutes(1))
                 .withThrowableThat()
                 .withMessageContaining("wrong wire type");

@@ -216,7 +216,7 @@ class SnapshotsIT extends SidecarPair {
         sender().fetch(sender().nextOffer(), OutputStream.nullOutputStream(), "too old");
         assertThat(libraryReports.take()).isEqualTo(SnapshotStatus.FAILURE);
         CompletionStage<Void> sent =
-                library.sendSnapshot(Envelope.of(toA(BARE)), SnapshotSource.of(DATA.newInput(), DATA.size()));
+                library.sendSnapshot(Envelope.of(toA(BARE)), SnapshotSource.of(DATA));
 
         assertThat(fetch(sender(), sender().nextOffer())).isEqualTo(DATA);
         assertThat(sent).succeedsWithin(AWAIT_TIMEOUT);

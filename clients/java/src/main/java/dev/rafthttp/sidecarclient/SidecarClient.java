@@ -19,6 +19,7 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.session.Hello;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -241,6 +242,16 @@ public final class SidecarClient implements AutoCloseable {
                     "cannot send " + snapshot.message().getType() + " as a snapshot");
         }
         return snapshots.send(connected, snapshot, data, false);
+    }
+
+    /**
+     * Like {@link #sendSnapshot(Envelope, SnapshotSource)}, for data that can be read only once.
+     *
+     * @param data the stream. Closing it should interrupt a blocked read
+     * @param size the size in bytes, or -1 if it is unknown
+     */
+    public CompletableFuture<Void> sendSnapshot(Envelope snapshot, InputStream data, long size) {
+        return sendSnapshot(snapshot, new Snapshots.StreamSource(data, size));
     }
 
     /**

@@ -69,7 +69,7 @@ final class Snapshots {
     /** Sends a MsgSnap that contains its data. */
     void sendInline(@Nullable Session session, Envelope snapshot) {
         ByteString data = snapshot.message().getSnapshot().getData();
-        var unused = send(session, snapshot, SnapshotSource.of(data.newInput(), data.size()), true);
+        var unused = send(session, snapshot, SnapshotSource.of(data), true);
     }
 
     /** @param session the current session, or null to fail the snapshot */
@@ -104,7 +104,7 @@ final class Snapshots {
                         .setSession(session.welcome().getSession())
                         .setMessage(Session.encode(inline ? withData(snapshot, ByteString.EMPTY) : snapshot))
                         .setInline(inline);
-                if (size != SnapshotSource.UNKNOWN_SIZE) {
+                if (size >= 0) {
                     request.setSize(size);
                 }
                 membership.join();
@@ -143,10 +143,6 @@ final class Snapshots {
             if (count < 0) {
                 connection.writeAndFlush(FromNode.newBuilder().setEnd(End.getDefaultInstance()));
                 return;
-            } else if (count == 0) {
-                CompletableFuture<Void> readable = new CompletableFuture<>();
-                data.demand(() -> readable.complete(null));
-                CompletableFuture.anyOf(readable, transfer).join();
             } else {
                 ByteString chunk = UnsafeByteOperations.unsafeWrap(buffer.array(), 0, count);
                 connection.writeAndFlush(FromNode.newBuilder().setChunk(chunk));
@@ -273,6 +269,26 @@ final class Snapshots {
                 chunk = next().newInput();
             }
             return chunk.read(bytes, offset, length);
+        }
+    }
+
+    /**
+     * Snapshot data that can be read only once. That is enough here, because the sidecar stores it before uploading.
+     *
+     * @param size in bytes, or -1 if unknown
+     */
+    record StreamSource(InputStream data, long size) implements SnapshotSource {
+
+        @Override
+        public int read(long position, ByteBuffer target) throws IOException {
+            int count = data.read(target.array(), target.arrayOffset() + target.position(), target.remaining());
+            target.position(target.position() + Math.max(0, count));
+            return count;
+        }
+
+        @Override
+        public void close() throws IOException {
+            data.close();
         }
     }
 }

@@ -18,7 +18,6 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
-import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.RecordingCallback.SnapshotReport;
@@ -339,7 +338,7 @@ class SidecarClientTest {
         Wire sidecar = connect();
         GeneratedData endless = new GeneratedData(1, Long.MAX_VALUE);
         CompletableFuture<Void> sent = client.sendSnapshot(
-                Envelope.of(message(MsgSnap, 1)), SnapshotSource.of(endless, SnapshotSource.UNKNOWN_SIZE));
+                Envelope.of(message(MsgSnap, 1)), endless, -1);
         Wire transfer = new Wire();
 
         switch (how) {
@@ -362,7 +361,7 @@ class SidecarClientTest {
         unreadable.close();
 
         CompletableFuture<Void> sent =
-                client.sendSnapshot(Envelope.of(message(MsgSnap, 1)), SnapshotSource.of(unreadable, 1));
+                client.sendSnapshot(Envelope.of(message(MsgSnap, 1)), unreadable, 1);
 
         assertThat(new Wire().in.read()).as("end of stream").isEqualTo(-1);
         assertThatThrownBy(sent::join).hasRootCauseMessage("Stream closed");

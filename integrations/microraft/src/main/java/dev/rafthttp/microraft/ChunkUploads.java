@@ -114,7 +114,7 @@ final class ChunkUploads {
 
     private void start(RaftEndpoint to, Upload upload) {
         // Failures are logged by the transport.
-        uploader.apply(upload.message, SnapshotSource.of(upload.data.newInput(), upload.data.size()))
+        uploader.apply(upload.message, SnapshotSource.of(upload.data))
                 .whenComplete((done, failure) -> {
                     Upload waiting = pollNext(to);
                     if (waiting != null) {

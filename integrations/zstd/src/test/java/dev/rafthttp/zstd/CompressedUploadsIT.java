@@ -3,10 +3,12 @@ package dev.rafthttp.zstd;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.Encoding;
 import dev.rafthttp.SnapshotSource;
+import dev.rafthttp.fixture.TestSnapshots;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.Snapshot;
@@ -84,7 +86,7 @@ class CompressedUploadsIT {
 
         Encoding encoding = deliver(new GeneratedData(1, BYTES).readAllBytes());
 
-        assertThat(encoding.bytesAfter()).isPositive().isLessThanOrEqualTo(CONTENT_BYTES);
+        assertThat(encoding.bytesAfter()).isPositive().isLessThan(CONTENT_BYTES + CONTENT_BYTES / 1_000);
     }
 
     @ParameterizedTest
@@ -115,7 +117,8 @@ class CompressedUploadsIT {
                 throw new IOException("simulated disk failure");
             }
         };
-        assertThat(send(new SequenceInputStream(new ByteArrayInputStream(text, 0, BYTES / 2), failing)))
+        InputStream half = new SequenceInputStream(new ByteArrayInputStream(text, 0, BYTES / 2), failing);
+        assertThat(send(TestSnapshots.readOnce(half, BYTES)))
                 .failsWithin(TIMEOUT);
         long first = encoding().bytesBefore();
 
@@ -136,12 +139,12 @@ class CompressedUploadsIT {
         members.get(0).connect(members.get(1));
     }
 
-    private CompletionStage<Void> send(InputStream data) {
-        return members.get(0).transport.sendSnapshot(Envelope.of(MESSAGE), SnapshotSource.of(data, BYTES));
+    private CompletionStage<Void> send(SnapshotSource data) {
+        return members.get(0).transport.sendSnapshot(Envelope.of(MESSAGE), data);
     }
 
     private Encoding deliver(byte[] data) throws IOException {
-        assertThat(send(new ByteArrayInputStream(data))).succeedsWithin(TIMEOUT);
+        assertThat(send(SnapshotSource.of(ByteString.copyFrom(data)))).succeedsWithin(TIMEOUT);
         assertThat(Arrays.mismatch(Files.readAllBytes(store.path(new Key(0, 1, 7))), data))
                 .isEqualTo(-1);
         return encoding();

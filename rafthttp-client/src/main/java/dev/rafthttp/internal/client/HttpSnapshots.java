@@ -10,10 +10,9 @@ import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectionReason;
+import dev.rafthttp.internal.snapshot.BodyWriter;
 import dev.rafthttp.internal.snapshot.SnapshotClient;
-import dev.rafthttp.internal.snapshot.SnapshotScheduler;
 import dev.rafthttp.internal.snapshot.SnapshotTransfer;
-import dev.rafthttp.internal.snapshot.SourceReader;
 import dev.rafthttp.internal.snapshot.UploadHeaders;
 import dev.rafthttp.internal.snapshot.UploadRequest;
 import dev.rafthttp.internal.snapshot.UploadRequest.Cancel;
@@ -24,9 +23,7 @@ import dev.rafthttp.internal.snapshot.UploadRequest.ToUpload;
 import dev.rafthttp.internal.snapshot.UploadResponse.Status;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
-import dev.rafthttp.raftpb.Message;
 import java.net.URI;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -64,14 +61,13 @@ final class HttpSnapshots implements SnapshotClient {
     }
 
     @Override
-    public SnapshotTransfer post(
-            Message message, SourceReader data, SnapshotDelivery delivery, SnapshotScheduler.Share pacing) {
+    public SnapshotTransfer post(BodyWriter body, SnapshotDelivery delivery) {
         // WIRE: omit "Expect: 100-continue". If Go's server rejects a request with that header partway through the
         // body, it does not drain the rest of the body. The connection is then reset, and the response is lost.
         Request request = headers.preparePost(http.newRequest(delivery.url()), peer)
                 .path(Protocol.SNAPSHOT_PATH)
                 .idleTimeout(environment.config().timers().snapshotTimeout().toMillis(), TimeUnit.MILLISECONDS);
-        return new OutboundSnapshot(environment, peerId, message, data, delivery, pacing, request);
+        return new OutboundSnapshot(headers.cluster(), peerId, body, delivery, request);
     }
 
     @Override
@@ -95,31 +91,32 @@ final class HttpSnapshots implements SnapshotClient {
                     }
                 })
                 .onResponseContent((response, content) -> text.add(content));
-        if (!(uploadRequest instanceof Cancel)) {
-            List<ByteBuffer> body = uploadRequest instanceof Part part ? part.body() : List.of();
-            request.body(RequestBodies.of(UploadHeaders.PARTIAL_UPLOAD, body));
+        if (uploadRequest instanceof Part part) {
+            RequestBodies.Streamed body = new RequestBodies.Streamed(
+                    UploadHeaders.PARTIAL_UPLOAD, part.body().length());
+            request.body(body);
+            part.body().writeTo(body);
+        } else if (!(uploadRequest instanceof Cancel)) {
+            request.body(RequestBodies.of(UploadHeaders.PARTIAL_UPLOAD, List.of()));
         }
         AbortableRequest abortable = new AbortableRequest(request);
+        request.onResponseSuccess(response -> {
+            if (uploadRequest instanceof Part && !isSuccess(uploadRequest, response)) {
+                // Jetty would send the rest of the body before it completes the exchange.
+                abortable.abort(new PeerUnreachableException("upload part rejected"));
+            }
+        });
         abortable.send(result -> onComplete(url, uploadRequest, result, text, outcome));
         return () -> abortable.abort(new PeerUnreachableException("upload request canceled"));
     }
 
-    private void addHeaders(UploadRequest uploadRequest, HttpFields.Mutable fields) {
+    private static void addHeaders(UploadRequest uploadRequest, HttpFields.Mutable fields) {
         if (uploadRequest instanceof Offer offer) {
             fields.put(UploadHeaders.COMPLETE, UploadHeaders.FALSE)
-                    .put(UploadHeaders.SNAPSHOT, UploadHeaders.snapshot(offer));
-            if (offer.length() >= 0) {
-                fields.put(UploadHeaders.LENGTH, offer.length());
-            }
+                    .put(UploadHeaders.SNAPSHOT, UploadHeaders.snapshot(offer))
+                    .put(UploadHeaders.LENGTH, offer.length());
         } else if (uploadRequest instanceof Part part) {
-            fields.put(UploadHeaders.COMPLETE, UploadHeaders.FALSE)
-                    .put(UploadHeaders.OFFSET, part.offset())
-                    .put(UploadHeaders.CONTENT_DIGEST, UploadHeaders.crc32c(part.crc32c()));
-            if (part.isCompressed()) {
-                fields.put(
-                        UploadHeaders.CONTENT_ENCODING,
-                        environment.config().compression().orElseThrow().name());
-            }
+            fields.put(UploadHeaders.COMPLETE, UploadHeaders.FALSE).put(UploadHeaders.OFFSET, part.offset());
         } else if (uploadRequest instanceof Complete complete) {
             fields.put(UploadHeaders.COMPLETE, UploadHeaders.TRUE)
                     .put(UploadHeaders.OFFSET, complete.length())
@@ -142,7 +139,7 @@ final class HttpSnapshots implements SnapshotClient {
             return;
         }
         if (status < HttpStatus.OK_200 || isSuccess(uploadRequest, response)) {
-            outcome.failed(new PeerUnreachableException(
+            outcome.failed(0, new PeerUnreachableException(
                     "peer " + peerId + " cannot be reached at " + url + ": " + Failures.brief(result.getFailure()),
                     result.getFailure()));
             return;
@@ -154,13 +151,13 @@ final class HttpSnapshots implements SnapshotClient {
                         && stated != RejectionReason.NOT_FOUND
                         && stated != RejectionReason.METHOD_NOT_ALLOWED);
         if (status == HttpStatus.PAYLOAD_TOO_LARGE_413) {
-            outcome.failed(new FrameTooLargeException(url + " rejected the request body as too large (413)"));
+            outcome.failed(status, new FrameTooLargeException(url + " rejected the request body as too large (413)"));
         } else if (rejection.isPresent()) {
             outcome.rejected(rejection.get(), cause);
         } else if (UNSUPPORTED.contains(status)) {
             outcome.unsupported(cause);
         } else {
-            outcome.failed(cause);
+            outcome.failed(status, cause);
         }
     }
 
@@ -173,7 +170,7 @@ final class HttpSnapshots implements SnapshotClient {
                         default -> Status.DONE;
                     });
         } catch (IllegalArgumentException e) {
-            outcome.failed(new PeerUnreachableException(
+            outcome.failed(0, new PeerUnreachableException(
                     "invalid upload response from peer " + peerId + " at " + url + ": " + e.getMessage(), e));
         }
     }

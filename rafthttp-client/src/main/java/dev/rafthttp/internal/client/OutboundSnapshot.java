@@ -1,34 +1,25 @@
 package dev.rafthttp.internal.client;
 
-import com.google.protobuf.CodedOutputStream;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.snapshot.SnapshotScheduler;
+import dev.rafthttp.internal.snapshot.BodyWriter;
 import dev.rafthttp.internal.snapshot.SnapshotTransfer;
-import dev.rafthttp.internal.snapshot.SourceReader;
-import dev.rafthttp.internal.util.Buffers;
 import dev.rafthttp.internal.util.Failures;
-import dev.rafthttp.raftpb.Message;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
-import org.eclipse.jetty.client.AsyncRequestContent;
 import org.eclipse.jetty.client.BufferingResponseListener;
 import org.eclipse.jetty.client.Request;
 import org.eclipse.jetty.client.Response;
 import org.eclipse.jetty.client.Result;
+import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
-import org.eclipse.jetty.util.Callback;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,106 +31,37 @@ import org.jspecify.annotations.Nullable;
 final class OutboundSnapshot extends BufferingResponseListener implements SnapshotTransfer {
     private static final int MAX_RESPONSE_BYTES = 64 << 10;
 
-    /** Maximum size of a single write. */
-    private static final int BUFFER_BYTES = 64 << 10;
-
     private final ClusterId cluster;
     private final MemberId peer;
-    private final Message message;
-    private final SourceReader data;
+    private final BodyWriter writer;
     private final SnapshotDelivery delivery;
-    private final SnapshotScheduler.Share pacing;
-    private final PeerEnvironment environment;
-
-    /** The buffer shared by reads and writes. No lock is needed, because a read and a write never overlap. */
-    private final ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
 
     private final AbortableRequest request;
-    private final AsyncRequestContent body = new AsyncRequestContent(Protocol.OCTETS);
+    private final RequestBodies.Streamed body = new RequestBodies.Streamed(Protocol.OCTETS, -1);
     private final CompletableFuture<Void> outcome = new CompletableFuture<>();
     private final AtomicReference<@Nullable RaftTransportException> endCause = new AtomicReference<>();
 
     /** @param request the fully configured request, without a body */
-    OutboundSnapshot(
-            PeerEnvironment environment,
-            MemberId peer,
-            Message message,
-            SourceReader data,
-            SnapshotDelivery delivery,
-            SnapshotScheduler.Share pacing,
-            Request request) {
+    OutboundSnapshot(ClusterId cluster, MemberId peer, BodyWriter writer, SnapshotDelivery delivery, Request request) {
         super(MAX_RESPONSE_BYTES);
-        this.cluster = environment.config().clusterId();
+        this.cluster = cluster;
         this.peer = peer;
-        this.message = message;
-        this.data = data;
+        this.writer = writer;
         this.delivery = delivery;
-        this.pacing = pacing;
-        this.environment = environment;
         // WIRE: like etcd, use chunked encoding even if the size is known. If the data turns out to have the wrong
         // size, the request can then be aborted before the receiver sees a complete body.
-        this.request = new AbortableRequest(
-                request.onRequestBegin(begun -> delivery.begun()).body(body));
+        this.request = new AbortableRequest(request.onRequestBegin(begun -> delivery.begun())
+                .headers(fields -> fields.put(HttpHeader.TRANSFER_ENCODING, "chunked"))
+                .onRequestSuccess(sent -> delivery.meter().enter(SnapshotProgress.State.COMPLETING))
+                .body(body));
     }
 
     @Override
     public CompletionStage<Void> send() {
-        // Allocate the prefix before sending the request, so that an OutOfMemoryError cannot leave the request open.
-        ByteBuffer prefix = prefix();
         delivery.meter().resumed(0);
         request.send(this);
-        ByteBuffer[] pieces = Buffers.split(prefix);
-        for (int i = 0; i < pieces.length; i++) {
-            write(pieces[i], i == pieces.length - 1 ? this::readNext : () -> {});
-        }
+        writer.writeTo(body);
         return outcome;
-    }
-
-    private void readNext() {
-        data.read(
-                buffer.clear().limit(pacing.pieceBytes(BUFFER_BYTES, 0)),
-                this::onRead,
-                cause -> end(new PeerUnreachableException(
-                        "failed to send snapshot to peer " + peer + ": " + cause.getMessage(), cause)));
-    }
-
-    private void onRead(int count) {
-        if (count < 0) {
-            delivery.meter().enter(SnapshotProgress.State.COMPLETING);
-            body.close();
-            return;
-        }
-        Runnable write = () -> write(buffer.flip(), this::readNext);
-        long wait = pacing.reserve(count);
-        if (wait == 0) {
-            write.run();
-        } else {
-            environment.scheduler().schedule(() -> environment.executor().execute(write), wait);
-        }
-    }
-
-    private void write(ByteBuffer piece, Runnable next) {
-        int bytes = piece.remaining();
-        Runnable written = () -> {
-            delivery.wrote(bytes);
-            delivery.meter().add(bytes);
-            next.run();
-        };
-        // Ignore write failures here. They also fail the exchange, so onComplete() reports them.
-        body.write(false, piece, Callback.from(Callback.InvocationType.NON_BLOCKING, written, cause -> {}));
-    }
-
-    private ByteBuffer prefix() {
-        int size = message.getSerializedSize();
-        ByteBuffer prefix = ByteBuffer.allocate(Long.BYTES + size).putLong(size);
-        try {
-            CodedOutputStream out = CodedOutputStream.newInstance(prefix);
-            message.writeTo(out);
-            out.flush();
-        } catch (IOException e) {
-            throw new UncheckedIOException("failed to serialize the snapshot message", e);
-        }
-        return prefix.flip();
     }
 
     /** Aborts the transfer. The peer receives a truncated body and discards it. */
@@ -169,6 +91,7 @@ final class OutboundSnapshot extends BufferingResponseListener implements Snapsh
 
     @Override
     public void onComplete(Result result) {
+        writer.close();
         RaftTransportException failure = failureOf(result);
         if (failure == null) {
             delivery.delivered();

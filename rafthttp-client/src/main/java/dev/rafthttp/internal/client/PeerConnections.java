@@ -9,7 +9,7 @@ import dev.rafthttp.internal.peer.Dialers;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.Poster;
-import dev.rafthttp.internal.snapshot.SnapshotScheduler;
+import dev.rafthttp.internal.snapshot.SnapshotRateLimiter;
 import dev.rafthttp.internal.snapshot.SnapshotSender;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import dev.rafthttp.raftpb.Message;
@@ -38,7 +38,7 @@ final class PeerConnections {
             PeerEnvironment environment,
             HttpClient http,
             RequestHeaders headers,
-            SnapshotScheduler snapshotScheduler,
+            SnapshotRateLimiter snapshotRateLimiter,
             MemberId id,
             List<URI> urls,
             Dialect dialect,
@@ -52,7 +52,7 @@ final class PeerConnections {
         dialers = new Dialers(environment, new HttpConnector(environment, http, headers, peer), peer);
         prober = new Prober(environment, http, peer, dialers::isMisdirected);
         snapshots = new SnapshotSender(
-                environment, peer, snapshotScheduler, new HttpSnapshots(environment, http, headers, peer));
+                environment, peer, snapshotRateLimiter, new HttpSnapshots(environment, http, headers, peer));
     }
 
     Peer peer() {

@@ -22,7 +22,7 @@ import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
-import dev.rafthttp.internal.snapshot.SnapshotScheduler;
+import dev.rafthttp.internal.snapshot.SnapshotRateLimiter;
 import dev.rafthttp.internal.snapshot.SnapshotSender;
 import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.internal.util.CloseDeadline;
@@ -54,7 +54,7 @@ public class PeerManager implements RaftTransport {
     private final PeerEnvironment environment;
     private final TransportConfig config;
     private final PeerHttpClient http;
-    private final SnapshotScheduler snapshotScheduler;
+    private final SnapshotRateLimiter snapshotRateLimiter;
     private final PeerTable peers;
     private final RateLimitedLogger unknownPeerLog;
     private final AtomicBoolean closing = new AtomicBoolean();
@@ -71,8 +71,8 @@ public class PeerManager implements RaftTransport {
         config = environment.config();
         http = new PeerHttpClient(runtime);
         selectors.ifPresent(http.jetty()::selectWith);
-        snapshotScheduler = new SnapshotScheduler(config, environment.scheduler());
-        peers = new PeerTable(environment, http, snapshotScheduler);
+        snapshotRateLimiter = new SnapshotRateLimiter(config, environment.scheduler());
+        peers = new PeerTable(environment, http, snapshotRateLimiter);
         unknownPeerLog = new RateLimitedLogger(PeerManager.class, environment.scheduler()::nanoTime);
         runtime.tls().ifPresent(files -> files.watch(now -> peers.renewStreams(files.files())));
     }
@@ -183,12 +183,12 @@ public class PeerManager implements RaftTransport {
 
     @Override
     public void setSnapshotRate(long bytesPerSecond) {
-        snapshotScheduler.setRate(bytesPerSecond);
+        snapshotRateLimiter.setRate(bytesPerSecond);
     }
 
     @Override
     public long snapshotRate() {
-        return snapshotScheduler.rate();
+        return snapshotRateLimiter.rate();
     }
 
     private void droppedForUnknown(Envelope envelope) {

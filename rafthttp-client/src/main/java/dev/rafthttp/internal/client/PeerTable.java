@@ -9,7 +9,7 @@ import dev.rafthttp.internal.net.PeerUrls;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.PeerRegistry;
-import dev.rafthttp.internal.snapshot.SnapshotScheduler;
+import dev.rafthttp.internal.snapshot.SnapshotRateLimiter;
 import dev.rafthttp.internal.util.FatalErrors;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.tls.PeerTls;
@@ -50,7 +50,7 @@ public final class PeerTable implements PeerRegistry {
     private final PeerEnvironment environment;
     private final TransportConfig config;
     private final PeerHttpClient http;
-    private final SnapshotScheduler snapshotScheduler;
+    private final SnapshotRateLimiter snapshotRateLimiter;
     private final RequestHeaders headers;
     private final RateLimitedLogger remoteLog;
     private final Map<MemberId, PeerConnections> peers = new ConcurrentHashMap<>();
@@ -72,10 +72,10 @@ public final class PeerTable implements PeerRegistry {
         CLOSED
     }
 
-    PeerTable(PeerEnvironment environment, PeerHttpClient http, SnapshotScheduler snapshotScheduler) {
+    PeerTable(PeerEnvironment environment, PeerHttpClient http, SnapshotRateLimiter snapshotRateLimiter) {
         this.environment = environment;
         this.http = http;
-        this.snapshotScheduler = snapshotScheduler;
+        this.snapshotRateLimiter = snapshotRateLimiter;
         config = environment.config();
         headers = new RequestHeaders(environment);
         remoteLog = new RateLimitedLogger(PeerTable.class, environment.scheduler()::nanoTime);
@@ -170,7 +170,7 @@ public final class PeerTable implements PeerRegistry {
     }
 
     private PeerConnections connect(MemberId id, List<URI> urls, Dialect dialect, boolean remote) {
-        return new PeerConnections(environment, http.jetty(), headers, snapshotScheduler, id, urls, dialect, remote);
+        return new PeerConnections(environment, http.jetty(), headers, snapshotRateLimiter, id, urls, dialect, remote);
     }
 
     /**

@@ -1,15 +1,18 @@
 package dev.rafthttp.internal.client;
 
+import dev.rafthttp.internal.snapshot.BodyWriter;
 import dev.rafthttp.internal.util.Buffers;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import org.eclipse.jetty.client.AsyncRequestContent;
 import org.eclipse.jetty.client.ByteBufferRequestContent;
 import org.eclipse.jetty.client.Request;
 import org.eclipse.jetty.util.BufferUtil;
+import org.eclipse.jetty.util.Callback;
 
-/** Creates request bodies from buffers that are already in memory. */
+/** Creates request bodies. */
 final class RequestBodies {
     private RequestBodies() {}
 
@@ -22,5 +25,27 @@ final class RequestBodies {
         // budget.
         pieces.add(BufferUtil.EMPTY_BUFFER);
         return new ByteBufferRequestContent(contentType, pieces);
+    }
+
+    /** A body that is written while the request is in flight. */
+    static final class Streamed extends AsyncRequestContent implements BodyWriter.Sink {
+        private final long length;
+
+        /** @param length in bytes, or -1 if unknown */
+        Streamed(String contentType, long length) {
+            super(contentType);
+            this.length = length;
+        }
+
+        @Override
+        public long getLength() {
+            return length;
+        }
+
+        @Override
+        public void write(ByteBuffer piece, boolean isLast, Runnable then) {
+            // A write failure also fails the exchange, which reports it.
+            write(isLast, piece, Callback.from(Callback.InvocationType.NON_BLOCKING, then, cause -> {}));
+        }
     }
 }

@@ -16,6 +16,7 @@ import static dev.rafthttp.internal.client.Transports.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
@@ -23,7 +24,6 @@ import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.URI;
@@ -130,7 +130,7 @@ class ForeignServerTest extends DialFixture {
 
         manager.send(snapshot(1));
         CompletionStage<Void> sent = manager.sendSnapshot(
-                Envelope.of(snapshot(2)), SnapshotSource.of(new ByteArrayInputStream(new byte[10]), 10));
+                Envelope.of(snapshot(2)), SnapshotSource.of(ByteString.copyFrom(new byte[10])));
 
         assertThat(sent)
                 .failsWithin(Duration.ofSeconds(30))
@@ -179,7 +179,7 @@ class ForeignServerTest extends DialFixture {
                 manager.send(snapshot(1));
             } else if (request.equals(SNAPSHOT)) {
                 manager.sendSnapshot(
-                                Envelope.of(snapshot(1)), SnapshotSource.of(new ByteArrayInputStream(new byte[1]), 1))
+                                Envelope.of(snapshot(1)), SnapshotSource.of(ByteString.copyFrom(new byte[1])))
                         .exceptionally(failure -> null)
                         .toCompletableFuture()
                         .join();

@@ -9,7 +9,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.peer.PeerEnvironment;
-import dev.rafthttp.internal.snapshot.SnapshotScheduler;
+import dev.rafthttp.internal.snapshot.SnapshotRateLimiter;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.LogLines;
 import java.net.URI;
@@ -40,7 +40,7 @@ class PeerAwayIT {
                     environment,
                     http,
                     new RequestHeaders(environment),
-                    new SnapshotScheduler(environment.config(), environment.scheduler()),
+                    new SnapshotRateLimiter(environment.config(), environment.scheduler()),
                     new MemberId(TestMessages.REMOTE),
                     List.of(url),
                     Dialect.PUSH,

@@ -16,6 +16,7 @@ import static org.assertj.core.api.Assertions.assertThatNullPointerException;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
@@ -30,7 +31,6 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.TransportListener;
 import dev.rafthttp.testkit.LogLines;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.URI;
@@ -650,7 +650,7 @@ class PeerManagerTest {
         manager.addPeer(REMOTE, List.of(peer.url()));
         manager.start();
         CompletionStage<Void> snapshot = manager.sendSnapshot(
-                Envelope.of(snapshot(1)), SnapshotSource.of(new ByteArrayInputStream(new byte[10]), 10));
+                Envelope.of(snapshot(1)), SnapshotSource.of(ByteString.copyFrom(new byte[10])));
         String stream = dialect == Dialect.PUSH ? ScriptedPeer.STREAM_MESSAGE : ScriptedPeer.PULL_MESSAGE;
         await().until(() -> !peer.requests(stream).isEmpty()
                 && !peer.requests(ScriptedPeer.SNAPSHOT).isEmpty());

@@ -21,10 +21,10 @@ import dev.rafthttp.RaftTransport;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.ServerVersion;
-import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.TestConfig;
+import dev.rafthttp.fixture.TestSnapshots;
 import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.error.ClusterMismatchException;
 import dev.rafthttp.internal.error.FrameTooLargeException;
@@ -64,6 +64,9 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class SnapshotSenderIT {
     private static final String NO_CONTENT = "HTTP/1.1 204 No Content\r\nX-Etcd-Cluster-ID: c1\r\n\r\n";
+
+    /** A size that no test transfers completely. */
+    private static final long HUGE = 1L << 40;
 
     private final Reports reports = new Reports();
     private final Queue<ChunkedBody> bodies = new ConcurrentLinkedQueue<>();
@@ -127,7 +130,7 @@ class SnapshotSenderIT {
     }
 
     private CompletionStage<Void> send(Message message, InputStream data, long size) {
-        return manager.sendSnapshot(Envelope.of(message), SnapshotSource.of(data, size));
+        return manager.sendSnapshot(Envelope.of(message), TestSnapshots.readOnce(data, size));
     }
 
     private void expectReported(SnapshotStatus... statuses) {
@@ -186,38 +189,14 @@ class SnapshotSenderIT {
     }
 
     @Test
-    void shouldStreamDataIncrementally() throws Exception {
-        respond(NO_CONTENT);
-        start(config());
-        ArrivingParts snapshotData = new ArrivingParts(5);
-        CompletionStage<Void> outcome = manager.sendSnapshot(Envelope.of(snapshot(1)), snapshotData);
-
-        await().until(snapshotData::isAwaited);
-        snapshotData.arrive(new byte[] {1, 2, 3});
-        await().until(snapshotData::isAwaited);
-        snapshotData.arrive(new byte[] {4, 5});
-        await().until(snapshotData::isAwaited);
-        snapshotData.end();
-
-        awaitSuccess(outcome);
-        assertThat(bodies).singleElement().satisfies(body -> {
-            assertThat(body.isWhole()).isTrue();
-            assertThat(body.bytes()).endsWith(1, 2, 3, 4, 5);
-        });
-        assertThat(snapshotData.isClosed()).isTrue();
-    }
-
-    @Test
     void shouldNotWaitForSourceWhenSnapshotIsRejected() throws Exception {
         respondEarly(1, "HTTP/1.1 500 Internal Server Error\r\nContent-Length: 0\r\n\r\n");
         start(config());
-        ArrivingParts snapshotData = new ArrivingParts(5);
-        CompletionStage<Void> outcome = manager.sendSnapshot(Envelope.of(snapshot(1)), snapshotData);
+        TestSnapshotData snapshotData = TestSnapshotData.blocking(100_000);
+        CompletionStage<Void> outcome = send(snapshot(1), snapshotData, HUGE);
 
         assertThat(failureOf(outcome)).hasMessageContaining("500");
         assertThat(snapshotData.isClosed()).isTrue();
-        // Data that arrives after the failure is ignored.
-        snapshotData.arrive(new byte[] {1, 2, 3});
     }
 
     @Test
@@ -272,20 +251,17 @@ class SnapshotSenderIT {
     void shouldReportSuccessAndCloseSourceWhenAccepted(long size) throws Exception {
         respond(NO_CONTENT);
         start(config());
-        TestSnapshotData known = TestSnapshotData.of(size);
-        TestSnapshotData unknown = TestSnapshotData.of(size);
+        TestSnapshotData snapshotData = TestSnapshotData.of(size);
 
-        awaitSuccess(send(snapshot(1), known, size));
-        assertThat(known.isClosed()).isTrue();
-        awaitSuccess(send(snapshot(1), unknown, -1));
-        assertThat(unknown.isClosed()).isTrue();
+        awaitSuccess(send(snapshot(1), snapshotData, size));
+        assertThat(snapshotData.isClosed()).isTrue();
 
         assertThat(bodies)
-                .hasSize(2)
+                .hasSize(1)
                 .allSatisfy(body -> assertThat(body.bytes())
                         .hasSize(Long.BYTES + snapshot(1).getSerializedSize() + (int) size));
         assertThat(manager.activeSince(REMOTE)).isPresent();
-        expectReported(SnapshotStatus.FINISH, SnapshotStatus.FINISH);
+        expectReported(SnapshotStatus.FINISH);
     }
 
     /** The chunks must be small, because etcd aborts a request if no body data arrives for 5 seconds. */
@@ -330,7 +306,7 @@ class SnapshotSenderIT {
             respondEarly(read, response);
             TestSnapshotData snapshotData = TestSnapshotData.endless();
 
-            assertThat(failureOf(send(snapshot(1), snapshotData, -1))).isInstanceOf(type);
+            assertThat(failureOf(send(snapshot(1), snapshotData, HUGE))).isInstanceOf(type);
 
             assertThat(snapshotData.isClosed()).isTrue();
         }
@@ -356,7 +332,7 @@ class SnapshotSenderIT {
         start(pullConfig().snapshotTimeout(Duration.ofMillis(500)));
         TestSnapshotData snapshotData = TestSnapshotData.endless();
 
-        assertThat(failureOf(send(snapshot(1), snapshotData, -1))).isInstanceOf(PeerUnreachableException.class);
+        assertThat(failureOf(send(snapshot(1), snapshotData, HUGE))).isInstanceOf(PeerUnreachableException.class);
 
         assertThat(snapshotData.isClosed()).isTrue();
         expectReported(SnapshotStatus.FAILURE);
@@ -372,7 +348,7 @@ class SnapshotSenderIT {
         start(config());
         TestSnapshotData snapshotData = TestSnapshotData.endless();
 
-        assertThat(failureOf(send(snapshot(1), snapshotData, -1)))
+        assertThat(failureOf(send(snapshot(1), snapshotData, HUGE)))
                 .isInstanceOf(PeerUnreachableException.class)
                 .hasMessageStartingWith("failed to send snapshot to peer b2 at " + peer.url() + ": ");
 
@@ -385,7 +361,7 @@ class SnapshotSenderIT {
         manager = Transports.started(config(), reports, NOWHERE);
         TestSnapshotData snapshotData = TestSnapshotData.endless();
 
-        assertThat(failureOf(send(snapshot(1), snapshotData, -1))).isInstanceOf(PeerUnreachableException.class);
+        assertThat(failureOf(send(snapshot(1), snapshotData, HUGE))).isInstanceOf(PeerUnreachableException.class);
 
         assertThat(snapshotData.isClosed()).isTrue();
         expectReported(SnapshotStatus.FAILURE);
@@ -400,12 +376,12 @@ class SnapshotSenderIT {
                 Arguments.of(
                         TestSnapshotData.of(100_000),
                         65_536,
-                        "snapshot data exceeds its declared size of 65536 bytes (read 100000)"),
-                Arguments.of(TestSnapshotData.of(1), 0, "snapshot data exceeds its declared size of 0 bytes (read 1)"),
+                        "snapshot data exceeds its declared size of 65536 bytes"),
+                Arguments.of(TestSnapshotData.of(1), 0, "snapshot data exceeds its declared size of 0 bytes"),
                 Arguments.of(TestSnapshotData.failing(100_000, new IOException("disk error")), 100_000, "disk error"),
                 Arguments.of(
                         TestSnapshotData.failing(0, new IllegalStateException("bug")),
-                        -1,
+                        HUGE,
                         "cannot read snapshot data: IllegalStateException: bug"));
     }
 
@@ -433,7 +409,7 @@ class SnapshotSenderIT {
         start(pullConfig().snapshotTimeout(Duration.ofMillis(500)));
         TestSnapshotData snapshotData = TestSnapshotData.endless();
 
-        assertThat(failureOf(send(snapshot(1), snapshotData, -1)))
+        assertThat(failureOf(send(snapshot(1), snapshotData, HUGE)))
                 .isInstanceOf(PeerUnreachableException.class)
                 .hasMessageContaining("TimeoutException");
 
@@ -463,7 +439,7 @@ class SnapshotSenderIT {
         peer.on(SNAPSHOT, (headers, in, out) -> awaitRelease());
         start(config());
         TestSnapshotData snapshotData = TestSnapshotData.endless();
-        CompletionStage<Void> outcome = send(snapshot(1), snapshotData, -1);
+        CompletionStage<Void> outcome = send(snapshot(1), snapshotData, HUGE);
         await().until(() -> snapshotData.position() > 0);
 
         manager.removePeer(REMOTE);
@@ -478,7 +454,7 @@ class SnapshotSenderIT {
         peer.on(SNAPSHOT, (headers, in, out) -> awaitRelease());
         start(config());
         TestSnapshotData snapshotData = TestSnapshotData.endless();
-        CompletionStage<Void> outcome = send(snapshot(1), snapshotData, -1);
+        CompletionStage<Void> outcome = send(snapshot(1), snapshotData, HUGE);
         await().until(() -> snapshotData.position() > 0);
 
         manager.close();
@@ -493,7 +469,7 @@ class SnapshotSenderIT {
         respond(NO_CONTENT);
         start(config());
         TestSnapshotData snapshotData = TestSnapshotData.blocking(100_000);
-        CompletionStage<Void> outcome = send(snapshot(1), snapshotData, -1);
+        CompletionStage<Void> outcome = send(snapshot(1), snapshotData, HUGE);
         await().until(snapshotData::isBlocked);
 
         manager.removePeer(REMOTE);
@@ -512,7 +488,7 @@ class SnapshotSenderIT {
         int snapshots = 200;
         for (int i = 0; i < snapshots; i++) {
             TestSnapshotData snapshotData = TestSnapshotData.of(i * 500L);
-            CompletionStage<Void> outcome = send(snapshot(1), snapshotData, -1);
+            CompletionStage<Void> outcome = send(snapshot(1), snapshotData, i * 500L);
             int turns = i % 40 * 50;
             for (int turn = 0; turn < turns; turn++) {
                 Thread.onSpinWait();
@@ -532,7 +508,7 @@ class SnapshotSenderIT {
         start(config());
         await().until(() -> lane(manager, Lane.MESSAGE).attached());
         for (int i = 0; i < 8; i++) {
-            send(snapshot(i), TestSnapshotData.endless(), -1);
+            send(snapshot(i), TestSnapshotData.endless(), HUGE);
         }
         await().until(() -> peer.requests(SNAPSHOT).size() == 1);
 
@@ -546,11 +522,11 @@ class SnapshotSenderIT {
         peer.on(SNAPSHOT, (headers, in, out) -> awaitRelease());
         start(config());
         for (int i = 0; i < 8; i++) {
-            send(snapshot(1), TestSnapshotData.endless(), -1);
+            send(snapshot(1), TestSnapshotData.endless(), HUGE);
         }
         TestSnapshotData ninth = TestSnapshotData.endless();
 
-        assertThat(failureOf(send(snapshot(1), ninth, -1)))
+        assertThat(failureOf(send(snapshot(1), ninth, HUGE)))
                 .hasMessage("cannot send snapshot to peer b2: limit of 8 concurrent snapshots reached");
 
         assertThat(ninth.isClosed()).isTrue();
@@ -561,7 +537,7 @@ class SnapshotSenderIT {
     void shouldNotBlockPeerRemovalWhenSourceCloseHangs() throws Exception {
         peer.on(SNAPSHOT, (headers, in, out) -> awaitRelease());
         start(pullConfig().concurrentSnapshots(1));
-        send(snapshot(1), TestSnapshotData.endless(), -1);
+        send(snapshot(1), TestSnapshotData.endless(), HUGE);
         InputStream slowToClose = new ByteArrayInputStream(new byte[1]) {
             @Override
             public void close() throws IOException {
@@ -582,7 +558,7 @@ class SnapshotSenderIT {
         start(config());
         TestSnapshotData snapshotData = TestSnapshotData.endless();
 
-        assertThat(failureOf(send(snapshot(1).toBuilder().setTo(0xee).build(), snapshotData, -1)))
+        assertThat(failureOf(send(snapshot(1).toBuilder().setTo(0xee).build(), snapshotData, HUGE)))
                 .hasMessage("member ee is not a peer");
 
         assertThat(snapshotData.isClosed()).isTrue();
@@ -595,11 +571,11 @@ class SnapshotSenderIT {
         TestSnapshotData early = TestSnapshotData.endless();
         TestSnapshotData late = TestSnapshotData.endless();
 
-        assertThat(failureOf(send(snapshot(1), early, -1)))
+        assertThat(failureOf(send(snapshot(1), early, HUGE)))
                 .hasMessage("cannot send snapshot to peer b2: transport is not running");
         await().until(() -> reports.snapshots().size() == 1);
         manager.close();
-        assertThat(failureOf(send(snapshot(1), late, -1)))
+        assertThat(failureOf(send(snapshot(1), late, HUGE)))
                 .hasMessageEndingWith("peer b2: it has been removed or closed");
 
         assertThat(early.isClosed()).isTrue();
@@ -611,13 +587,9 @@ class SnapshotSenderIT {
     void shouldThrowWithoutClosingSourceWhenArgumentIsInvalid() {
         TestSnapshotData snapshotData = TestSnapshotData.endless();
 
-        assertThatThrownBy(() -> send(heartbeat(1), snapshotData, -1))
+        assertThatThrownBy(() -> send(heartbeat(1), snapshotData, HUGE))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("message type must be MsgSnap, but is MsgHeartbeat");
-        assertThatThrownBy(() -> send(snapshot(1), snapshotData, -2))
-                .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("invalid snapshot size -2");
-
         assertThat(snapshotData.isClosed()).isFalse();
         assertThat(reports.snapshots()).isEmpty();
     }

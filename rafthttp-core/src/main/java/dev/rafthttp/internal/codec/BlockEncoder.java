@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  * docs/reference/protocol.md. Not thread-safe.
  */
 public final class BlockEncoder implements AutoCloseable {
+    /** The number of bytes that a block with a checksum adds to its payload. */
+    public static final int OVERHEAD_BYTES = BlockHeader.BYTES + BlockHeader.CHECKSUM_BYTES;
+
     private final @Nullable CRC32C checksum;
     private final Compression.@Nullable Compressor compressor;
     private final BlockBuffer buffer;

@@ -7,9 +7,12 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.SnapshotProgress.RetryReason;
 import dev.rafthttp.SnapshotProgress.State;
+import dev.rafthttp.internal.codec.BlockReader;
+import dev.rafthttp.internal.error.CorruptFrameException;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.internal.error.NodeDetachedException;
+import dev.rafthttp.internal.memory.CompressionContexts;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.LocalNode.Recipient;
 import dev.rafthttp.internal.peer.Peer;
@@ -18,7 +21,7 @@ import dev.rafthttp.internal.peer.SnapshotReceipt;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.snapshot.UploadRequest.Complete;
 import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
-import dev.rafthttp.internal.snapshot.UploadRequest.Part;
+import dev.rafthttp.internal.snapshot.UploadRequest.PartData;
 import dev.rafthttp.internal.snapshot.UploadResponse.Accepted;
 import dev.rafthttp.internal.snapshot.UploadResponse.Rejected;
 import dev.rafthttp.internal.snapshot.UploadResponse.Status;
@@ -32,10 +35,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
-import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -48,7 +48,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The receiving side of one upload. Appends the parts in order, verifies the content and delivers the snapshot.
+ * The receiving side of one upload. Appends each intact block, verifies the content and delivers the snapshot.
  * Confined to the executor of {@link Uploads}. Slow file operations run in the background, so that they do not delay
  * responses.
  */
@@ -81,17 +81,18 @@ final class InboundUpload {
     private final PartialFile file;
     private final SnapshotReceipt receipt;
 
-    /**
-     * Parts that arrived out of order, keyed by offset. The response to each part is deferred until the part is
-     * appended.
-     */
-    private final NavigableMap<Long, EarlyPart> early = new TreeMap<>();
-
     private Phase phase = Phase.LOADING;
     private String id = "";
-    private long announced = -1;
+    private long announced;
     private boolean inline;
     private long received;
+
+    /** The algorithm that the last offer's response allowed. */
+    private Optional<Compression> compression = Optional.empty();
+
+    // The reader and the offset of the part that is arriving.
+    private @Nullable BlockReader part;
+    private long partOffset;
 
     /** Bytes that may be written before free space is checked again. */
     private long allowance;
@@ -105,8 +106,6 @@ final class InboundUpload {
 
     /** The final result, which is sent in response to any request that arrives after the upload has ended. */
     private UploadResponse result = Status.PENDING;
-
-    private record EarlyPart(Part part, Consumer<UploadResponse> responder) {}
 
     private record HeldRequest(Runnable repeat, Consumer<UploadResponse> responder) {}
 
@@ -185,9 +184,9 @@ final class InboundUpload {
         lastRequestNanos = environment.scheduler().nanoTime();
         try {
             if (phase == Phase.ENDED) {
-                responder.accept(request instanceof Part && result == Status.DONE ? lost() : result);
-            } else if (request instanceof Part part) {
-                onPart(part, responder);
+                responder.accept(request instanceof PartData && result == Status.DONE ? lost() : result);
+            } else if (request instanceof PartData data) {
+                responder.accept(onPartData(data));
             } else if (phase != Phase.OPEN) {
                 hold(new HeldRequest(repeat, responder));
             } else if (request instanceof Offer offer) {
@@ -209,7 +208,7 @@ final class InboundUpload {
     }
 
     private Accepted accept(Offer offer) throws IOException {
-        rejectEarlyParts(lost());
+        closePart();
         if (!id.isEmpty()) {
             receipt.meter().retried(RetryReason.CONNECTION, "resumed at byte " + file.length());
         }
@@ -220,74 +219,86 @@ final class InboundUpload {
         id = UUID.randomUUID().toString();
         receipt.meter().setTotal(announced);
         receipt.meter().resumed(file.length());
+        CompressionContexts contexts = environment.memory().compressionContexts();
+        compression = environment
+                .config()
+                .compression()
+                .filter(own -> contexts.isAvailable())
+                .map(contexts::counted);
         return new Accepted(
                 id,
                 file.length(),
                 file.digest(),
-                maxPartBytes(),
-                environment.config().compression().map(Compression::name).stream()
-                        .toList());
-    }
-
-    private int maxPartBytes() {
-        return UploadRequest.maxPartBytes(environment.memory().maxBytes() / 2);
+                compression.map(Compression::name).stream().toList());
     }
 
     // Part handling.
 
-    private void onPart(Part part, Consumer<UploadResponse> responder) {
-        long end = part.offset() + part.bytes();
-        String range = "bytes " + part.offset() + " to " + end + " of the snapshot at term "
-                + Long.toUnsignedString(term) + ", index " + Long.toUnsignedString(index);
-        if (!part.isIntact()) {
-            sender.stats().checksumMismatch(Lane.PIPELINE);
-            receipt.meter().retried(RetryReason.DAMAGED, "checksum mismatch in " + range);
-            responder.accept(new Rejected(RejectionReason.CHECKSUM_MISMATCH, range));
-        } else if (announced >= 0 && end > announced && !part.isCompressed()) {
-            responder.accept(new Rejected(
-                    RejectionReason.INVALID_UPLOAD,
-                    "part exceeds the declared snapshot size of " + announced + " bytes: " + range));
-        } else if (phase != Phase.OPEN
-                || part.offset() < file.length()
-                || early.containsKey(part.offset())
-                || (part.offset() > file.length() && early.size() >= UploadRequest.MAX_PARTS)) {
-            responder.accept(new Rejected(
-                    RejectionReason.OFFSET_MISMATCH,
-                    "received " + range + ", but the upload is at offset " + file.length()));
-        } else {
-            early.put(part.offset(), new EarlyPart(part, responder));
-            appendDue();
-        }
-    }
-
-    private void appendDue() {
-        try {
-            for (EarlyPart next = early.get(file.length()); next != null; next = early.get(file.length())) {
-                append(next.part);
-                early.remove(next.part.offset());
-                next.responder.accept(Status.DONE);
+    private UploadResponse onPartData(PartData data) throws IOException {
+        if (phase == Phase.OPEN && data.position() == 0 && data.offset() == file.length()) {
+            closePart();
+            if (compression.isPresent()
+                    && !environment.memory().compressionContexts().isAvailable()) {
+                return new Rejected(RejectionReason.POST_OUT_OF_MEMORY, "all compression contexts are in use");
             }
-            syncIfDue();
-        } catch (IOException | RuntimeException | Error e) {
-            failOnDisk(e);
+            part = new BlockReader(true, compression, environment.memory(), this::onChecksumMismatch);
+            partOffset = data.offset();
+        }
+        BlockReader blocks = part;
+        if (blocks == null || data.offset() != partOffset || data.position() != blocks.offset()) {
+            return new Rejected(
+                    RejectionReason.OFFSET_MISMATCH,
+                    "received a part at offset " + data.offset() + ", but the upload is at offset " + file.length());
+        }
+        try {
+            while (blocks.collect(data.bytes())) {
+                append(blocks.open());
+                blocks.release();
+            }
+        } catch (CorruptFrameException e) {
+            return damaged(String.valueOf(e.getMessage()));
+        } catch (FrameTooLargeException e) {
+            throw new SnapshotRejectedException(RejectionReason.INVALID_UPLOAD, String.valueOf(e.getMessage()));
+        }
+        syncIfDue();
+        if (data.isLast()) {
+            if (!blocks.isAtBlockBoundary()) {
+                return damaged("the body ends within a block");
+            }
+            closePart();
+        }
+        return Status.DONE;
+    }
+
+    private void onChecksumMismatch() {
+        sender.stats().checksumMismatch(Lane.PIPELINE);
+        receipt.meter().retried(RetryReason.DAMAGED, "checksum mismatch after byte " + file.length());
+    }
+
+    private Rejected damaged(String problem) {
+        closePart();
+        return new Rejected(RejectionReason.CHECKSUM_MISMATCH, "part at offset " + partOffset + ": " + problem);
+    }
+
+    private void closePart() {
+        BlockReader blocks = part;
+        part = null;
+        if (blocks != null) {
+            blocks.close();
         }
     }
 
-    private void append(Part part) throws IOException {
-        List<ByteBuffer> content =
-                PartCompressor.contentOf(part, environment.config().compression(), maxPartBytes());
-        int bytes = content.stream().mapToInt(ByteBuffer::remaining).sum();
-        if (announced >= 0 && file.length() + bytes > announced) {
+    private void append(ByteBuffer content) throws IOException {
+        int bytes = content.remaining();
+        if (file.length() + bytes > announced) {
             throw new SnapshotRejectedException(
                     RejectionReason.INVALID_UPLOAD,
-                    "part at offset " + part.offset() + " exceeds the declared upload size of " + announced + " bytes");
+                    "part at offset " + partOffset + " exceeds the declared upload size of " + announced + " bytes");
         }
         if (bytes > allowance) {
             allowance = directory.reserve(bytes);
         }
-        for (ByteBuffer piece : content) {
-            file.append(piece);
-        }
+        file.append(content);
         allowance -= bytes;
         received += bytes;
         receipt.meter().add(bytes);
@@ -322,9 +333,8 @@ final class InboundUpload {
             receipt.meter().retried(RetryReason.DAMAGED, reason);
             throw new SnapshotRejectedException(RejectionReason.DIGEST_MISMATCH, reason);
         }
-        rejectEarlyParts(lost());
+        closePart();
         enter(Phase.COMPLETING);
-        receipt.meter().setTotal(file.length());
         receipt.meter().enter(State.COMPLETING);
         hold(waiting);
         environment.executor().execute(this::handOver);
@@ -473,7 +483,7 @@ final class InboundUpload {
         } else {
             receipt.failed(received);
         }
-        rejectEarlyParts(outcome);
+        closePart();
         if (phase == Phase.LOADING) {
             respondToHeld(outcome);
         }
@@ -481,12 +491,6 @@ final class InboundUpload {
     }
 
     // Deferred requests.
-
-    private void rejectEarlyParts(UploadResponse rejection) {
-        List<EarlyPart> waiting = List.copyOf(early.values());
-        early.clear();
-        waiting.forEach(each -> each.responder.accept(rejection));
-    }
 
     private void hold(HeldRequest request) {
         respondToHeld(Status.PENDING);

@@ -9,7 +9,6 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.security.MessageDigest;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,7 +53,7 @@ final class PartialFile implements Closeable {
     }
 
     ByteString digest() {
-        return Sha256.peek(digest, List.of());
+        return Sha256.peek(digest);
     }
 
     void append(ByteBuffer bytes) throws IOException {

@@ -1,10 +1,8 @@
 package dev.rafthttp.internal.snapshot;
 
 import com.google.protobuf.ByteString;
-import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import java.util.List;
 
 /** SHA-256 helpers for upload content. */
 final class Sha256 {
@@ -18,15 +16,14 @@ final class Sha256 {
         }
     }
 
-    /**
-     * Returns the digest that would result from adding {@code further} to {@code soFar}, without modifying either
-     * argument.
-     */
-    static ByteString peek(MessageDigest soFar, List<ByteBuffer> further) {
+    /** Returns the digest of the bytes so far, without resetting it. */
+    static ByteString peek(MessageDigest soFar) {
+        return ByteString.copyFrom(copy(soFar).digest());
+    }
+
+    static MessageDigest copy(MessageDigest soFar) {
         try {
-            MessageDigest copy = (MessageDigest) soFar.clone();
-            further.forEach(piece -> copy.update(piece.duplicate()));
-            return ByteString.copyFrom(copy.digest());
+            return (MessageDigest) soFar.clone();
         } catch (CloneNotSupportedException e) {
             throw new IllegalStateException("cannot clone SHA-256 digest from provider " + soFar.getProvider(), e);
         }

@@ -1,11 +1,9 @@
 package dev.rafthttp.internal.snapshot;
 
 import dev.rafthttp.RaftTransportException;
-import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
-import dev.rafthttp.raftpb.Message;
 import java.net.URI;
 
 /** Sends the HTTP requests for snapshots to one peer. Thread-safe; no method blocks. */
@@ -22,8 +20,7 @@ public interface SnapshotClient {
     Cancellable request(URI url, UploadRequest request, Outcome outcome);
 
     /** Prepares a transfer that sends the snapshot in a single {@code POST /raft/snapshot} request, as etcd does. */
-    SnapshotTransfer post(
-            Message message, SourceReader data, SnapshotDelivery delivery, SnapshotScheduler.Share pacing);
+    SnapshotTransfer post(BodyWriter body, SnapshotDelivery delivery);
 
     /** Receives the outcome of a request. */
     interface Outcome {
@@ -36,7 +33,11 @@ public interface SnapshotClient {
         /** Called if the server does not support the path or method. */
         void unsupported(RaftTransportException cause);
 
-        /** Called if the peer did not respond. A {@link FrameTooLargeException} indicates a proxy's body size limit. */
-        void failed(RaftTransportException cause);
+        /**
+         * Called if the peer did not respond.
+         *
+         * @param status the status of a proxy's response, or 0 if there was none
+         */
+        void failed(int status, RaftTransportException cause);
     }
 }

@@ -9,13 +9,18 @@ import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
+import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.SnapshotMetadata;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -29,9 +34,13 @@ import org.jspecify.annotations.Nullable;
  * then sent as a resumable upload, or as a single post if the peer does not support uploads. Thread-safe.
  */
 public final class SnapshotSender {
+
+    /** The memory that a running transfer needs for its read buffer and one block. */
+    private static final int TRANSFER_BYTES = 200 << 10;
+
     private final PeerEnvironment environment;
     private final Peer peer;
-    private final SnapshotScheduler.Share share;
+    private final SnapshotRateLimiter rate;
     private final SnapshotClient client;
     private final RateLimitedLogger fallbackLog;
     private final Set<Job> inFlight = new CopyOnWriteArraySet<>();
@@ -43,17 +52,24 @@ public final class SnapshotSender {
      */
     private final List<Long> reserved = new ArrayList<>();
 
-    public SnapshotSender(PeerEnvironment environment, Peer peer, SnapshotScheduler scheduler, SnapshotClient client) {
+    /**
+     * The running snapshots by group. Each group sends one at a time, so that it cannot occupy all of the peer's slots.
+     * The map's monitor also guards {@link #waiting}.
+     */
+    private final Map<Long, Job> running = new HashMap<>();
+
+    private final Set<Job> waiting = new LinkedHashSet<>();
+
+    public SnapshotSender(PeerEnvironment environment, Peer peer, SnapshotRateLimiter rate, SnapshotClient client) {
         this.environment = environment;
         this.peer = peer;
-        this.share = scheduler.newShare();
+        this.rate = rate;
         fallbackLog = new RateLimitedLogger(SnapshotSender.class, environment.scheduler()::nanoTime);
         this.client = client;
     }
 
     /** Implements {@code RaftTransport.sendSnapshot} or, if {@code inline}, {@code sendInlineSnapshot}. */
     public CompletionStage<Boolean> send(long group, Message message, SnapshotSource source, boolean inline) {
-        SourceReader data = new SourceReader(source, environment.executor());
         int ofGroup;
         int ofAll;
         synchronized (reserved) {
@@ -63,7 +79,7 @@ public final class SnapshotSender {
         }
         Job job;
         try {
-            job = new Job(message, data, inline, SnapshotDelivery.begin(peer, group, message, ofGroup, ofAll));
+            job = new Job(message, source, inline, SnapshotDelivery.begin(peer, group, message, ofGroup, ofAll));
         } catch (RaftTransportException e) {
             unreserve(group);
             return unsent(source, e);
@@ -71,8 +87,11 @@ public final class SnapshotSender {
             unreserve(group);
             throw e;
         }
-        inFlight.add(job);
-        share.enqueue(job);
+        synchronized (running) {
+            waiting.add(job);
+            inFlight.add(job);
+        }
+        startNext();
         if (peer.isClosed()) {
             close();
         }
@@ -82,6 +101,37 @@ public final class SnapshotSender {
             }
         });
         return job.outcome.minimalCompletionStage();
+    }
+
+    /** Returns the number of slots, which is reduced if all peers together could use over a third of the budget. */
+    private long slots() {
+        long affordable = environment.memory().maxBytes() / 3 / environment.memory().peers() / TRANSFER_BYTES;
+        return Math.max(1, Math.min(environment.config().capacities().concurrentSnapshots(), affordable));
+    }
+
+    private void startNext() {
+        Optional<Job> next;
+        synchronized (running) {
+            if (running.size() >= slots()) {
+                return;
+            }
+            next = waiting.stream()
+                    .filter(job -> !running.containsKey(job.group()))
+                    .findFirst();
+            next.ifPresent(job -> {
+                waiting.remove(job);
+                running.put(job.group(), job);
+            });
+        }
+        next.ifPresent(Job::start);
+    }
+
+    private void release(Job job) {
+        synchronized (running) {
+            waiting.remove(job);
+            running.remove(job.group(), job);
+        }
+        startNext();
     }
 
     private void unreserve(long group) {
@@ -112,7 +162,7 @@ public final class SnapshotSender {
     }
 
     /** Tracks one snapshot from queueing to completion. */
-    private final class Job implements SnapshotScheduler.Ticket {
+    private final class Job {
         private final Message message;
         private final SourceReader data;
         private final SnapshotDelivery delivery;
@@ -123,24 +173,28 @@ public final class SnapshotSender {
         private @Nullable SnapshotTransfer transfer;
         private @Nullable RaftTransportException endCause;
 
-        Job(Message message, SourceReader data, boolean inline, SnapshotDelivery delivery) {
+        Job(Message message, SnapshotSource source, boolean inline, SnapshotDelivery delivery) {
             this.inline = inline;
             this.message = message;
-            this.data = data;
             this.delivery = delivery;
-            delivery.meter().setTotal(data.size() < 0 ? -1 : data.size() + message.getSerializedSize() + Long.BYTES);
+            this.data = new SourceReader(
+                    source,
+                    environment.executor(),
+                    cause -> end(new PeerUnreachableException(
+                            "failed to send snapshot" + LogText.ofGroup(delivery.group()) + " to peer " + peer.id()
+                                    + ": " + cause.getMessage(),
+                            cause)));
+            delivery.meter().setTotal(data.size() + message.getSerializedSize() + Long.BYTES);
         }
 
-        @Override
-        public long group() {
+        long group() {
             return delivery.group();
         }
 
-        @Override
-        public void start() {
+        void start() {
+            delivery.chargeBuffer(BodyWriter.BUFFER_BYTES);
             if (peer.dialect() == Dialect.PUSH) {
-                run(() -> new SnapshotUpload(
-                        environment, peer, share, client, message, data, inline, delivery, this::fallBack));
+                run(this::newUpload);
             } else if (inline) {
                 withdraw();
             } else if (group() == Envelope.NO_GROUP) {
@@ -149,6 +203,13 @@ public final class SnapshotSender {
                 fail(new PeerUnreachableException("cannot send snapshot" + LogText.ofGroup(group()) + " to peer "
                         + peer.id() + ": etcd's dialect does not support groups"));
             }
+        }
+
+        private SnapshotTransfer newUpload() {
+            SnapshotContent content = SnapshotContent.ofUpload(message, data);
+            SnapshotMetadata metadata = message.getSnapshot().getMetadata();
+            Offer offer = new Offer(group(), metadata.getTerm(), metadata.getIndex(), content.length(), inline);
+            return new SnapshotUpload(environment, peer, rate, client, content, offer, delivery, this::fallBack);
         }
 
         /** Handles a peer or proxy that does not support uploads. */
@@ -177,7 +238,12 @@ public final class SnapshotSender {
 
         private void post() {
             delivery.negotiated(false, Optional.empty());
-            run(() -> client.post(message, data, delivery, share));
+            run(() -> {
+                SnapshotContent content = SnapshotContent.ofPost(message, data);
+                return client.post(
+                        new BodyWriter(environment.scheduler(), rate, delivery, content, 0, content.length(), null),
+                        delivery);
+            });
         }
 
         private void run(Supplier<SnapshotTransfer> factory) {
@@ -243,7 +309,7 @@ public final class SnapshotSender {
         private void finish(Runnable completion) {
             // Release the slot asynchronously. Releasing it starts the next snapshot, so a long queue of failing
             // snapshots would otherwise recurse until the stack overflows.
-            environment.executor().execute(() -> share.release(this));
+            environment.executor().execute(() -> release(this));
             data.close(() -> {
                 if (inFlight.remove(this)) {
                     unreserve(group());

@@ -4,8 +4,8 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.SnapshotProgress.RetryReason;
-import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.memory.CompressionContexts;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
@@ -15,35 +15,37 @@ import dev.rafthttp.internal.snapshot.UploadRequest.Complete;
 import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
 import dev.rafthttp.internal.snapshot.UploadRequest.Part;
 import dev.rafthttp.internal.snapshot.UploadResponse.Accepted;
+import dev.rafthttp.internal.snapshot.UploadResponse.Status;
 import dev.rafthttp.internal.util.Backoff;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.FatalErrors;
 import dev.rafthttp.internal.util.LimitedExecutor;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
-import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.raftpb.SnapshotMetadata;
+import dev.rafthttp.spi.Compression;
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Drives one resumable upload: offers the snapshot, sends the missing bytes with a {@link PartSender}, and requests
- * completion. After a failure, it aborts all requests and retries the current step with backoff until the deadline
- * passes.
+ * Drives one resumable upload, one request at a time: offers the snapshot to learn the receiver's offset, sends parts
+ * from there, and requests completion. After any failure it offers again, with backoff, until the deadline passes.
  *
- * <p>Thread-safe. The {@link #owner} executor owns the state. Its tasks hash megabytes of data, so they never run on a
- * caller's thread.
+ * <p>Thread-safe. The {@link #owner} executor owns the state.
  */
-final class SnapshotUpload implements SnapshotTransfer, UploadRequests.Listener {
+final class SnapshotUpload implements SnapshotTransfer {
+
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotUpload.class);
 
     /**
@@ -54,7 +56,7 @@ final class SnapshotUpload implements SnapshotTransfer, UploadRequests.Listener 
 
     /**
      * The maximum deadline extension, as a multiple of the snapshot timeout. The deadline is extended while the
-     * receiver reports that it is still working.
+     * receiver reports that it is still working, and while the sender verifies the stored bytes.
      */
     private static final int MAX_EXTENSIONS = 19;
 
@@ -62,8 +64,16 @@ final class SnapshotUpload implements SnapshotTransfer, UploadRequests.Listener 
     private static final long MAX_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
+    /** The maximum intended duration of a part. It is well below the request timeouts of proxies. */
+    private static final long MAX_PART_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    /** The minimum interval between polls while the receiver is still working. */
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+    private static final int LENGTH_REQUIRED = 411;
+    private static final int CONTENT_TOO_LARGE = 413;
+
     private enum State {
-        OFFERING,
         SENDING,
         COMPLETING,
         DONE
@@ -78,22 +88,41 @@ final class SnapshotUpload implements SnapshotTransfer, UploadRequests.Listener 
 
     private final PeerEnvironment environment;
     private final Peer peer;
-    private final SnapshotScheduler.Share pacing;
+    private final SnapshotRateLimiter rate;
+    private final SnapshotClient client;
+    private final SnapshotContent content;
+    private final Offer offer;
     private final SnapshotDelivery delivery;
-    private final Supplier<Offer> offer;
     private final Consumer<RaftTransportException> fallback;
     private final Executor owner;
-    private final UploadBuffer buffer;
-    private final UploadWindow window;
-    private final UploadRequests requests;
+    private final PartSize partSize = new PartSize();
     private final Backoff backoff;
     private final CompletableFuture<Void> outcome = new CompletableFuture<>();
 
-    private State state = State.OFFERING;
+    private State state = State.SENDING;
     private Completion completion = Completion.NOT_REQUESTED;
 
-    /** Sends the parts for the last accepted offer. Null until an offer has been accepted. */
-    private @Nullable PartSender parts;
+    /** The response to the last accepted offer, or null if there has been none. */
+    private @Nullable Accepted accepted;
+
+    /** The request in flight. */
+    private @Nullable Exchange exchange;
+
+    /** Incremented whenever the current step is abandoned, so that its late events are ignored. */
+    private int attempt;
+
+    // The length and the digest of the content that the receiver is known to have. The digest is never modified.
+    private long offset;
+    private MessageDigest digest = Sha256.create();
+
+    /** The highest offset that has been written. Exceeding it is progress, even before the part is confirmed. */
+    private long maxWritten;
+
+    /** Whether a proxy rejects chunked requests, which rules out compression. */
+    private boolean needsLength;
+
+    /** Doubles the response timeout after a timeout, until a part succeeds. */
+    private int timeoutMultiplier = 1;
 
     private Cancellable ticks = Cancellable.NONE;
     private long deadlineNanos;
@@ -108,30 +137,22 @@ final class SnapshotUpload implements SnapshotTransfer, UploadRequests.Listener 
     SnapshotUpload(
             PeerEnvironment environment,
             Peer peer,
-            SnapshotScheduler.Share pacing,
+            SnapshotRateLimiter rate,
             SnapshotClient client,
-            Message message,
-            SourceReader data,
-            boolean inline,
+            SnapshotContent content,
+            Offer offer,
             SnapshotDelivery delivery,
             Consumer<RaftTransportException> fallback) {
         this.environment = environment;
         this.peer = peer;
-        this.pacing = pacing;
+        this.rate = rate;
+        this.client = client;
+        this.content = content;
+        this.offer = offer;
         this.delivery = delivery;
         this.fallback = fallback;
-        // The buffer must hold all parts in flight, plus the next part to send.
-        int bufferParts = UploadRequest.MAX_PARTS + 1;
-        int maxPartBytes =
-                UploadRequest.partBytes(pacing.bufferBytes(environment.memory().maxBytes() / 3) / bufferParts);
         owner = new LimitedExecutor(environment.executor(), 1);
-        buffer = new UploadBuffer(message, data, bufferParts * maxPartBytes);
-        delivery.chargeBuffer(buffer.capacity());
-        window = new UploadWindow(maxPartBytes);
-        requests = new UploadRequests(environment, this::post, client, delivery::url, this);
         backoff = new Backoff(MIN_BACKOFF_NANOS, MAX_BACKOFF_NANOS, environment.random());
-        SnapshotMetadata metadata = message.getSnapshot().getMetadata();
-        offer = () -> new Offer(delivery.group(), metadata.getTerm(), metadata.getIndex(), buffer.length(), inline);
     }
 
     @Override
@@ -159,15 +180,7 @@ final class SnapshotUpload implements SnapshotTransfer, UploadRequests.Listener 
         owner.execute(() -> {
             try {
                 if (state != State.DONE) {
-                    long confirmed = buffer.start();
                     event.run();
-                    if (state == State.SENDING) {
-                        sendParts();
-                    }
-                    if (buffer.start() > confirmed) {
-                        backoff.reset();
-                        resetDeadline();
-                    }
                 }
             } catch (RuntimeException | Error e) {
                 FatalErrors.report(e);
@@ -176,50 +189,116 @@ final class SnapshotUpload implements SnapshotTransfer, UploadRequests.Listener 
         });
     }
 
-    private void offer() {
-        state = State.OFFERING;
-        requests.send(offer.get(), (response, nanos) -> {
-            window.confirmed(0, nanos);
-            onAccepted((Accepted) response);
+    /** Returns an executor for events that are void if the current step is abandoned. */
+    private Executor inThisAttempt() {
+        int current = attempt;
+        return event -> post(() -> {
+            if (attempt == current) {
+                event.run();
+            }
         });
     }
 
-    private void onAccepted(Accepted accepted) {
-        if (completion != Completion.NOT_REQUESTED && accepted.offset() != buffer.end()) {
+    private void schedule(long delayNanos, Runnable step) {
+        Executor events = inThisAttempt();
+        environment.scheduler().schedule(() -> events.execute(step), delayNanos);
+    }
+
+    private long now() {
+        return environment.scheduler().nanoTime();
+    }
+
+    private String id() {
+        return Objects.requireNonNull(accepted).id();
+    }
+
+    private void offer() {
+        request(offer, response -> onAccepted((Accepted) response));
+    }
+
+    private void onAccepted(Accepted response) {
+        if (completion != Completion.NOT_REQUESTED && response.offset() != content.length()) {
             // Do not upload again, because that could deliver the snapshot twice.
             fail(error("outcome unknown: the peer lost the upload before confirming completion", null));
             return;
         }
         completion = Completion.NOT_REQUESTED;
+        accepted = response;
         delivery.begun();
-        if (parts != null) {
-            parts.close();
-        }
-        parts = new PartSender(environment, accepted, buffer, window, pacing, requests, delivery);
-        state = State.SENDING;
-    }
-
-    private void sendParts() {
-        PartSender sender = Objects.requireNonNull(parts);
-        switch (sender.advance()) {
-            case IN_PROGRESS ->
-                buffer.read(this::post, this::onRead, cause -> end(error(String.valueOf(cause.getMessage()), cause)));
-            case STORED -> complete();
-            case MISMATCH -> {
-                interrupt(
-                        RetryReason.DATA_CHANGED,
-                        error("the peer's partial upload does not match the snapshot data", null));
-                requests.schedule(
-                        backoff.nextNanos(),
-                        () -> requests.send(new Cancel(sender.id()), (response, nanos) -> offer()));
-            }
-            case CANNOT_REWIND -> fail(errorAfterRetries("cannot rewind the snapshot data to restart the upload"));
+        ByteBuffer buffer = ByteBuffer.allocate((int) Math.min(BodyWriter.BUFFER_BYTES, response.offset()));
+        if (response.offset() > content.length()) {
+            discardStored();
+        } else if (response.offset() < offset) {
+            verify(response, 0, Sha256.create(), buffer);
+        } else {
+            verify(response, offset, Sha256.copy(digest), buffer);
         }
     }
 
-    private void onRead() {
-        delivery.meter().setTotal(buffer.length());
-        resetDeadline();
+    /** Hashes the content up to the receiver's offset, and continues from there if the receiver has the same bytes. */
+    private void verify(Accepted response, long from, MessageDigest soFar, ByteBuffer buffer) {
+        if (from < response.offset()) {
+            Executor events = inThisAttempt();
+            content.data().execute(() -> {
+                soFar.update(content.read(from, response.offset(), buffer));
+                events.execute(() -> {
+                    extendDeadline();
+                    verify(response, from + buffer.limit(), soFar, buffer);
+                });
+            });
+        } else if (Sha256.peek(soFar).equals(response.sha256())) {
+            continueAt(from, soFar);
+        } else {
+            discardStored();
+        }
+    }
+
+    private void discardStored() {
+        interrupt(RetryReason.DATA_CHANGED, error("the peer's partial upload does not match the snapshot data", null));
+        schedule(backoff.nextNanos(), () -> request(new Cancel(id()), response -> offer()));
+    }
+
+    private void continueAt(long stored, MessageDigest storedDigest) {
+        if (stored > offset) {
+            backoff.reset();
+            resetDeadline();
+        }
+        offset = stored;
+        digest = storedDigest;
+        delivery.meter().resumed(offset);
+        if (offset < content.length()) {
+            sendPart();
+        } else {
+            complete();
+        }
+    }
+
+    private long partBytes() {
+        return Math.min(partSize.bytes(), content.length() - offset);
+    }
+
+    private void sendPart() {
+        CompressionContexts contexts = environment.memory().compressionContexts();
+        List<String> encodings = Objects.requireNonNull(accepted).encodings();
+        Optional<Compression> compression = environment
+                .config()
+                .compression()
+                .filter(own -> !needsLength && encodings.contains(own.name()) && contexts.isAvailable())
+                .map(contexts::counted);
+        delivery.negotiated(true, compression.map(Compression::name));
+
+        long start = now();
+        long end = offset + partBytes();
+        MessageDigest next = Sha256.copy(digest);
+        PartEncoder encoder = new PartEncoder(environment, delivery, next, compression);
+        BodyWriter body = new BodyWriter(environment.scheduler(), rate, delivery, content, offset, end, encoder);
+        request(new Part(id(), offset, body), response -> {
+            timeoutMultiplier = 1;
+            // A proxy may read a part at once and forward it slowly, so the whole part must fit in the timeouts.
+            long timeout = Math.min(responseTimeoutNanos(), timeoutNanos());
+            partSize.succeeded(now() - start, Math.min(MAX_PART_NANOS, timeout / 2));
+            continueAt(end, next);
+        });
     }
 
     private void complete() {
@@ -228,8 +307,7 @@ final class SnapshotUpload implements SnapshotTransfer, UploadRequests.Listener 
             completion = Completion.REQUESTED;
         }
         delivery.meter().enter(SnapshotProgress.State.COMPLETING);
-        String id = Objects.requireNonNull(parts).id();
-        requests.send(new Complete(id, buffer.end(), buffer.digestBefore(buffer.end())), (response, nanos) -> {
+        request(new Complete(id(), offset, Sha256.peek(digest)), response -> {
             stop();
             delivery.delivered();
             outcome.complete(null);
@@ -243,25 +321,36 @@ final class SnapshotUpload implements SnapshotTransfer, UploadRequests.Listener 
     }
 
     private void resetDeadline() {
-        deadlineNanos = environment.scheduler().nanoTime() + timeoutNanos();
+        deadlineNanos = now() + timeoutNanos();
         extensionLeftNanos = MAX_EXTENSIONS * timeoutNanos();
     }
 
-    @Override
-    public void pending() {
-        long extension =
-                Math.min(environment.scheduler().nanoTime() + timeoutNanos() - deadlineNanos, extensionLeftNanos);
+    private void extendDeadline() {
+        long extension = Math.min(now() + timeoutNanos() - deadlineNanos, extensionLeftNanos);
         deadlineNanos += extension;
         extensionLeftNanos -= extension;
     }
 
-    private void tick() {
+    private long responseTimeoutNanos() {
         long streamTimeout = environment.config().timers().streamTimeout().toNanos();
-        long responseTimeout = peer.health().detector().closeNanos(streamTimeout);
-        if (environment.scheduler().nanoTime() - deadlineNanos > 0) {
-            fail(errorAfterRetries("upload stalled and timed out at byte " + buffer.start()));
-        } else if (requests.timeOut(responseTimeout)) {
-            window.timedOut();
+        return timeoutMultiplier * peer.health().detector().closeNanos(streamTimeout);
+    }
+
+    private void tick() {
+        long lastActivityNanos = exchange == null ? now() : exchange.startNanos;
+        BodyWriter body = bodyInFlight();
+        if (body != null) {
+            lastActivityNanos = body.lastWriteNanos();
+            if (body.position() > maxWritten) {
+                maxWritten = body.position();
+                resetDeadline();
+            }
+        }
+        if (now() - deadlineNanos > 0) {
+            String detail = lastError == null ? "" : "; last error: " + lastError.getMessage();
+            fail(error("upload stalled and timed out at byte " + offset + detail, lastError));
+        } else if (now() - lastActivityNanos > responseTimeoutNanos()) {
+            timeoutMultiplier = 2;
             retry(RetryReason.TIMEOUT, error("timed out waiting for a response", null));
         } else {
             delivery.meter().reportIfDue();
@@ -270,19 +359,16 @@ final class SnapshotUpload implements SnapshotTransfer, UploadRequests.Listener 
 
     // Failure handling.
 
-    @Override
-    public void rejected(RejectionReason rejection, RaftTransportException cause) {
+    private void onRejected(RejectionReason rejection, RaftTransportException cause) {
         switch (rejection) {
             case CHECKSUM_MISMATCH -> retry(RetryReason.DAMAGED, cause);
             case DIGEST_MISMATCH -> {
                 completion = Completion.NOT_REQUESTED;
-                state = State.OFFERING;
+                state = State.SENDING;
                 retry(RetryReason.DAMAGED, cause);
             }
-            // BODY_ENCODED can also mean that the upload was lost: a receiver that has restarted with compression
-            // disabled rejects a compressed part before it looks up the upload ID.
-            case UNKNOWN_UPLOAD, OFFSET_MISMATCH, BODY_ENCODED -> {
-                state = State.OFFERING;
+            case UNKNOWN_UPLOAD, OFFSET_MISMATCH -> {
+                state = State.SENDING;
                 retry(RetryReason.UPLOAD_LOST, cause);
             }
             case NOT_RUNNING, NO_NODE, SENDER_NOT_FOUND, TOO_MANY_CONNECTIONS, POST_OUT_OF_MEMORY, SNAPSHOTS_TOO_MANY ->
@@ -299,9 +385,8 @@ final class SnapshotUpload implements SnapshotTransfer, UploadRequests.Listener 
         }
     }
 
-    @Override
-    public void unsupported(RaftTransportException cause) {
-        if (parts == null) {
+    private void onUnsupported(RaftTransportException cause) {
+        if (accepted == null) {
             stop();
             fallback.accept(cause);
         } else {
@@ -311,18 +396,13 @@ final class SnapshotUpload implements SnapshotTransfer, UploadRequests.Listener 
         }
     }
 
-    @Override
-    public void failed(UploadRequest request, RaftTransportException cause) {
-        if (cause instanceof FrameTooLargeException && request instanceof Part part) {
-            window.limitParts(part.bytes() / 2);
-            retry(RetryReason.PART_TOO_LARGE, cause);
-        } else {
-            retry(RetryReason.CONNECTION, cause);
-        }
+    private void onFailed(int status, RaftTransportException cause) {
+        needsLength |= status == LENGTH_REQUIRED;
+        retry(status == CONTENT_TOO_LARGE ? RetryReason.PART_TOO_LARGE : RetryReason.CONNECTION, cause);
     }
 
     private void retry(RetryReason reason, RaftTransportException cause) {
-        if (parts == null
+        if (accepted == null
                 && failures + 1 >= MAX_INITIAL_ATTEMPTS * peer.urls().urls().size()) {
             fail(cause);
             return;
@@ -334,15 +414,21 @@ final class SnapshotUpload implements SnapshotTransfer, UploadRequests.Listener 
             }
             delivery.changeUrl();
         }
-        requests.schedule(backoff.nextNanos(), state == State.COMPLETING ? this::complete : this::offer);
+        schedule(backoff.nextNanos(), state == State.COMPLETING ? this::complete : this::offer);
     }
 
     private void interrupt(RetryReason reason, RaftTransportException cause) {
         lastError = cause;
-        requests.abortAll();
-        window.failed();
+        BodyWriter body = bodyInFlight();
+        if (body != null) {
+            switch (reason) {
+                case PART_TOO_LARGE -> partSize.tooLarge(partBytes());
+                case TIMEOUT -> partSize.timedOut();
+                default -> partSize.failed(body.position() - offset);
+            }
+        }
+        abandonStep();
         if (state != State.COMPLETING) {
-            state = State.OFFERING;
             delivery.meter().enter(SnapshotProgress.State.RESUMING);
         }
         delivery.meter().retried(reason, String.valueOf(cause.getMessage()));
@@ -351,20 +437,16 @@ final class SnapshotUpload implements SnapshotTransfer, UploadRequests.Listener 
                 ? Level.WARN
                 : delivery.group() == Envelope.NO_GROUP ? Level.INFO : Level.DEBUG;
         // Logs the 1st, 2nd, 4th, 8th failure and so on.
-        if (Integer.bitCount(++failures) == 1 && parts != null) {
+        if (Integer.bitCount(++failures) == 1 && accepted != null) {
             LOG.atLevel(level)
                     .log(
                             "snapshot{} to peer {} interrupted at byte {} ({}): {}; resuming",
                             LogText.ofGroup(delivery.group()),
                             peer.id(),
-                            buffer.start(),
+                            offset,
                             reason.label(),
                             cause.getMessage());
         }
-    }
-
-    private RaftTransportException errorAfterRetries(String problem) {
-        return error(lastError == null ? problem : problem + "; last error: " + lastError.getMessage(), lastError);
     }
 
     private RaftTransportException error(String problem, @Nullable Throwable cause) {
@@ -384,9 +466,76 @@ final class SnapshotUpload implements SnapshotTransfer, UploadRequests.Listener 
     private void stop() {
         state = State.DONE;
         ticks.cancel();
-        requests.abortAll();
-        if (parts != null) {
-            parts.close();
+        abandonStep();
+    }
+
+    // Requests.
+
+    private void request(UploadRequest request, Consumer<UploadResponse> onSuccess) {
+        Exchange next = new Exchange(request, onSuccess);
+        exchange = next;
+        next.abort = client.request(delivery.url(), request, next);
+    }
+
+    private @Nullable BodyWriter bodyInFlight() {
+        return exchange != null && exchange.request instanceof Part part ? part.body() : null;
+    }
+
+    private void abandonStep() {
+        attempt++;
+        if (exchange != null) {
+            exchange.abort.cancel();
+        }
+        endExchange();
+    }
+
+    private void endExchange() {
+        BodyWriter body = bodyInFlight();
+        if (body != null) {
+            body.close();
+        }
+        exchange = null;
+    }
+
+    /** One request. Passes its outcome to the owner, and repeats it while the receiver is still working. */
+    private final class Exchange implements SnapshotClient.Outcome {
+        private final UploadRequest request;
+        private final Consumer<UploadResponse> onSuccess;
+        private final Executor events = inThisAttempt();
+        private final long startNanos = now();
+        private Cancellable abort = Cancellable.NONE;
+
+        Exchange(UploadRequest request, Consumer<UploadResponse> onSuccess) {
+            this.request = request;
+            this.onSuccess = onSuccess;
+        }
+
+        @Override
+        public void responded(UploadResponse response) {
+            events.execute(() -> {
+                endExchange();
+                if (response == Status.PENDING) {
+                    extendDeadline();
+                    schedule(Math.max(0, startNanos + POLL_NANOS - now()), () -> request(request, onSuccess));
+                } else {
+                    onSuccess.accept(response);
+                }
+            });
+        }
+
+        @Override
+        public void rejected(RejectionReason rejection, RaftTransportException cause) {
+            events.execute(() -> onRejected(rejection, cause));
+        }
+
+        @Override
+        public void unsupported(RaftTransportException cause) {
+            events.execute(() -> onUnsupported(cause));
+        }
+
+        @Override
+        public void failed(int status, RaftTransportException cause) {
+            events.execute(() -> onFailed(status, cause));
         }
     }
 }

@@ -4,10 +4,10 @@ import com.google.protobuf.ByteString;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
-import dev.rafthttp.internal.snapshot.UploadRequest.Part;
 import dev.rafthttp.internal.snapshot.UploadResponse.Accepted;
 import dev.rafthttp.internal.util.LogText;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
@@ -35,14 +35,11 @@ public final class UploadHeaders {
     public static final String LENGTH = "Upload-Length";
     public static final String OFFSET = "Upload-Offset";
     public static final String COMPLETE = "Upload-Complete";
-    public static final String LIMIT = "Upload-Limit";
     public static final String CONTENT_DIGEST = "Content-Digest";
     public static final String REPR_DIGEST = "Repr-Digest";
 
-    /** Offer response header: the supported compression algorithms for parts (RFC 7694). */
+    /** Offer response header: the supported compression algorithms for the blocks of a part. */
     public static final String ACCEPT_ENCODING = "Accept-Encoding";
-
-    public static final String CONTENT_ENCODING = "Content-Encoding";
 
     /** The content type of a part. */
     public static final String PARTIAL_UPLOAD = "application/partial-upload";
@@ -54,8 +51,7 @@ public final class UploadHeaders {
     private static final Pattern TERM_AND_INDEX =
             Pattern.compile("(?:([1-9]\\d{0,19})/)?(\\d{1,20})-(\\d{1,20})(;inline)?");
     private static final Pattern LOCATION = Pattern.compile(".*" + Protocol.UPLOADS_PATH + "/([A-Za-z0-9-]{1,64})");
-    private static final Pattern MAX_APPEND_SIZE = member("max-append-size=(\\d{1,15})");
-    private static final Pattern CRC32C = member("crc32c=:([A-Za-z0-9+/]{6})(?:==)?:");
+    private static final Pattern CHECKSUM = member("crc32c=:([A-Za-z0-9+/]{6})(?:==)?:");
     private static final Pattern SHA_256 = member("sha-256=:([A-Za-z0-9+/]{43})=?:");
 
     private final Function<String, @Nullable String> header;
@@ -84,21 +80,17 @@ public final class UploadHeaders {
         return Protocol.UPLOADS_PATH + "/" + id;
     }
 
-    public static String limit(int maxPartBytes) {
-        return "max-append-size=" + maxPartBytes;
-    }
-
-    public static String crc32c(int checksum) {
-        return "crc32c=:"
-                + Base64.getEncoder()
-                        .encodeToString(ByteBuffer.allocate(Integer.BYTES)
-                                .putInt(checksum)
-                                .array()) + ":";
-    }
-
     /** Returns the {@link #CONTENT_DIGEST} value for a body. */
     public static String crc32c(List<ByteBuffer> body) {
-        return crc32c(Part.of("", 0, body).crc32c());
+        return "crc32c=:" + Base64.getEncoder().encodeToString(checksum(body)) + ":";
+    }
+
+    private static byte[] checksum(List<ByteBuffer> body) {
+        CRC32C checksum = new CRC32C();
+        body.forEach(piece -> checksum.update(piece.duplicate()));
+        return ByteBuffer.allocate(Integer.BYTES)
+                .putInt((int) checksum.getValue())
+                .array();
     }
 
     /** Returns whether {@link #CONTENT_DIGEST} contains a CRC32C for {@link #isDamaged} to verify. */
@@ -114,9 +106,9 @@ public final class UploadHeaders {
      * Returns whether a body does not match the CRC32C in {@link #CONTENT_DIGEST}. Other digest algorithms are ignored.
      */
     public boolean isDamaged(List<ByteBuffer> body) {
+        Matcher stated = CHECKSUM.matcher(contentDigest());
         return hasChecksum()
-                && !(CRC32C.matcher(contentDigest()).matches()
-                        && checksum() == Part.of("", 0, body).crc32c());
+                && !(stated.matches() && Arrays.equals(Base64.getDecoder().decode(stated.group(1)), checksum(body)));
     }
 
     public static String sha256(ByteString digest) {
@@ -127,7 +119,7 @@ public final class UploadHeaders {
     public Offer offer() {
         String expected = "TERM-INDEX or GROUP/TERM-INDEX (unsigned 64-bit decimal integers)";
         Matcher name = match(SNAPSHOT, TERM_AND_INDEX, expected);
-        long length = header.apply(LENGTH) == null ? -1 : number(LENGTH);
+        long length = number(LENGTH);
         try {
             long group = name.group(1) == null ? Envelope.NO_GROUP : Long.parseUnsignedLong(name.group(1));
             return new Offer(
@@ -143,13 +135,10 @@ public final class UploadHeaders {
 
     /** Parses the response to an offer. */
     public Accepted accepted() {
-        long limit = Long.parseLong(
-                match(LIMIT, MAX_APPEND_SIZE, "max-append-size=BYTES").group(1));
         return new Accepted(
                 match("Location", LOCATION, location("ID")).group(1),
                 offset(),
                 digest(STORED_DIGEST),
-                (int) Math.min(limit, UploadRequest.MAX_PART_BYTES),
                 List.of(Objects.requireNonNullElse(header.apply(ACCEPT_ENCODING), "")
                         .strip()
                         .toLowerCase(Locale.ROOT)
@@ -167,13 +156,6 @@ public final class UploadHeaders {
 
     public long offset() {
         return number(OFFSET);
-    }
-
-    /** Parses the CRC32C of a part. */
-    public int checksum() {
-        return ByteBuffer.wrap(Base64.getDecoder()
-                        .decode(match(CONTENT_DIGEST, CRC32C, "crc32c=:BASE64:").group(1)))
-                .getInt();
     }
 
     /** Parses a SHA-256 digest header. */

@@ -13,8 +13,7 @@ public sealed interface UploadResponse {
      * @param sha256 the digest of the stored bytes
      * @param encodings the supported compression algorithms for parts
      */
-    record Accepted(String id, long offset, ByteString sha256, int maxPartBytes, List<String> encodings)
-            implements UploadResponse {}
+    record Accepted(String id, long offset, ByteString sha256, List<String> encodings) implements UploadResponse {}
 
     /** A response without details. */
     enum Status implements UploadResponse {

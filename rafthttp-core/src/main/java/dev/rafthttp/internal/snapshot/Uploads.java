@@ -101,11 +101,6 @@ public final class Uploads {
         return environment.config().timers().snapshotTimeout().toNanos();
     }
 
-    /** Returns the maximum body size of a part. */
-    public int maxPartBytes() {
-        return UploadRequest.maxPartBytes(environment.memory().maxBytes() / 2);
-    }
-
     /** Returns whether a peer has an upload with this ID. Checked before reading the body of a part. */
     public boolean knows(Peer sender, String id) {
         InboundUpload upload = byId.get(id);
@@ -121,8 +116,7 @@ public final class Uploads {
     /**
      * Handles a request without blocking.
      *
-     * @param responder called once with the response. Must not throw. If the request is a part, its body remains in use
-     *     until this call
+     * @param responder called once with the response. Must not throw.
      */
     public void handle(Peer sender, UploadRequest request, Consumer<UploadResponse> responder) {
         owner.execute(() -> dispatch(sender, request, responder));

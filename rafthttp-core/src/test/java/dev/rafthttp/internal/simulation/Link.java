@@ -76,7 +76,7 @@ final class Link implements PeerListener {
                 network.poster(this));
         this.dialers = new Dialers(environment, network.connector(owner, peer), peer);
         this.snapshots = new SnapshotSender(
-                environment, peer, owner.snapshotScheduler, new SnapshotRequests(world, network, owner, to));
+                environment, peer, owner.snapshotRateLimiter, new SnapshotRequests(world, network, owner, to));
     }
 
     CompletionStage<Void> sendSnapshot(Message message, SnapshotSource data) {

@@ -14,7 +14,7 @@ import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.RequestHistory;
 import dev.rafthttp.internal.peer.RequestId;
 import dev.rafthttp.internal.peer.WriteScheduler;
-import dev.rafthttp.internal.snapshot.SnapshotScheduler;
+import dev.rafthttp.internal.snapshot.SnapshotRateLimiter;
 import dev.rafthttp.internal.snapshot.Uploads;
 import dev.rafthttp.internal.stats.Listeners;
 import dev.rafthttp.internal.stats.RaftReports;
@@ -63,7 +63,7 @@ final class Member implements RaftCallback {
     /** Groups for which a dropped message was reported. */
     final Set<Long> droppedGroups = new TreeSet<>();
 
-    final SnapshotScheduler snapshotScheduler;
+    final SnapshotRateLimiter snapshotRateLimiter;
 
     /** The upload receiver, or null if this member does not support uploads. */
     @Nullable Uploads uploads;
@@ -99,7 +99,7 @@ final class Member implements RaftCallback {
         this.received = config.memory();
         this.reports = new RaftReports(this, host, host, TransportHooks.NONE);
         this.writes = new WriteScheduler(host, 1 + world.random.nextInt(3), host);
-        this.snapshotScheduler = new SnapshotScheduler(config, host);
+        this.snapshotRateLimiter = new SnapshotRateLimiter(config, host);
     }
 
     /** Sets the member's snapshot directory. Called only in runs that send snapshots. */

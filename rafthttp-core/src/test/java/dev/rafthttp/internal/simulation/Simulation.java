@@ -302,7 +302,7 @@ final class Simulation {
                 case 0, 1 -> restart(end, nanos);
                 case 2 -> changePeer(end, nanos);
                 case 3 -> end.slowDown(10 * nanos);
-                case 4 -> member(from).snapshotScheduler.setRate(anySnapshotRate());
+                case 4 -> member(from).snapshotRateLimiter.setRate(anySnapshotRate());
                 default -> {}
             }
         });

@@ -73,11 +73,9 @@ class SimulationTest {
                             "lost INBOUND ETCD",
                             "renewed OUTBOUND PUSH",
                             "renewed INBOUND ETCD",
-                            "snapshot: seekable",
-                            "snapshot: stream",
+                            "snapshot: delivered",
                             "snapshot: beside a stalled peer",
                             "snapshot: not enough space",
-                            "snapshot: cannot rewind",
                             "snapshot: was removed",
                             "snapshot: single post");
             assertThat(RetryReason.values())

@@ -1,28 +1,29 @@
 package dev.rafthttp.internal.simulation;
 
+import com.google.protobuf.ByteString;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.fixture.TestSnapshots;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.RequestId;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
 import dev.rafthttp.internal.protocol.RejectionReason;
+import dev.rafthttp.internal.snapshot.BodyWriter;
 import dev.rafthttp.internal.snapshot.SnapshotClient;
-import dev.rafthttp.internal.snapshot.SnapshotScheduler;
 import dev.rafthttp.internal.snapshot.SnapshotTransfer;
-import dev.rafthttp.internal.snapshot.SourceReader;
 import dev.rafthttp.internal.snapshot.UploadRequest;
 import dev.rafthttp.internal.snapshot.UploadRequest.Part;
+import dev.rafthttp.internal.snapshot.UploadRequest.PartData;
 import dev.rafthttp.internal.snapshot.UploadResponse;
 import dev.rafthttp.internal.snapshot.UploadResponse.Rejected;
 import dev.rafthttp.internal.snapshot.Uploads;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
-import dev.rafthttp.raftpb.Message;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.ByteBuffer;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -46,7 +47,7 @@ final class SnapshotRequests implements SnapshotClient {
         this.network = network;
         this.client = client;
         this.server = server;
-        this.maxBodyBytes = world.chance(2) ? UploadRequest.MIN_PART_BYTES : Integer.MAX_VALUE;
+        this.maxBodyBytes = world.chance(2) ? 16 << 10 : Integer.MAX_VALUE;
     }
 
     @Override
@@ -73,8 +74,8 @@ final class SnapshotRequests implements SnapshotClient {
 
         Exchange(UploadRequest request, Outcome outcome) {
             this.outcome = outcome;
-            near = network.connect(client, server, far -> pass(far, request));
-            near.onClose(cause -> end(() -> outcome.failed(new PeerUnreachableException("no response: " + cause))));
+            near = network.connect(client, server, far -> open(far, request));
+            near.onClose(cause -> end(() -> outcome.failed(0, new PeerUnreachableException("no response: " + cause))));
             // Inject fewer faults into part requests, because they are far more frequent than other requests.
             if (isFault(request instanceof Part ? 40 : 6)) {
                 world.after(world.random.nextLong(5 * World.MILLIS), near::reset);
@@ -90,14 +91,33 @@ final class SnapshotRequests implements SnapshotClient {
 
         @Override
         public void cancel() {
-            end(() -> outcome.failed(new PeerUnreachableException("aborted")));
+            end(() -> outcome.failed(0, new PeerUnreachableException("aborted")));
             near.close(new IOException("aborted"));
         }
 
-        private void pass(Socket far, UploadRequest sent) {
-            UploadRequest request = sent instanceof Part part ? copy(part) : sent;
-            if (request instanceof Part part && part.bytes() > maxBodyBytes) {
-                far.send(() -> end(() -> outcome.failed(new FrameTooLargeException("413"))));
+        /** Collects a part's body, like a proxy that buffers requests. */
+        private void open(Socket far, UploadRequest request) {
+            if (!(request instanceof Part part)) {
+                pass(far, request);
+                return;
+            }
+            ByteArrayOutputStream body = new ByteArrayOutputStream();
+            // Copy each piece late, to detect a sender that reuses its buffer too early.
+            BodyWriter.Sink sink = (piece, isLast, then) -> client.host.execute(() -> {
+                body.writeBytes(ByteString.copyFrom(piece).toByteArray());
+                then.run();
+                if (isLast) {
+                    long length = part.body().length();
+                    world.require(length < 0 || length == body.size(), () -> "wrong Content-Length " + length);
+                    near.send(() -> pass(far, damage(part, body.toByteArray())));
+                }
+            });
+            client.host.execute(() -> part.body().writeTo(sink));
+        }
+
+        private void pass(Socket far, UploadRequest request) {
+            if (request instanceof PartData part && part.bytes().remaining() > maxBodyBytes) {
+                far.send(() -> end(() -> outcome.failed(413, new FrameTooLargeException("413"))));
             } else if (!isFault(40)) {
                 serve(far, request);
             } else {
@@ -110,23 +130,21 @@ final class SnapshotRequests implements SnapshotClient {
             }
         }
 
-        /**
-         * Copies a part's body. The copy is made as late as possible, to detect a sender that reuses its buffer too
-         * early.
-         */
-        private Part copy(Part part) {
-            ByteBuffer body = ByteBuffer.allocate(part.bytes());
-            part.body().forEach(piece -> body.put(piece.duplicate()));
-            List<ByteBuffer> pieces = List.of(body.flip());
-            isCorrupted = isFault(40);
+        /** Sometimes flips a bit, truncates the body, or replaces it with valid blocks of other content. */
+        private PartData damage(Part part, byte[] body) {
+            ByteBuffer bytes = ByteBuffer.wrap(body);
+            isCorrupted = isFault(10);
             if (isCorrupted) {
-                world.flipBit(body.array());
+                switch (world.random.nextInt(3)) {
+                    case 0 -> world.flipBit(body);
+                    case 1 -> bytes.limit(world.random.nextInt(body.length));
+                    default -> {
+                        byte[] other = new byte[(int) (part.body().position() - part.offset())];
+                        bytes = ByteBuffer.wrap(TestSnapshots.partBody(other));
+                    }
+                }
             }
-            // Sometimes recompute the checksum so that the corrupted part appears valid. Do not do this for compressed
-            // parts, which would fail to decompress.
-            return isCorrupted && !part.isCompressed() && world.chance(3)
-                    ? Part.of(part.id(), part.offset(), pieces)
-                    : new Part(part.id(), part.offset(), part.crc32c(), pieces, part.isCompressed());
+            return new PartData(part.id(), part.offset(), 0, bytes, true);
         }
 
         private void serve(Socket far, UploadRequest request) {
@@ -137,7 +155,7 @@ final class SnapshotRequests implements SnapshotClient {
                             id,
                             null,
                             (member, send) -> handle(member, request, send),
-                            cause -> end(() -> outcome.failed(cause))));
+                            cause -> end(() -> outcome.failed(0, cause))));
         }
 
         private void handle(Member member, UploadRequest request, Consumer<Runnable> send) {
@@ -176,8 +194,7 @@ final class SnapshotRequests implements SnapshotClient {
 
     /** A stub for etcd's single-request snapshot transfer. The real implementation is in other modules. */
     @Override
-    public SnapshotTransfer post(
-            Message message, SourceReader data, SnapshotDelivery delivery, SnapshotScheduler.Share pacing) {
+    public SnapshotTransfer post(BodyWriter body, SnapshotDelivery delivery) {
         CompletableFuture<Void> outcome = new CompletableFuture<>();
         return new SnapshotTransfer() {
             @Override

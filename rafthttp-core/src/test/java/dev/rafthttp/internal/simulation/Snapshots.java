@@ -8,7 +8,6 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.Snapshot;
 import dev.rafthttp.raftpb.SnapshotMetadata;
-import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -25,7 +24,7 @@ final class Snapshots {
 
     /** Substrings of the error messages that the simulation is expected to trigger. */
     private static final List<String> ERRORS =
-            List.of("not enough space", "cannot rewind", "was removed", "single post");
+            List.of("not enough space", "was removed", "single post");
 
     private final World world;
     private final Checker checker;
@@ -100,8 +99,7 @@ final class Snapshots {
                 .reduce((earlier, later) -> later)
                 .filter(each -> world.chance(3))
                 .orElseGet(() -> newContent(link, world.anyOf(List.of(0, 1_000, 90_000, 200_000, 200_000))));
-        boolean isSeekable = world.chance(2);
-        send(link, content, isSeekable, isSeekable || world.chance(2), failure -> {
+        send(link, content, failure -> {
             ERRORS.stream().filter(failure::contains).forEach(error -> checker.saw("snapshot: " + error));
             world.require(!failure.contains("cannot start snapshot transfer"), () -> failure);
         });
@@ -111,18 +109,14 @@ final class Snapshots {
         send(
                 link,
                 newContent(link, 50_000),
-                true,
-                true,
                 failure -> world.require(false, () -> "snapshot failed without a fault: " + failure));
     }
 
-    private void send(Link link, Content content, boolean isSeekable, boolean hasSize, Consumer<String> failed) {
+    private void send(Link link, Content content, Consumer<String> failed) {
         FileChannel channel = link.owner.disk().open(content.data);
         content.sent++;
         inFlight++;
-        SnapshotSource source = isSeekable
-                ? Disk.unchecked(() -> SnapshotSource.of(channel))
-                : SnapshotSource.of(Channels.newInputStream(channel), hasSize ? content.data.size() : -1);
+        SnapshotSource source = Disk.unchecked(() -> SnapshotSource.of(channel));
         link.sendSnapshot(content.message, source).whenComplete((done, failure) -> {
             inFlight--;
             require(!channel.isOpen(), content, "completed without closing its source");
@@ -130,7 +124,7 @@ final class Snapshots {
             unreported.merge(new Report(link.owner, link.to, status), 1, Integer::sum);
             if (failure == null) {
                 require(++content.finished <= content.arrived, content, "succeeded without being delivered");
-                checker.saw(isSeekable ? "snapshot: seekable" : "snapshot: stream");
+                checker.saw("snapshot: delivered");
             } else {
                 failed.accept(String.valueOf(failure.getMessage()));
             }

@@ -13,20 +13,18 @@ import dev.rafthttp.SnapshotProgress.RetryReason;
 import dev.rafthttp.SnapshotProgress.State;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
 import dev.rafthttp.internal.snapshot.UploadRequest.Complete;
 import dev.rafthttp.internal.snapshot.UploadRequest.Part;
+import dev.rafthttp.internal.snapshot.UploadRequest.PartData;
 import dev.rafthttp.internal.snapshot.UploadResponse.Rejected;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
-import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.FileSnapshotStore.Key;
 import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,8 +34,11 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -54,13 +55,15 @@ class SnapshotUploadTest {
     private final UploadFixture receiver = new UploadFixture(QUOTA);
 
     private final Peer peer = receiver.newPeer();
-    private final SnapshotScheduler pacing = new SnapshotScheduler(
-            PeerFixture.config(config -> config.concurrentSnapshots(2)), receiver.member.scheduler);
+    private final SnapshotRateLimiter pacing = new SnapshotRateLimiter(receiver.environment.config(), receiver.member.scheduler);
     private final SnapshotSender sender = new SnapshotSender(receiver.environment, peer, pacing, new Client());
     private final List<Part> parts = new ArrayList<>();
     private Predicate<UploadRequest> losesResponse = request -> false;
     private boolean isAlwaysPending;
     private int requests;
+
+    /** Returns true to keep a part from the receiver, like a proxy. */
+    private BiPredicate<Part, SnapshotClient.Outcome> intercepts = (part, outcome) -> false;
 
     /** A client with a latency of one millisecond per request. */
     private final class Client implements SnapshotClient {
@@ -78,10 +81,13 @@ class SnapshotUploadTest {
             }
             if (request instanceof Part part) {
                 parts.add(part);
+                if (intercepts.test(part, outcome)) {
+                    return Cancellable.NONE;
+                }
             }
             Consumer<UploadResponse> responder = response -> {
                 if (losesResponse.test(request)) {
-                    outcome.failed(new PeerUnreachableException("reset"));
+                    outcome.failed(0, new PeerUnreachableException("reset"));
                 } else if (response instanceof Rejected rejected) {
                     outcome.rejected(rejected.rejection(), new PeerUnreachableException(rejected.reason()));
                 } else {
@@ -89,12 +95,29 @@ class SnapshotUploadTest {
                 }
             };
             return receiver.member.scheduler.schedule(
-                    () -> receiver.uploads.handle(receiver.sender, request, responder), 1_000_000);
+                    request instanceof Part part
+                            ? () -> stream(part, responder)
+                            : () -> receiver.uploads.handle(receiver.sender, request, responder),
+                    1_000_000);
+        }
+
+        private void stream(Part part, Consumer<UploadResponse> responder) {
+            AtomicLong position = new AtomicLong();
+            part.body().writeTo((piece, isLast, then) -> {
+                PartData data =
+                        new PartData(part.id(), part.offset(), position.getAndAdd(piece.remaining()), piece, isLast);
+                receiver.uploads.handle(receiver.sender, data, response -> {
+                    if (isLast || response instanceof Rejected) {
+                        responder.accept(response);
+                    } else {
+                        then.run();
+                    }
+                });
+            });
         }
 
         @Override
-        public SnapshotTransfer post(
-                Message message, SourceReader data, SnapshotDelivery delivery, SnapshotScheduler.Share rate) {
+        public SnapshotTransfer post(BodyWriter body, SnapshotDelivery delivery) {
             throw new AssertionError("unexpected fallback to a single post");
         }
     }
@@ -105,10 +128,6 @@ class SnapshotUploadTest {
         return ByteString.copyFrom(data);
     }
 
-    private CompletableFuture<Void> send(long index, InputStream data, long size) {
-        return send(index, SnapshotSource.of(data, size));
-    }
-
     private CompletableFuture<Void> send(long index, SnapshotSource data) {
         return sender.send(0, UploadFixture.message(index), data, false)
                 .thenAccept(sent -> {})
@@ -116,7 +135,7 @@ class SnapshotUploadTest {
     }
 
     private CompletableFuture<Void> send(long index, ByteString data) {
-        return send(index, data.newInput(), data.size());
+        return send(index, SnapshotSource.of(data));
     }
 
     private static void assertFailed(CompletableFuture<Void> outcome, String why) {
@@ -136,7 +155,7 @@ class SnapshotUploadTest {
     /** Writes a partial snapshot file like the one that an interrupted upload would leave behind. */
     private Path writePartialFile(long index, ByteString data) throws IOException {
         Path file = new StagingDirectory(receiver.store)
-                .pathOf(receiver.sender.id(), new UploadRequest.Offer(0, 0, index, -1, false));
+                .pathOf(receiver.sender.id(), new UploadRequest.Offer(0, 0, index, 0, false));
         return Files.write(file, data.toByteArray());
     }
 
@@ -230,7 +249,7 @@ class SnapshotUploadTest {
     @Test
     void shouldAcceptSnapshotWhenAbandonedUploadsFillAllSlots() {
         for (int index = 10; index < 10 + SnapshotDelivery.MAX_PER_GROUP; index++) {
-            receiver.uploads.handle(receiver.sender, new UploadRequest.Offer(0, 0, index, -1, false), response -> {});
+            receiver.uploads.handle(receiver.sender, new UploadRequest.Offer(0, 0, index, 0, false), response -> {});
         }
 
         CompletableFuture<Void> outcome = send(1, data(1, 100));
@@ -268,19 +287,90 @@ class SnapshotUploadTest {
         assertThat(receiver.received).containsExactly(data);
     }
 
-    @Test
-    void shouldFailOnlyFirstAttemptWhenSourceCannotRewind() throws IOException {
-        ByteString data = data(1, 10 << 20);
-        writePartialFile(1, data(2, 9 << 20));
+    private List<Long> partKibibytes() {
+        return parts.stream().map(part -> part.body().length() >> 10).toList();
+    }
 
-        CompletableFuture<Void> first = send(1, data);
-        CompletableFuture<Void> second = send(1, data);
+    @Test
+    void shouldGrowPartsUntilProxyRejectsThem() {
+        intercepts = (part, outcome) -> {
+            boolean isTooLarge = part.body().length() > 1_000_000;
+            if (isTooLarge) {
+                outcome.failed(413, new PeerUnreachableException("too large"));
+            }
+            return isTooLarge;
+        };
+        ByteString data = data(1, 3_900 << 10);
+
+        CompletableFuture<Void> outcome = send(1, data);
         receiver.pass(ofSeconds(1));
 
-        assertFailed(first, "cannot rewind the snapshot data");
-        assertThat(second).isCompleted();
+        assertThat(outcome).isCompleted();
         assertThat(receiver.received).containsExactly(data);
-        assertReported(FAILURE, FINISH);
+        assertThat(partKibibytes()).startsWith(60L, 960L, 2_880L, 960L, 960L, 960L);
+    }
+
+    @Test
+    void shouldShrinkPartsAfterTimeoutAndGrowThemAgain() {
+        intercepts = (part, outcome) -> parts.size() == 2;
+
+        CompletableFuture<Void> outcome = send(1, data(1, 2 << 20));
+        receiver.pass(ofSeconds(29));
+
+        assertThat(outcome).isCompleted();
+        assertThat(partKibibytes()).startsWith(60L, 960L, 15L, 30L, 60L);
+    }
+
+    @Test
+    void shouldNotTimeOutWhenRateIsLoweredDuringLargePart() {
+        pacing.setRate(4 << 20);
+        CompletableFuture<Void> outcome = send(1, data(1, 10 << 20));
+        receiver.pass(ofSeconds(1));
+
+        pacing.setRate(SLOW);
+        receiver.pass(ofMinutes(2));
+
+        assertThat(outcome).isNotDone();
+        assertThat(progress().retries()).isEmpty();
+    }
+
+    @Test
+    void shouldStartAgainWhenReceiverLosesStoredBytes() throws IOException {
+        ByteString data = data(1, 10 * SLOW);
+        pacing.setRate(SLOW);
+        CompletableFuture<Void> outcome = send(1, data);
+        receiver.pass(ofSeconds(8));
+
+        Files.delete(receiver.files().get(0));
+        receiver.restart();
+        receiver.pass(ofSeconds(15));
+
+        assertThat(outcome).isCompleted();
+        assertThat(receiver.received).containsExactly(data);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 4", "10000, 1"})
+    void shouldLimitConcurrentSnapshotsPerPeer(int otherPeers, int slots) {
+        IntStream.range(0, otherPeers)
+                .forEach(other -> receiver.environment.memory().peerAdded());
+        isAlwaysPending = true;
+        Peer healthy = receiver.newPeer();
+
+        for (int i = 0; i < 20; i++) {
+            sender.send(i / 5, UploadFixture.message(1), SnapshotSource.of(ByteString.EMPTY), false);
+        }
+        sender.send(9, UploadFixture.message(1), SnapshotSource.of(ByteString.EMPTY), false);
+        new SnapshotSender(receiver.environment, healthy, pacing, new Client())
+                .send(0, UploadFixture.message(1), SnapshotSource.of(ByteString.EMPTY), false);
+        receiver.pass(ofSeconds(1));
+
+        assertThat(peer.status().snapshots())
+                .filteredOn(each -> each.state() != State.QUEUED)
+                .extracting(SnapshotProgress::group)
+                .hasSize(slots)
+                .doesNotHaveDuplicates();
+        assertThat(healthy.status().snapshots().get(0).state()).isEqualTo(State.RESUMING);
     }
 
     @ParameterizedTest
@@ -341,11 +431,13 @@ class SnapshotUploadTest {
     }
 
     @Test
-    void shouldDeletePartialFileWhenUploadExceedsQuota() throws IOException {
-        Path stored = Files.write(receiver.store.path(new Key(0, 1, 1)), new byte[QUOTA - 50_000]);
-
-        CompletableFuture<Void> outcome = send(1, data(1, 100_000).newInput(), -1);
+    void shouldDeletePartialFileWhenSpaceRunsOutDuringUpload() throws IOException {
+        pacing.setRate(1 << 20);
+        CompletableFuture<Void> outcome = send(1, data(1, 10 << 20));
         receiver.pass(ofSeconds(1));
+
+        Path stored = Files.write(receiver.store.path(new Key(0, 1, 1)), new byte[QUOTA / 2]);
+        receiver.pass(ofSeconds(10));
 
         assertFailed(outcome, "more bytes needed");
         assertThat(receiver.files()).containsExactly(stored);
@@ -371,7 +463,7 @@ class SnapshotUploadTest {
             CompletionStage<Boolean> outcome = sender.send(
                     group,
                     UploadFixture.message(1),
-                    SnapshotSource.of(data(1, 100).newInput(), 100),
+                    SnapshotSource.of(data(1, 100)),
                     false);
             receiver.pass(ofSeconds(1));
 

@@ -3,10 +3,11 @@ package dev.rafthttp.internal.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.rafthttp.fixture.TestSnapshots;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.snapshot.UploadRequest.Cancel;
 import dev.rafthttp.internal.snapshot.UploadRequest.Complete;
-import dev.rafthttp.internal.snapshot.UploadRequest.Part;
+import dev.rafthttp.internal.snapshot.UploadRequest.PartData;
 import dev.rafthttp.internal.snapshot.UploadResponse.Accepted;
 import dev.rafthttp.internal.snapshot.UploadResponse.Rejected;
 import dev.rafthttp.internal.snapshot.UploadResponse.Status;
@@ -116,8 +117,7 @@ public class UploadsFuzzTest {
                                         fields,
                                         "Location",
                                         UploadHeaders.OFFSET,
-                                        UploadHeaders.STORED_DIGEST,
-                                        UploadHeaders.LIMIT)
+                                        UploadHeaders.STORED_DIGEST)
                                 .accepted();
                 }
             } catch (IllegalArgumentException invalid) {
@@ -176,12 +176,16 @@ public class UploadsFuzzTest {
         }
 
         private void part(List<String> fields, ByteString body) {
-            Part intact = Part.of(id, offset(fields), List.of(body.asReadOnlyByteBuffer()));
-            int checksum = has(fields, 2)
-                    ? headers(fields, "", UploadHeaders.CONTENT_DIGEST).checksum()
-                    : intact.crc32c();
+            if (body.size() > 64 << 10) {
+                // The model assumes that a part is one block, which is stored completely or not at all.
+                return;
+            }
+            byte[] block = TestSnapshots.partBody(body.toByteArray());
+            if (has(fields, 2) && block.length > 0) {
+                block[Math.floorMod(fields.get(2).hashCode(), block.length)] ^= 1;
+            }
             String of = snapshot;
-            request(new Part(id, intact.offset(), checksum, intact.body(), false), response -> {
+            request(new PartData(id, offset(fields), 0, ByteBuffer.wrap(block), true), response -> {
                 if (response == Status.DONE) {
                     contents.merge(of, body, ByteString::concat);
                 }

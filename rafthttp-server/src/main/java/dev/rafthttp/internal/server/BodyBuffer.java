@@ -17,7 +17,7 @@ import java.util.function.Consumer;
 import org.eclipse.jetty.util.BufferUtil;
 
 /**
- * Buffers the body of a post, batch or upload part, enforcing a size limit, a minimum data rate and the memory budget.
+ * Buffers the body of a post or batch, enforcing a size limit, a minimum data rate and the memory budget.
  * Memory is reserved as bytes arrive, so a large Content-Length alone reserves none. Confined to the thread that reads
  * the body.
  */

@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.server;
 
 import dev.rafthttp.internal.error.MemoryLimitException;
+import dev.rafthttp.internal.jetty.ContentReader;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.LocalNode.Recipient;
 import dev.rafthttp.internal.peer.Peer;
@@ -11,7 +12,7 @@ import dev.rafthttp.internal.snapshot.UploadHeaders;
 import dev.rafthttp.internal.snapshot.UploadRequest;
 import dev.rafthttp.internal.snapshot.UploadRequest.Cancel;
 import dev.rafthttp.internal.snapshot.UploadRequest.Complete;
-import dev.rafthttp.internal.snapshot.UploadRequest.Part;
+import dev.rafthttp.internal.snapshot.UploadRequest.PartData;
 import dev.rafthttp.internal.snapshot.UploadResponse;
 import dev.rafthttp.internal.snapshot.UploadResponse.Accepted;
 import dev.rafthttp.internal.snapshot.UploadResponse.Rejected;
@@ -22,14 +23,12 @@ import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.nio.ByteBuffer;
-import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,6 +43,9 @@ final class UploadServlet extends HttpServlet {
             RejectionReason.INCOMPATIBLE_VERSION,
             RejectionReason.CLUSTER_ID_MISMATCH,
             RejectionReason.TO_FIELD_MISMATCH);
+
+    /** The memory that a part needs for an input buffer and its copy. */
+    private static final int PART_MEMORY_BYTES = 128 << 10;
 
     private final transient PeerEnvironment environment;
     private final transient ClusterGuard guard;
@@ -70,9 +72,7 @@ final class UploadServlet extends HttpServlet {
             if (id.isEmpty()) {
                 ClusterGuard.checkReceiving(recipient);
             }
-            if (!isCompressed(request)) {
-                ClusterGuard.checkNotEncoded(request);
-            }
+            ClusterGuard.checkNotEncoded(request);
             if (!id.isEmpty() && !uploads.knows(sender, id)) {
                 throw rejectionOf(Uploads.unknown());
             }
@@ -80,16 +80,6 @@ final class UploadServlet extends HttpServlet {
         } catch (RejectedException e) {
             new RejectedBody(environment, guard).rejectPost(request, e);
         }
-    }
-
-    private boolean isCompressed(HttpServletRequest request) {
-        List<String> encodings = Collections.list(request.getHeaders(UploadHeaders.CONTENT_ENCODING));
-        return encodings.size() == 1
-                && environment
-                        .config()
-                        .compression()
-                        .filter(own -> own.name().equalsIgnoreCase(encodings.get(0)))
-                        .isPresent();
     }
 
     private static void checkMethod(String method, List<String> allowed, HttpServletResponse response)
@@ -103,63 +93,29 @@ final class UploadServlet extends HttpServlet {
 
     private void handle(Uploads uploads, Peer sender, String id, HttpServletRequest request) throws RejectedException {
         UploadHeaders headers = new UploadHeaders(request::getHeader);
-        boolean isCompressed = isCompressed(request);
-        Function<List<ByteBuffer>, UploadRequest> withBody;
-        int limit = 0;
+        UploadRequest parsed;
         try {
             if (request.getMethod().equals("PATCH") && !headers.isComplete()) {
-                long offset = headers.offset();
-                int checksum = headers.checksum();
-                withBody = body -> new Part(id, offset, checksum, body, isCompressed);
-                limit = uploads.maxPartBytes();
-            } else {
-                UploadRequest bodiless = switch (request.getMethod()) {
-                    case "POST" -> headers.offer();
-                    case "PATCH" -> new Complete(id, headers.offset(), headers.digest(UploadHeaders.REPR_DIGEST));
-                    default -> new Cancel(id);
-                };
-                withBody = none -> bodiless;
+                new PartReader(uploads, sender, id, headers.offset(), request).reader.start();
+                return;
             }
+            parsed = switch (request.getMethod()) {
+                case "POST" -> headers.offer();
+                case "PATCH" -> new Complete(id, headers.offset(), headers.digest(UploadHeaders.REPR_DIGEST));
+                default -> new Cancel(id);
+            };
         } catch (IllegalArgumentException e) {
             throw rejectionOf(new Rejected(RejectionReason.INVALID_UPLOAD, String.valueOf(e.getMessage())));
         }
-        BodyBuffer.checkLength(request.getContentLengthLong(), limit);
-        // A proxy may forward the body chunked, without a Content-Length.
-        int capacity = request.getContentLengthLong() < 0 ? limit : request.getContentLength();
-        Quota.Charge charge = guard.uploadCharge(sender);
-        try {
-            charge.expect(capacity);
-        } catch (MemoryLimitException e) {
-            throw outOfMemory(e);
-        }
+        BodyBuffer.checkLength(request.getContentLengthLong(), 0);
         AsyncContext exchange = Exchanges.open(request);
-        BodyBuffer body = new BodyBuffer(environment, limit, request.getContentLengthLong(), charge);
-        Consumer<Throwable> onFailure = cause -> {
-            charge.close();
-            guard.rejectOrAbort(exchange, cause instanceof MemoryLimitException ? outOfMemory(cause) : cause);
-        };
-        Runnable onComplete = () -> {
-            UploadRequest complete = withBody.apply(body.takePieces());
-            try {
-                if (complete instanceof Part part && part.offset() > 0) {
-                    // Reserve memory for the input buffer. Even a small part retains that buffer while waiting for an
-                    // earlier part.
-                    charge.reserve(Quota.FREE_BYTES);
-                }
-            } catch (MemoryLimitException e) {
-                onFailure.accept(e);
-                return;
-            }
-            uploads.handle(sender, complete, result -> {
-                charge.close();
-                respond(exchange, result);
-            });
-        };
-        body.read(request, environment.executor(), onComplete, onFailure);
-    }
-
-    private static RejectedException outOfMemory(Throwable cause) {
-        return new RejectedException(RejectionReason.POST_OUT_OF_MEMORY, String.valueOf(cause.getMessage()), cause);
+        // Wait for the end of the empty body, which a proxy may forward chunked. It reserves no memory.
+        new BodyBuffer(environment, 0, 0, guard.uploadCharge(sender))
+                .read(
+                        request,
+                        environment.executor(),
+                        () -> uploads.handle(sender, parsed, result -> respond(exchange, result)),
+                        cause -> guard.rejectOrAbort(exchange, cause));
     }
 
     private static RejectedException rejectionOf(Rejected rejected) {
@@ -180,7 +136,6 @@ final class UploadServlet extends HttpServlet {
                 response.setHeader("Location", UploadHeaders.location(accepted.id()));
                 response.setHeader(UploadHeaders.OFFSET, Long.toString(accepted.offset()));
                 response.setHeader(UploadHeaders.STORED_DIGEST, UploadHeaders.sha256(accepted.sha256()));
-                response.setHeader(UploadHeaders.LIMIT, UploadHeaders.limit(accepted.maxPartBytes()));
                 if (!accepted.encodings().isEmpty()) {
                     response.setHeader(UploadHeaders.ACCEPT_ENCODING, String.join(", ", accepted.encodings()));
                 }
@@ -192,6 +147,75 @@ final class UploadServlet extends HttpServlet {
         } catch (RuntimeException e) {
             // The request was aborted before the result was available. The upload itself continues.
             LOG.debug("request already completed after a connection failure", e);
+        }
+    }
+
+    /** Passes a part's body to the upload as it arrives. Reading pauses while the upload writes to disk. */
+    private final class PartReader implements ContentReader.Sink {
+        private final Uploads uploads;
+        private final Peer sender;
+        private final String id;
+        private final long offset;
+        private final AsyncContext exchange;
+        private final Quota.Charge charge;
+        private final ContentReader reader;
+        private long position;
+
+        /** The upload's response to the last bytes. */
+        private volatile UploadResponse result = Status.DONE;
+
+        PartReader(Uploads uploads, Peer sender, String id, long offset, HttpServletRequest request) {
+            this.uploads = uploads;
+            this.sender = sender;
+            this.id = id;
+            this.offset = offset;
+            exchange = Exchanges.open(request);
+            charge = guard.uploadCharge(sender);
+            reader = new ContentReader(Exchanges.body(request), environment.executor(), this);
+        }
+
+        @Override
+        public boolean bytes(ByteBuffer chunk) throws RejectedException {
+            if (result instanceof Rejected rejected) {
+                throw rejectionOf(rejected);
+            }
+            if (!chunk.hasRemaining()) {
+                return true;
+            }
+            try {
+                charge.reserve(PART_MEMORY_BYTES);
+            } catch (MemoryLimitException e) {
+                throw new RejectedException(RejectionReason.POST_OUT_OF_MEMORY, String.valueOf(e.getMessage()), e);
+            }
+            pass(ByteBuffer.allocate(chunk.remaining()).put(chunk).flip(), false, response -> {
+                result = response;
+                reader.resume();
+            });
+            return false;
+        }
+
+        @Override
+        public void end() {
+            charge.close();
+            pass(ByteBuffer.allocate(0), true, response -> respond(exchange, response));
+        }
+
+        @Override
+        public void failed(Throwable cause) {
+            charge.close();
+            if (cause instanceof RejectedException rejection) {
+                new RejectedBody(environment, guard).rejectPost((HttpServletRequest) exchange.getRequest(), rejection);
+            } else {
+                // End the part to free its buffers. The connection is lost, so there is nobody to respond to.
+                pass(ByteBuffer.allocate(0), true, response -> {});
+                Exchanges.abort(exchange);
+            }
+        }
+
+        private void pass(ByteBuffer bytes, boolean isLast, Consumer<UploadResponse> then) {
+            PartData data = new PartData(id, offset, position, bytes, isLast);
+            position += bytes.remaining();
+            uploads.handle(sender, data, then);
         }
     }
 }

@@ -8,8 +8,8 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
-import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.fixture.TestSnapshots;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -137,7 +137,7 @@ class ClosingTest {
         URI url = transport.urls().get(0);
         try (Socket post = new Socket(url.getHost(), url.getPort())) {
             post.getOutputStream().write(post(message(MessageType.MsgHeartbeat).build()));
-            transport.sendSnapshot(Envelope.of(snapshot()), SnapshotSource.of(new BlockingSnapshotData(), -1));
+            transport.sendSnapshot(Envelope.of(snapshot()), TestSnapshots.readOnce(new BlockingSnapshotData(), 1));
             // Send more snapshots than the pool has threads, so that some reportSnapshot() callbacks are queued.
             int snapshots = 250;
             for (int i = 0; i < snapshots; i++) {

@@ -380,6 +380,7 @@ class SnapshotServletTest {
     @Test
     void shouldRejectSnapshotWhenStoreFails() throws Exception {
         Files.delete(directory);
+        Files.createFile(directory);
 
         Response response = ScriptedPeer.exchange(member, post(), BODY);
 
@@ -387,6 +388,7 @@ class SnapshotServletTest {
         assertThat(response.body()).startsWith("failed to save KV snapshot (").contains(directory.toString());
         assertThat(member.processed).isEmpty();
         assertThat(member.snapshotOutcomes).containsExactly("failed " + HEADER_BYTES);
+        Files.delete(directory);
         Files.createDirectory(directory);
     }
 

@@ -7,15 +7,13 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.CountedDeflate;
 import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.fixture.TestSnapshots;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
 import dev.rafthttp.internal.snapshot.UploadHeaders;
-import dev.rafthttp.internal.snapshot.UploadRequest;
-import dev.rafthttp.internal.snapshot.UploadRequest.Part;
 import dev.rafthttp.spi.Compression;
 import dev.rafthttp.spi.FileSnapshotStore;
-import dev.rafthttp.testkit.GeneratedData;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.IOException;
 import java.net.URI;
@@ -26,6 +24,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -35,6 +34,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests how the bodies of upload parts are read. */
 class UploadServletTest {
+    private static final int BYTES = 1 << 20;
+
+    private final byte[] body = TestSnapshots.partBody(new byte[BYTES]);
     private final Quota budget;
     private final CountedDeflate deflate = new CountedDeflate();
 
@@ -65,6 +67,7 @@ class UploadServletTest {
 
     private @Nullable String offer() throws IOException {
         peer.send(request("POST", Protocol.UPLOADS_PATH)
+                .with(UploadHeaders.LENGTH, Integer.toString(BYTES))
                 .with(UploadHeaders.SNAPSHOT, "1-1")
                 .bytes());
         return peer.readResponse().header("Location");
@@ -76,21 +79,13 @@ class UploadServletTest {
                 .with(UploadHeaders.COMPLETE, UploadHeaders.FALSE);
     }
 
-    private Request part(byte[] body) {
-        return part(location, body);
-    }
-
-    private static Request part(String location, byte[] body) {
-        int checksum = Part.of("", 0, List.of(ByteBuffer.wrap(body))).crc32c();
-        return request("PATCH", location)
-                .with(UploadHeaders.OFFSET, "0")
-                .with(UploadHeaders.CONTENT_DIGEST, UploadHeaders.crc32c(checksum));
+    private static Request part(String location) {
+        return request("PATCH", location).with(UploadHeaders.OFFSET, "0");
     }
 
     @Test
-    void shouldChargeOnlyReceivedBytesToUnauthenticatedQuota() throws IOException {
-        byte[] body = new byte[UploadRequest.MAX_PART_BYTES];
-        peer.send(part(body)
+    void shouldChargeUnauthenticatedQuotaOnlyWhileBodyArrives() throws IOException {
+        peer.send(part(location)
                 .with("Content-Length", Integer.toString(body.length))
                 .with("Expect", "100-continue")
                 .bytes());
@@ -98,7 +93,7 @@ class UploadServletTest {
         assertThat(budget.usedBytes()).isZero();
 
         peer.send(Arrays.copyOf(body, body.length - 1));
-        await().until(() -> budget.usedBytes() > body.length / 2);
+        await().until(() -> budget.usedBytes() > 0);
         assertThat(budget.of(Optional.of(ReceivingMember.PEER)).usedBytes()).isZero();
 
         peer.close();
@@ -106,15 +101,16 @@ class UploadServletTest {
     }
 
     @Test
-    void shouldChargeInputBufferWhileSmallPartWaitsForEarlierPart() throws IOException {
-        byte[] body = {1};
-        peer.send(part(body)
-                .with(UploadHeaders.OFFSET, "1")
-                .with("Content-Length", "1")
+    void shouldKeepCompleteBlocksAndFreeDecompressorWhenConnectionIsLost() throws IOException {
+        peer.send(part(location)
+                .with("Content-Length", Integer.toString(body.length))
                 .bytes());
-        peer.send(body);
+        peer.send(Arrays.copyOf(body, 100 << 10));
 
-        await().until(() -> budget.usedBytes() == Quota.FREE_BYTES);
+        peer.close();
+
+        await().until(() -> member.status().peers().get(0).snapshots().get(0).bytes() == 64 << 10);
+        await().until(() -> deflate.nativeBytes() == 0);
     }
 
     @Test
@@ -122,12 +118,12 @@ class UploadServletTest {
         MemberId greedy = new MemberId(3);
         member.addPeer(greedy, List.of(URI.create("http://127.0.0.1:9")));
         Quota share = budget.of(Optional.empty()).of(Optional.of(greedy));
-        byte[] body = new byte[UploadRequest.MAX_PART_BYTES];
         try (Quota.Charge held = share.open();
                 ScriptedPeer other = new ScriptedPeer(member.urls().get(0))) {
             held.reserve(share.maxBytes() - Quota.FREE_BYTES);
             Request offer = request("POST", Protocol.UPLOADS_PATH)
                     .with(Protocol.SERVER_FROM, "3")
+                    .with(UploadHeaders.LENGTH, Integer.toString(BYTES))
                     .with(UploadHeaders.SNAPSHOT, "1-1");
             String upload = await().until(
                             () -> {
@@ -135,14 +131,16 @@ class UploadServletTest {
                                 return other.readResponse().header("Location");
                             },
                             Objects::nonNull);
-            other.send(part(upload, body)
+            other.send(part(upload)
                     .with(Protocol.SERVER_FROM, "3")
                     .with("Content-Length", Integer.toString(body.length))
                     .with("Expect", "100-continue")
                     .bytes());
+            assertThat(other.readHeaders().status()).isEqualTo(100);
+            other.send(Arrays.copyOf(body, 1));
             assertThat(other.readHeaders().status()).isEqualTo(503);
 
-            peer.send(part(body)
+            peer.send(part(location)
                     .with("Content-Length", Integer.toString(body.length))
                     .bytes());
             peer.send(body);
@@ -152,20 +150,26 @@ class UploadServletTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"deflate, 0, 204", "deflate, 1, 400", "deflate, 10000000, 400", "gzip, 0, 415"})
-    void shouldEnforceLimitAndReleaseMemoryForCompressedPart(String encoding, int excess, int status)
+    @CsvSource({"identity, 0, 204", "identity, 1, 400", "identity, 10000000, 400", "gzip, 0, 415"})
+    void shouldEnforceLimitAndReleaseMemoryForCompressedBlock(String encoding, int excess, int status)
             throws IOException {
-        ByteBuffer output = ByteBuffer.allocate(1 << 20);
+        ByteBuffer block = ByteBuffer.allocate(1 << 20).position(3);
         try (Compression.Compressor compressor = deflate.newCompressor()) {
-            compressor.compress(ByteBuffer.allocate(UploadRequest.MAX_PART_BYTES + excess), output, true);
+            compressor.compress(ByteBuffer.allocate((128 << 10) + excess), block, false);
         }
-        byte[] body = Arrays.copyOf(output.array(), output.position());
+        // Write the header by hand, because the encoder cannot exceed the limit.
+        int fields = (2 << 18) | (block.position() - 3);
+        int header = (fields << 4) | (fields % 13);
+        block.put(0, (byte) (header >>> 16)).putShort(1, (short) header);
+        CRC32C checksum = new CRC32C();
+        checksum.update(block.array(), 0, block.position());
+        block.putInt((int) checksum.getValue());
 
-        peer.send(part(body)
+        peer.send(part(location)
                 .with("Content-Encoding", encoding)
-                .with("Content-Length", Integer.toString(body.length))
+                .with("Content-Length", Integer.toString(block.position()))
                 .bytes());
-        peer.send(body);
+        peer.send(Arrays.copyOf(block.array(), block.position()));
 
         assertThat(peer.readResponse().status()).isEqualTo(status);
         assertThat(budget.usedBytes()).isZero();
@@ -173,13 +177,13 @@ class UploadServletTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"0, 204", "1, 413"})
-    void shouldEnforceLimitForChunkedPart(int excess, int status) throws IOException {
-        byte[] body = new GeneratedData(1, UploadRequest.MAX_PART_BYTES + excess).readAllBytes();
-        peer.send(part(body).with("Transfer-Encoding", "chunked").bytes());
+    @CsvSource({"0, 204", "1, 400"})
+    void shouldEnforceUploadLengthForChunkedPart(int excess, int status) throws IOException {
+        byte[] blocks = TestSnapshots.partBody(new byte[BYTES + excess]);
+        peer.send(part(location).with("Transfer-Encoding", "chunked").bytes());
 
-        peer.sendChunk(Arrays.copyOf(body, 3));
-        peer.sendChunk(Arrays.copyOfRange(body, 3, body.length));
+        peer.sendChunk(Arrays.copyOf(blocks, 3));
+        peer.sendChunk(Arrays.copyOfRange(blocks, 3, blocks.length));
         if (excess == 0) {
             peer.endBody();
         }

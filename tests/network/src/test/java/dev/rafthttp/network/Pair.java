@@ -23,7 +23,6 @@ import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.FileSnapshotStore.Key;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.transport.JettyRaftTransport;
-import java.io.ByteArrayInputStream;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -253,7 +252,7 @@ final class Pair implements AutoCloseable {
 
     CompletionStage<Void> sendSnapshot(int bytes) {
         return leader.sendSnapshot(
-                Envelope.of(snapshot()), SnapshotSource.of(new ByteArrayInputStream(new byte[bytes]), bytes));
+                Envelope.of(snapshot()), SnapshotSource.of(ByteString.copyFrom(new byte[bytes])));
     }
 
     /**

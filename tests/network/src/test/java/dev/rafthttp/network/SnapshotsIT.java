@@ -10,9 +10,12 @@ import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.ReverseProxy;
 import dev.rafthttp.testkit.ReverseProxy.Configuration;
 import dev.rafthttp.testkit.ReverseProxy.Program;
+import dev.rafthttp.testkit.SocketServer;
 import dev.rafthttp.testkit.Toolchains;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
+import java.net.Socket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,10 +28,13 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Sends large snapshots through real proxies, with a rate limit, and across an emulated WAN, and prints the results.
@@ -109,13 +115,63 @@ class SnapshotsIT {
         assertThat(pair.cuts).hasValue(0);
     }
 
-    @Test
-    void shouldDeliverSnapshotInBothDialectsWhenLatencyIsHigh() throws IOException {
-        Path data = data(200);
-        Wan wan = startWan(new Link(80, 0, 1_000));
+    @ParameterizedTest
+    @CsvSource({"100, 100", "1000, 200"})
+    void shouldDeliverSnapshotInBothDialectsWhenLatencyIsHigh(int mbit, int megabytes) throws IOException {
+        Path data = data(megabytes);
+        Wan wan = startWan(new Link(100, 0, mbit));
 
-        report("80 ms, upload", wan.push, data, send(wan.push, data, 0));
-        report("80 ms, single request", wan.etcd, data, send(wan.etcd, data, 0));
+        report("100 ms, " + mbit + " Mbit/s, upload", wan.push, data, send(wan.push, data, 0));
+        report("100 ms, " + mbit + " Mbit/s, single request", wan.etcd, data, send(wan.etcd, data, 0));
+    }
+
+    @Test
+    void shouldDeliverSnapshotWhenNginxUsesDefaults() throws IOException {
+        Path data = data(120);
+        URI follower = FreeUrls.next();
+        ReverseProxy nginx =
+                closeAfterTest(new ReverseProxy(Program.NGINX, Configuration.DEFAULT, follower, directory));
+        Pair pair = behind(nginx.url(), follower);
+
+        report("nginx", pair, data, send(pair, data, 0));
+    }
+
+    @Test
+    void shouldResendLittleWhenLinkIsResetRepeatedly() throws IOException {
+        Path data = data(120);
+        URI follower = FreeUrls.next();
+        AtomicLong carried = new AtomicLong();
+        SocketServer link = closeAfterTest(SocketServer.bind(0));
+        link.start(client -> {
+            try (Socket server = new Socket(follower.getHost(), follower.getPort())) {
+                client.setSoLinger(true, 0);
+                server.setSoLinger(true, 0);
+                link.fork(server, responses -> responses.getInputStream().transferTo(client.getOutputStream()));
+                byte[] buffer = new byte[64 << 10];
+                InputStream in = client.getInputStream();
+                for (int count = in.read(buffer); count >= 0; count = in.read(buffer)) {
+                    if (carried.addAndGet(count) % (25 * MB) < count) {
+                        link.closeConnections();
+                    }
+                    server.getOutputStream().write(buffer, 0, count);
+                }
+            }
+        });
+        Pair pair = behind(link.url(), follower);
+
+        report("reset every 25 MB", pair, data, send(pair, data, 0));
+
+        double cost = (double) carried.get() / Files.size(data);
+        System.out.println(String.format(Locale.ROOT, "reset every 25 MB: %.2f x the bytes", cost));
+        assertThat(cost).isLessThanOrEqualTo(1.5);
+    }
+
+    private Pair behind(URI proxy, URI follower) {
+        URI leader = FreeUrls.next();
+        Pair pair = closeAfterTest(new Pair(Dialect.PUSH, leader, follower, directory));
+        pair.connect(leader, proxy);
+        pair.awaitAttached();
+        return pair;
     }
 
     private static CompletableFuture<Duration> send(Pair pair, Path data, long bytesPerSecond) {

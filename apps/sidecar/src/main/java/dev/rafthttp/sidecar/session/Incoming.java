@@ -101,7 +101,7 @@ public final class Incoming {
         Supplier<CompletionStage<Void>> offer = () -> offer(
                 session,
                 new Envelope(envelope.peer(), envelope.group(), rest),
-                SnapshotSource.of(bytes.newInput(), bytes.size()),
+                SnapshotSource.of(bytes),
                 true);
         if (envelope.group() == Envelope.NO_GROUP) {
             return offer.get();

@@ -2,7 +2,6 @@ package dev.rafthttp.sidecar.session;
 
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.internal.error.MemoryLimitException;
@@ -170,7 +169,7 @@ public final class OutgoingSnapshots {
             this.routed = routed;
             this.snapshot = routed.toEnvelope();
             this.connection = connection;
-            progress = events.begin(snapshot, request.hasSize() ? request.getSize() : SnapshotSource.UNKNOWN_SIZE);
+            progress = events.begin(snapshot, request.hasSize() ? request.getSize() : -1);
         }
 
         void open() {

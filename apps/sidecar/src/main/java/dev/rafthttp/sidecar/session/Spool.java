@@ -103,11 +103,6 @@ final class Spool implements Closeable {
             }
 
             @Override
-            public boolean canRewind() {
-                return true;
-            }
-
-            @Override
             public void close() {}
         };
     }

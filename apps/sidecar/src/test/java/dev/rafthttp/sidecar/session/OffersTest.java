@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.Envelope;
-import dev.rafthttp.SnapshotSource;
+import dev.rafthttp.fixture.TestSnapshots;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.session.FromNode;
@@ -70,7 +70,7 @@ class OffersTest {
                 closedSources++;
             }
         };
-        return offers.add(Envelope.of(Sidecars.snapshot(0)), SnapshotSource.of(data, 1), true)
+        return offers.add(Envelope.of(Sidecars.snapshot(0)), TestSnapshots.readOnce(data, 1), true)
                 .toCompletableFuture();
     }
 

@@ -1,7 +1,7 @@
 package dev.rafthttp.conformance.cases;
 
-import com.github.luben.zstd.Zstd;
 import dev.rafthttp.conformance.member.Subject;
+import dev.rafthttp.conformance.wire.Blocks;
 import dev.rafthttp.conformance.wire.Frames;
 import dev.rafthttp.conformance.wire.Hash;
 import dev.rafthttp.conformance.wire.Headers;
@@ -20,7 +20,7 @@ import java.util.Random;
 final class Upload implements AutoCloseable {
     static final String PATH = "/raft/snapshot/uploads";
 
-    /** The part size that every receiver must accept. */
+    /** The content size of a part, which is sent as one block. */
     static final int PART = 16_384;
 
     private static final Duration PROCESSING_TIMEOUT = Duration.ofSeconds(10);
@@ -63,18 +63,16 @@ final class Upload implements AutoCloseable {
         return Arrays.copyOfRange(content, from, to);
     }
 
-    /** Returns an upload offer without an {@code Upload-Length} header. */
     Request offer() {
-        return request("POST", PATH, 0).with("Upload-Complete", "?0").with("X-Rafthttp-Snapshot", term + "-1");
+        return request("POST", PATH, 0)
+                .with("Upload-Complete", "?0")
+                .with("Upload-Length", Integer.toString(content.length))
+                .with("X-Rafthttp-Snapshot", term + "-1");
     }
 
-    /** Sends an upload offer with {@code Upload-Length} and verifies how many bytes the receiver already has. */
+    /** Sends an upload offer and verifies how many bytes the receiver already has. */
     Response begin(int stored) throws IOException, ProtocolViolationException {
-        return begin(offer().with("Upload-Length", Integer.toString(content.length)), stored);
-    }
-
-    Response begin(Request offer, int stored) throws IOException, ProtocolViolationException {
-        Response response = offered(offer);
+        Response response = offered(offer());
         Checks.expect(response, 201, "");
         String url = response.headers().field("location");
         if (!url.matches(".*" + PATH + "/[A-Za-z0-9-]{1,64}") || (!location.isEmpty() && url.endsWith(location))) {
@@ -106,29 +104,39 @@ final class Upload implements AutoCloseable {
     }
 
     private Request part(int offset, byte[] body) {
-        return patch(offset, body.length).with("Upload-Complete", "?0").with("Content-Digest", Hash.crc32c(body));
+        return patch(offset, body.length).with("Upload-Complete", "?0");
     }
 
-    /** Starts the upload and returns the maximum part size. Skips the case if compressed parts are not supported. */
-    int beginWithZstd() throws IOException, ProtocolViolationException {
-        Headers accepted = begin(offer(), 0).headers();
+    /** Starts the upload. Skips the case if compressed parts are not supported. */
+    void beginWithZstd() throws IOException, ProtocolViolationException {
+        Headers accepted = begin(0).headers();
         if (!accepted.field("accept-encoding").toLowerCase(Locale.ROOT).contains("zstd")) {
             throw new UnsupportedFeatureException("compressed upload parts");
         }
-        return Integer.parseInt(accepted.field("upload-limit").replaceAll(".*max-append-size=(\\d+).*", "$1"));
     }
 
     Response sendCompressed(int offset, byte[] bytes) throws IOException {
-        byte[] body = Zstd.compress(bytes, 1);
-        return subject.exchange(part(offset, body).with("Content-Encoding", "zstd"), body);
+        try (Blocks blocks = new Blocks(true)) {
+            return send(offset, blocks.compressed(Blocks.SMALL, bytes));
+        }
     }
 
     byte[] body(int offset) {
-        return bytes(offset, Math.min(offset + PART, content.length));
+        return block(bytes(offset, Math.min(offset + PART, content.length)));
+    }
+
+    static byte[] block(byte[] bytes) {
+        try (Blocks blocks = new Blocks(true)) {
+            return blocks.plain(bytes);
+        }
+    }
+
+    Response send(int offset, byte[] body) throws IOException {
+        return subject.exchange(part(offset, body), body);
     }
 
     Response send(int offset) throws IOException {
-        return subject.exchange(part(offset), body(offset));
+        return send(offset, body(offset));
     }
 
     /** Sends all parts, starting at the given offset. */

@@ -2,19 +2,18 @@ package dev.rafthttp.conformance.cases;
 
 import static dev.rafthttp.conformance.cases.Upload.PART;
 
+import dev.rafthttp.conformance.wire.Blocks;
 import dev.rafthttp.conformance.wire.HttpConnection;
 import dev.rafthttp.conformance.wire.Request;
 import dev.rafthttp.conformance.wire.Response;
 import dev.rafthttp.conformance.wire.StreamKind;
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /** Test cases for resumable snapshot uploads. */
 final class Uploads {
     private static final String DELIVERED = "204; the MsgSnap is delivered";
-    private static final Pattern LIMIT = Pattern.compile("max-append-size=(\\d{1,15})");
 
     private Uploads() {}
 
@@ -25,7 +24,7 @@ final class Uploads {
     static List<Case> all() {
         String offers = "An upload offer is validated before anything is stored.";
         String inOrder = "Each byte is appended once, in order.";
-        String intact = "A part is stored only if it is complete and matches its checksum.";
+        String intact = "A block is stored only if it is complete and matches its checksum.";
         String messages = "The uploaded MsgSnap must specify the same recipient and snapshot as the offer.";
         return List.of(
                 of(
@@ -35,15 +34,6 @@ final class Uploads {
                         DELIVERED,
                         upload -> {
                             upload.begin(0);
-                            upload.finishFrom(0);
-                        }),
-                of(
-                        "unknown-length",
-                        "`Upload-Length` is optional.",
-                        "an upload without `Upload-Length`",
-                        DELIVERED,
-                        upload -> {
-                            upload.begin(upload.offer(), 0);
                             upload.finishFrom(0);
                         }),
                 of(
@@ -91,11 +81,15 @@ final class Uploads {
                                     "no such upload");
                         }),
                 of(
-                        "overtaken",
+                        "gap",
                         inOrder,
-                        "the second part, then the first part on another connection",
-                        DELIVERED,
-                        Uploads::overtaken),
+                        "the second part, then all parts",
+                        "409 `offset mismatch`; " + DELIVERED,
+                        upload -> {
+                            upload.begin(0);
+                            Checks.expect(upload.send(PART), 409, "offset mismatch");
+                            upload.finishFrom(0);
+                        }),
                 of(
                         "repeated-part",
                         inOrder,
@@ -115,15 +109,18 @@ final class Uploads {
                 of(
                         "cut-part",
                         intact,
-                        "half of a part, a disconnect, then a new offer",
-                        "the upload resumes at the start of the truncated part",
+                        "half of a block, a disconnect, then a new offer",
+                        "the upload resumes at the start of the truncated block",
                         Uploads::cut),
                 of(
                         "long-part",
-                        "A part must not exceed `max-append-size`. This limit must be at least 16,384 bytes.",
-                        "the headers of a part that exceeds the limit by one byte",
-                        "413 before the body is sent",
-                        Uploads::tooLong),
+                        "A part must not extend beyond `Upload-Length`.",
+                        "a part that is longer than the whole upload",
+                        "400 `invalid upload`",
+                        upload -> {
+                            upload.begin(0);
+                            Checks.expect(upload.send(0, Upload.block(new byte[3 * PART])), 400, "invalid upload");
+                        }),
                 of(
                         "early-completion",
                         "The offset of a completion request must equal the stored length.",
@@ -176,20 +173,21 @@ final class Uploads {
                         DELIVERED,
                         upload -> {
                             upload.beginWithZstd();
-                            Checks.expect(upload.sendCompressed(0, upload.body(0)), 204, "");
+                            Checks.expect(upload.sendCompressed(0, upload.bytes(0, PART)), 204, "");
                             upload.begin(Upload.PART);
-                            Checks.expect(upload.sendCompressed(Upload.PART, upload.body(Upload.PART)), 204, "");
+                            Checks.expect(upload.sendCompressed(PART, upload.bytes(PART, 2 * PART)), 204, "");
                             upload.finishFrom(2 * Upload.PART);
                         }),
                 of(
                         "zstd-bomb",
-                        "The part size limit also applies after decompression.",
-                        "a part that decompresses to one byte more than `max-append-size`",
+                        "The block size limit also applies after decompression.",
+                        "a block that decompresses to one byte more than its kind allows",
                         "400 `invalid upload`",
-                        upload -> Checks.expect(
-                                upload.sendCompressed(0, new byte[upload.beginWithZstd() + 1]),
-                                400,
-                                "invalid upload")));
+                        upload -> {
+                            upload.beginWithZstd();
+                            Checks.expect(
+                                    upload.sendCompressed(0, new byte[Blocks.SMALL_BYTES + 1]), 400, "invalid upload");
+                        }));
     }
 
     private static Case of(String id, String rule, String sent, String expected, Script script) {
@@ -225,17 +223,6 @@ final class Uploads {
         upload.finishFrom(PART);
     }
 
-    private static void overtaken(Upload upload) throws IOException, ProtocolViolationException, InterruptedException {
-        upload.begin(0);
-        try (HttpConnection second = upload.subject.connection()) {
-            second.send(upload.part(PART));
-            second.write(upload.body(PART));
-            Checks.expect(upload.send(0), 204, "");
-            Checks.expect(second.readResponse(), 204, "");
-        }
-        upload.finishFrom(2 * PART);
-    }
-
     private static void damaged(Upload upload) throws IOException, ProtocolViolationException, InterruptedException {
         upload.begin(0);
         byte[] body = upload.body(0);
@@ -248,21 +235,9 @@ final class Uploads {
         beginWithPart(upload);
         try (HttpConnection connection = upload.subject.connection()) {
             connection.send(upload.part(PART));
-            connection.write(upload.bytes(PART, PART + PART / 2));
+            connection.write(Arrays.copyOf(upload.body(PART), PART / 2));
         }
         upload.begin(PART);
-    }
-
-    private static void tooLong(Upload upload) throws IOException, ProtocolViolationException {
-        String header = upload.begin(upload.offer(), 0).headers().field("upload-limit");
-        Matcher found = LIMIT.matcher(header);
-        long limit = found.find() ? Long.parseLong(found.group(1)) : 0;
-        if (limit < PART) {
-            throw new ProtocolViolationException(
-                    "part size limit is missing or less than " + PART + " bytes (Upload-Limit: " + header + ")");
-        }
-        Request part = upload.part(0).with(Request.LENGTH, Long.toString(limit + 1));
-        Checks.expect(upload.subject.exchange(part, Checks.EMPTY), 413, "");
     }
 
     private static void expectCompletionRejected(Upload upload, Request completion, int status, String bodyPrefix)

@@ -8,7 +8,6 @@ import com.google.protobuf.UnsafeByteOperations;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.RecordingCallback.SnapshotReport;
@@ -156,7 +155,7 @@ class JavaClientIT {
                 SidecarClient a = started(client(node, A, raftA))) {
             assertThat(a.awaitConnected(TIMEOUT)).isTrue();
             CompletableFuture<Void> sent =
-                    a.sendSnapshot(Envelope.of(snapshot), SnapshotSource.of(endless, SnapshotSource.UNKNOWN_SIZE));
+                    a.sendSnapshot(Envelope.of(snapshot), endless, -1);
             await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(5)).until(() -> endless.position() > 1 << 20);
 
             sidecar.suspend();

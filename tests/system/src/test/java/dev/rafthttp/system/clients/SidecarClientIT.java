@@ -117,7 +117,7 @@ class SidecarClientIT extends SidecarFixture {
     }
 
     private CompletableFuture<Void> sendWithData(Message snapshot) {
-        return a.sendSnapshot(Envelope.of(snapshot), SnapshotSource.of(DATA.newInput(), DATA.size()));
+        return a.sendSnapshot(Envelope.of(snapshot), SnapshotSource.of(DATA));
     }
 
     private SidecarClient started(SidecarClient.Builder builder) {

@@ -4,10 +4,7 @@ import dev.rafthttp.SnapshotSource;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 
-/**
- * A snapshot source that pauses halfway until {@link #open} is called. It cannot rewind, so an interrupted transfer
- * succeeds only if it is resumed.
- */
+/** A snapshot source that blocks halfway until {@link #open} is called. */
 final class GatedSource implements SnapshotSource {
     private final byte[] data;
     private final CompletableFuture<Void> gate = new CompletableFuture<>();
@@ -31,17 +28,16 @@ final class GatedSource implements SnapshotSource {
 
     @Override
     public int read(long position, ByteBuffer target) {
-        int end = gate.isDone() ? data.length : gatePosition();
-        int count = Math.min(target.remaining(), end - (int) position);
+        if (position >= gatePosition()) {
+            gate.join();
+        }
+        int count = Math.min(target.remaining(), data.length - (int) position);
         target.put(data, (int) position, count);
         return position == data.length ? -1 : count;
     }
 
     @Override
-    public void demand(Runnable readable) {
-        gate.minimalCompletionStage().thenRun(readable);
+    public void close() {
+        open();
     }
-
-    @Override
-    public void close() {}
 }

@@ -24,7 +24,6 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.system.matrix.Combination.Ends;
 import dev.rafthttp.system.matrix.Combination.Groups;
 import dev.rafthttp.system.matrix.Combination.Route;
-import java.io.ByteArrayInputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -299,7 +298,7 @@ final class Scenario {
             assertThat(outcome).failsWithin(TIMEOUT);
             assertThat(haveArrived(List.of(snapshot))).isFalse();
             snapshot = next(group, MsgSnap, randomBytes(0));
-            outcome = sendSnapshot(snapshot, SnapshotSource.of(new ByteArrayInputStream(data), data.length));
+            outcome = sendSnapshot(snapshot, SnapshotSource.of(ByteString.copyFrom(data)));
         }
         assertThat(outcome).succeedsWithin(TIMEOUT);
         assertThat(haveArrived(List.of(snapshot))).isTrue();

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.RecordingCallback.SnapshotReport;
@@ -46,7 +45,7 @@ class SilentNodeLinkIT extends SidecarFixture {
         awaitStreams(nodeB);
         // Node b does not fetch this snapshot, so the transfer is pending when the link fails.
         CompletableFuture<Void> outgoing = a.sendSnapshot(
-                Envelope.of(Sidecars.snapshot(0)), SnapshotSource.of(new GeneratedData(1, 1 << 20), 1 << 20));
+                Envelope.of(Sidecars.snapshot(0)), new GeneratedData(1, 1 << 20), 1 << 20);
         b.nextOffer();
 
         repaired = new CompletableFuture<>();

@@ -1,5 +1,6 @@
 package dev.rafthttp.system.security;
 
+import dev.rafthttp.fixture.TestSnapshots;
 import dev.rafthttp.raftpb.Message;
 import java.net.URI;
 import java.nio.ByteBuffer;
@@ -7,7 +8,6 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
 import java.util.UUID;
-import java.util.zip.CRC32C;
 
 /**
  * The request types that a peer can send. The requests are built by hand to bypass the checks in the library's client.
@@ -51,12 +51,12 @@ enum RequestType {
                     .array();
             String name = "1-" + message.getSnapshot().getMetadata().getIndex();
             RawPeer.Response offer = peer.request(
-                    "POST /raft/snapshot/uploads", PARTIAL + "?0\nX-Rafthttp-Snapshot: " + name, new byte[0]);
+                    "POST /raft/snapshot/uploads", PARTIAL + "?0\nX-Rafthttp-Snapshot: " + name + "\nUpload-Length: " + content.length, new byte[0]);
             if (offer.status() != 201) {
                 return offer.status();
             }
             String target = "PATCH " + URI.create(offer.location()).getPath();
-            peer.request(target, PARTIAL + "?0\nUpload-Offset: 0\nContent-Digest: " + crc32c(content), content);
+            peer.request(target, PARTIAL + "?0\nUpload-Offset: 0", TestSnapshots.partBody(content));
             String completion = "?1\nUpload-Offset: " + content.length + "\nRepr-Digest: " + sha256(content);
             return peer.request(target, PARTIAL + completion, new byte[0]).status();
         }
@@ -82,14 +82,6 @@ enum RequestType {
                 .putLong(bytes.length)
                 .put(bytes)
                 .array();
-    }
-
-    private static String crc32c(byte[] content) {
-        CRC32C crc = new CRC32C();
-        crc.update(content);
-        byte[] digest =
-                ByteBuffer.allocate(Integer.BYTES).putInt((int) crc.getValue()).array();
-        return "crc32c=:" + Base64.getEncoder().encodeToString(digest) + ":";
     }
 
     private static String sha256(byte[] content) {

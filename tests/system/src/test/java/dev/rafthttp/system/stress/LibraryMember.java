@@ -67,7 +67,7 @@ final class LibraryMember extends Member {
     @Override
     void sendSnapshot(Envelope snapshot, ByteString data) {
         transport
-                .sendSnapshot(snapshot, SnapshotSource.of(data.newInput(), data.size()))
+                .sendSnapshot(snapshot, SnapshotSource.of(data))
                 .exceptionally(failure -> null)
                 .toCompletableFuture()
                 .join();
