@@ -130,7 +130,7 @@ groups:
       - alert: RafthttpMessagesDropped
         expr: >-
           sum by (instance, local, peer, direction, lane, reason) (rate(rafthttp_dropped_messages_total
-          {reason!~"stream_lost|unreachable|no_route|paused|closed"}[5m])) > 0
+          {reason!~"stream_lost|unreachable|no_route|closed"}[5m])) > 0
         for: 5m
         labels:
           severity: warning
@@ -280,7 +280,7 @@ groups:
       - alert: RafthttpRelayDrops
         expr: >-
           sum by (instance, from, to, reason) (rate(rafthttp_relay_dropped_messages_total
-          {reason!~"stream_lost|unreachable|no_route|paused|closed"}[5m])) > 0
+          {reason!~"stream_lost|unreachable|no_route|closed"}[5m])) > 0
         for: 5m
         labels:
           severity: warning

@@ -20,8 +20,6 @@ public enum DropReason {
     REFUSED("refused"),
     /** The message exceeded the size limit of either the local member or the peer. */
     TOO_LARGE("too_large"),
-    /** The peer was paused. Applies to both inbound and outbound messages. */
-    PAUSED("paused"),
     /**
      * The recipient was not a known peer. Messages addressed to the local member or to ID 0 are also dropped for this
      * reason.

@@ -15,7 +15,6 @@ import java.util.Optional;
  * @param dialect the peer's dialect
  * @param activeSince the time when the peer became active, or empty if it is inactive
  * @param remote whether the member is a remote, which exchanges messages but was not added as a peer
- * @param paused whether messages to and from the peer are dropped
  * @param lanes the status of each lane
  * @param received the number of messages from the peer that were passed to Raft
  * @param impersonated the number of requests that claimed to be from the peer, but were rejected because they did not
@@ -31,7 +30,6 @@ public record PeerStatus(
         Dialect dialect,
         Optional<Instant> activeSince,
         boolean remote,
-        boolean paused,
         Map<Lane, LaneStatus> lanes,
         long received,
         long impersonated,

@@ -257,14 +257,6 @@ public class PeerManager implements RaftTransport {
                 .count();
     }
 
-    public void pause(MemberId id) {
-        peers.require(id).setPaused(true);
-    }
-
-    public void resume(MemberId id) {
-        peers.require(id).setPaused(false);
-    }
-
     @Override
     public TransportStatus status() {
         List<PeerStatus> statuses = peers.all().stream().map(Peer::status).toList();

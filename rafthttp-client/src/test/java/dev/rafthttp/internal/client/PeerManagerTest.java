@@ -192,12 +192,6 @@ class PeerManagerTest {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> manager.updatePeer(REMOTE, List.of(NOWHERE)))
                 .withMessageContaining("b2");
-        assertThatIllegalArgumentException()
-                .isThrownBy(() -> manager.pause(REMOTE))
-                .withMessageContaining("b2");
-        assertThatIllegalArgumentException()
-                .isThrownBy(() -> manager.resume(REMOTE))
-                .withMessageContaining("b2");
         manager.removePeer(REMOTE);
     }
 
@@ -468,29 +462,6 @@ class PeerManagerTest {
         manager.peers().introduced(REMOTE, List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH);
 
         assertThat(manager.peers().find(REMOTE)).isPresent();
-    }
-
-    @Test
-    void shouldDropMessagesWhilePaused() {
-        peer.acceptStreams();
-        startWithPeer();
-        ScriptedStream messages = peer.awaitStream(Lane.MESSAGE);
-        awaitAttached();
-
-        manager.pause(REMOTE);
-        manager.send(heartbeat(1));
-        assertThat(peer(manager).paused()).isTrue();
-        manager.resume(REMOTE);
-        manager.send(heartbeat(2));
-        manager.pause(REMOTE);
-        manager.send(heartbeat(3));
-        manager.resume(REMOTE);
-        manager.send(heartbeat(4));
-
-        await().until(() -> messages.messages().equals(List.of(heartbeat(2), heartbeat(4))));
-        assertThat(lane(manager, Lane.MESSAGE).dropped()).isEqualTo(Map.of(DropReason.PAUSED, 2L));
-        assertThat(lane(manager, Lane.MESSAGE).attached()).isTrue();
-        assertThat(peer(manager).paused()).isFalse();
     }
 
     @Test

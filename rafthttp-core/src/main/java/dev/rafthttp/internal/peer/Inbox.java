@@ -8,7 +8,6 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.error.CustomResponse;
 import dev.rafthttp.internal.error.NodeDetachedException;
-import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.LocalNode.Recipient;
 import dev.rafthttp.internal.protocol.MessageRules;
 import dev.rafthttp.internal.protocol.RemovalCheck;
@@ -28,8 +27,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Validates the messages from one peer and delivers them to Raft. Drops all messages while the peer is paused.
- * Thread-safe.
+ * Validates the messages from one peer and delivers them to Raft. Thread-safe.
  *
  * <p>Each message is delivered to the {@link Recipient} of its stream, post or upload, or not at all; see {@link
  * #nodeOf}.
@@ -46,7 +44,6 @@ public final class Inbox {
     private final MessageRules rules;
     private final Consumer<Envelope> backlogFull;
     private final PendingPosts pendingPosts;
-    private volatile boolean paused;
     private volatile boolean closed;
 
     /** The backlog of the last node that needed one. Replaced with this object's lock held. */
@@ -81,7 +78,7 @@ public final class Inbox {
     @Nullable CompletionStage<Void> take(Recipient recipient, Lane lane, Envelope envelope) {
         // Messages are also rejected once this peer has been closed. A closed peer's streams stay open until its
         // mailbox processes the close, and a replacement peer may already have delivered newer messages by then.
-        DropReason rejected = rejection(lane, envelope);
+        DropReason rejected = closed ? DropReason.CLOSED : check(lane, envelope);
         if (rejected != null) {
             dropped(lane, envelope, rejected);
             return null;
@@ -142,13 +139,6 @@ public final class Inbox {
             throw new NodeDetachedException();
         }
         return node;
-    }
-
-    private @Nullable DropReason rejection(Lane lane, Envelope envelope) {
-        if (closed) {
-            return DropReason.CLOSED;
-        }
-        return paused ? DropReason.PAUSED : check(lane, envelope);
     }
 
     private @Nullable DropReason check(Lane lane, Envelope envelope) {
@@ -261,7 +251,7 @@ public final class Inbox {
      * Delivers a posted message.
      *
      * @return the result of {@link RaftCallback#process}
-     * @throws Exception if the callback throws, the node has detached, or the peer is paused
+     * @throws Exception if the callback throws or the node has detached
      */
     public CompletionStage<Void> deliverPost(Recipient recipient, Message m) throws Exception {
         Envelope envelope = new Envelope(peer, Envelope.NO_GROUP, m);
@@ -316,20 +306,9 @@ public final class Inbox {
 
     /**
      * Counts a posted message as received. The caller is responsible for delivering the message and any snapshot data.
-     *
-     * @throws PeerUnreachableException if the peer is paused
      */
     public void acceptPost(Message m) {
-        if (paused) {
-            events.droppedReceived(Lane.PIPELINE, new Envelope(peer, Envelope.NO_GROUP, m), DropReason.PAUSED);
-            throw new PeerUnreachableException("peer " + peer + " is paused");
-        }
         events.received(Lane.PIPELINE, m.getType(), 1, m.getSerializedSize());
-    }
-
-    /** Pauses or resumes the peer. All messages are dropped while the peer is paused. */
-    void setPaused(boolean paused) {
-        this.paused = paused;
     }
 
     /** Returns the recipient of a stream or upload that begins now. */

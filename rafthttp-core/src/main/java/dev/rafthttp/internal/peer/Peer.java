@@ -66,12 +66,6 @@ public final class Peer {
      */
     private static final int MAX_FALLBACK_BYTES = 64 << 10;
 
-    private enum State {
-        RUNNING,
-        PAUSED,
-        CLOSED
-    }
-
     private final PeerEnvironment environment;
     private final MemberId id;
     private final Dialect dialect;
@@ -92,7 +86,7 @@ public final class Peer {
     private final DuplicateMemberDetector duplicates;
     private final TrustChecks trustChecks = new TrustChecks();
 
-    private final AtomicReference<State> state = new AtomicReference<>(State.RUNNING);
+    private volatile boolean closed;
     private final AtomicBoolean isHeartbeatFlushScheduled = new AtomicBoolean();
     private volatile StreamLimits peerLimits = StreamLimits.UNSTATED;
     private final AtomicReference<@Nullable StreamLimits> ownLimits = new AtomicReference<>();
@@ -239,9 +233,8 @@ public final class Peer {
 
     /** Returns the reason why a message cannot be sent on a lane, or null if it can be sent. */
     @Nullable DropReason rejection(Envelope envelope, Lane lane, int bytes) {
-        State current = state.get();
-        if (current != State.RUNNING) {
-            return current == State.CLOSED ? DropReason.CLOSED : DropReason.PAUSED;
+        if (closed) {
+            return DropReason.CLOSED;
         }
         if (envelope.group() != Envelope.NO_GROUP && dialect != Dialect.PUSH) {
             return DropReason.GROUPS_UNSUPPORTED;
@@ -376,12 +369,6 @@ public final class Peer {
         mailbox.execute(watchdog::start);
     }
 
-    /** Pauses or resumes the peer. While the peer is paused, messages are dropped in both directions. */
-    public void setPaused(boolean paused) {
-        state.updateAndGet(current -> current == State.CLOSED ? current : paused ? State.PAUSED : State.RUNNING);
-        inbox.setPaused(paused);
-    }
-
     /** Closes the inbound streams and discards the backlog, if their Raft node has detached. */
     public void nodeReplaced() {
         inbox.discardStaleBacklog();
@@ -391,7 +378,7 @@ public final class Peer {
 
     /** Closes all streams and drops all queued messages. */
     public void close() {
-        state.set(State.CLOSED);
+        closed = true;
         events.emit(new PeerEvent.Closed());
         PeerUnreachableException cause = new PeerUnreachableException("peer " + id + " has been removed or closed");
         msgApp.close(cause);
@@ -405,12 +392,8 @@ public final class Peer {
         });
     }
 
-    public boolean isPaused() {
-        return state.get() == State.PAUSED;
-    }
-
     public boolean isClosed() {
-        return state.get() == State.CLOSED;
+        return closed;
     }
 
     /** Returns whether a stream that the peer dialed is open, or a snapshot is in flight. */
@@ -435,7 +418,6 @@ public final class Peer {
                 dialect,
                 health().activeSince(),
                 remote,
-                isPaused(),
                 lanes,
                 stats().received(),
                 stats().impersonations(),
@@ -529,7 +511,7 @@ public final class Peer {
     @Override
     public String toString() {
         return "peer " + id + " (" + dialect + ") at " + urls.urls()
-                + (isClosed() ? ", closed" : isPaused() ? ", paused" : "") + ", " + msgApp + ", " + message + ", "
+                + (isClosed() ? ", closed" : "") + ", " + msgApp + ", " + message + ", "
                 + pipeline;
     }
 }

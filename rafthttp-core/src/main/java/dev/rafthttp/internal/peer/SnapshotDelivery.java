@@ -79,7 +79,6 @@ public final class SnapshotDelivery {
                 new PeerUnreachableException(problem + "limit of "
                         + (inGroup >= MAX_PER_GROUP ? MAX_PER_GROUP : MAX_PER_PEER) + " concurrent snapshots reached");
             case GROUPS_UNSUPPORTED -> new PeerUnreachableException(problem + "etcd's dialect does not support groups");
-            case PAUSED -> new PeerUnreachableException(problem + "it is paused");
             default -> new PeerUnreachableException(problem + "it has been removed or closed");
         };
     }

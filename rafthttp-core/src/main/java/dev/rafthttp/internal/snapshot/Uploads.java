@@ -160,10 +160,10 @@ public final class Uploads {
             }
             return Objects.requireNonNull(byId.get(named.id()));
         }
-        if (sender.isPaused() || sender.isClosed()) {
+        if (sender.isClosed()) {
             throw new SnapshotRejectedException(
                     RejectionReason.SNAPSHOT_NOT_PROCESSED,
-                    "peer " + sender.id() + (sender.isClosed() ? " has been removed" : " is paused"));
+                    "peer " + sender.id() + " has been removed");
         }
         Offer offer = (Offer) request;
         if (offer.group() != Envelope.NO_GROUP && !environment.config().groups()) {

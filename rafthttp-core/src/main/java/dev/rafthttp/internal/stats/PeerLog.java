@@ -85,7 +85,7 @@ final class PeerLog {
 
     private void dropped(PeerEvent.Dropped drop) {
         switch (drop.reason()) {
-            case PAUSED, CLOSED, NO_NODE -> {}
+            case CLOSED, NO_NODE -> {}
             case STREAM_LOST, UNREACHABLE -> outage.messageDropped();
             case TOO_LARGE, GROUPS_UNSUPPORTED, PROPOSALS_FULL, BACKLOG_FULL -> warnDropped(drop);
             default -> {

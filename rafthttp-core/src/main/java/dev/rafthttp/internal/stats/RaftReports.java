@@ -216,7 +216,7 @@ public final class RaftReports {
 
         private void lost(Lane lane, long group, DropReason reason) {
             // A group uses the pipeline lane only for snapshots, which have their own report.
-            if (reason != DropReason.PAUSED && (group == Envelope.NO_GROUP || lane != Lane.PIPELINE)) {
+            if (group == Envelope.NO_GROUP || lane != Lane.PIPELINE) {
                 lost(group, reason);
             }
         }

@@ -282,7 +282,6 @@ class PeerLifeTest {
         assertThat(status.urls()).containsExactly(PeerBench.URL);
         assertThat(status.activeSince()).isPresent();
         assertThat(status.remote()).isFalse();
-        assertThat(status.paused()).isFalse();
         assertThat(status.received()).isEqualTo(1);
         assertThat(status.probe()).contains(new ProbeStatus(true, 5_000_000, 1_000));
         assertThat(status.lanes()).containsOnlyKeys(Lane.values());

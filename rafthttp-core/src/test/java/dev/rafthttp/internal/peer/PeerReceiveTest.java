@@ -169,20 +169,6 @@ class PeerReceiveTest {
     }
 
     @Test
-    void shouldDropInboundMessagesWhilePaused() {
-        StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
-        bench.peer.setPaused(true);
-        receiver.receive(frames(heartbeat(1), proposal(1)));
-        bench.peer.setPaused(false);
-        receiver.receive(frames(heartbeat(2)));
-        bench.settle();
-
-        assertThat(bench.processed()).containsExactly("MsgHeartbeat 2");
-        assertThat(bench.status(Lane.MESSAGE).dropped()).containsExactly(entry(DropReason.PAUSED, 2L));
-        assertThat(bench.raft.unreachable()).isEmpty();
-    }
-
-    @Test
     void shouldDropMessageReceivedWhilePeerIsClosing() {
         StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
 
@@ -199,9 +185,9 @@ class PeerReceiveTest {
     }
 
     @Test
-    void shouldNotAcknowledgeMessagesDroppedWhilePaused() {
+    void shouldNotAcknowledgeDroppedMessages() {
         StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
-        bench.peer.setPaused(true);
+        bench.peer.inbox().close();
 
         receiver.receive(frames(heartbeat(1), proposal(1)));
 
@@ -301,18 +287,9 @@ class PeerReceiveTest {
     }
 
     @Test
-    void shouldRejectPostWhilePaused() {
-        bench.peer.setPaused(true);
-
-        assertThatThrownBy(() -> bench.peer.inbox().deliverPost(bench.peer.inbox().recipient(), heartbeat(1))).hasMessage("peer 2 is paused");
-        assertThat(bench.status(Lane.PIPELINE).dropped()).containsExactly(entry(DropReason.PAUSED, 1L));
-    }
-
-    @Test
     void shouldNotReportDroppedInboundSnapshot() {
-        bench.peer.setPaused(true);
-
-        assertThatThrownBy(() -> bench.peer.inbox().deliverPost(bench.peer.inbox().recipient(), snapshot(1))).hasMessage("peer 2 is paused");
+        assertThat(bench.peer.inbox().checkPost(snapshot(1).toBuilder().setTo(9).build()))
+                .isPresent();
         bench.settle();
 
         assertThat(bench.raft.snapshots()).isEmpty();

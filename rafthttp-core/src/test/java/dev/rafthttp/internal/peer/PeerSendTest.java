@@ -380,9 +380,8 @@ class PeerSendTest {
                 .build();
 
         small.send(large);
-        small.peer.setPaused(true);
-        small.send(snapshot(2));
         small.peer.close();
+        small.send(snapshot(2));
         small.send(snapshot(3));
         small.settle();
 
@@ -437,36 +436,18 @@ class PeerSendTest {
     }
 
     @Test
-    void shouldDropOutboundMessagesWhilePaused() {
-        bench.attach(StreamType.MESSAGE, message);
-        bench.peer.setPaused(true);
-        bench.send(heartbeat(1));
-        bench.peer.setPaused(false);
-        bench.send(heartbeat(2));
-        bench.settle();
-
-        assertThat(writtenTo(message)).containsExactly("MsgHeartbeat 2");
-        assertThat(bench.status(Lane.MESSAGE).dropped()).containsExactly(entry(DropReason.PAUSED, 1L));
-        assertThat(bench.status(Lane.MESSAGE).attached()).isTrue();
-        assertThat(bench.raft.unreachable()).isEmpty();
-    }
-
-    @Test
     void shouldAttributeDropsToIntendedLane() {
         PeerBench small = new PeerBench(builder -> builder.maxMessageBytes(1 << 20), false);
-        small.peer.setPaused(true);
-        small.send(app(1), heartbeat(1), snapshot(1));
-        small.peer.setPaused(false);
         small.send(app(2, 2 << 20), proposal(2, 2 << 20));
         small.peer.close();
         small.send(app(3), heartbeat(3), snapshot(3));
 
         Map<DropReason, Long> onStreams =
-                Map.of(DropReason.PAUSED, 1L, DropReason.TOO_LARGE, 1L, DropReason.CLOSED, 1L);
+                Map.of(DropReason.TOO_LARGE, 1L, DropReason.CLOSED, 1L);
         assertThat(small.status(Lane.MSGAPP).dropped()).isEqualTo(onStreams);
         assertThat(small.status(Lane.MESSAGE).dropped()).isEqualTo(onStreams);
         assertThat(small.status(Lane.PIPELINE).dropped())
-                .isEqualTo(Map.of(DropReason.PAUSED, 1L, DropReason.CLOSED, 1L));
+                .isEqualTo(Map.of(DropReason.CLOSED, 1L));
     }
 
     @Test

@@ -130,18 +130,6 @@ class PeerSnapshotTest {
     }
 
     @Test
-    void shouldReportFailureButNotUnreachableWhenPaused() {
-        bench.peer.setPaused(true);
-
-        assertThatThrownBy(() -> SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, 0, 0))
-                .isInstanceOf(PeerUnreachableException.class)
-                .hasMessage("cannot send snapshot to peer 2: it is paused");
-
-        assertDropped(DropReason.PAUSED);
-        assertThat(bench.raft.unreachable()).isEmpty();
-    }
-
-    @Test
     void shouldReportFailureWhenPeerIsRemoved() {
         bench.peer.close();
 
@@ -207,17 +195,5 @@ class PeerSnapshotTest {
         assertThat(bench.peer.status().received()).isEqualTo(2);
         assertThat(bench.metrics.count("snapshotBytes", Direction.INBOUND)).isEqualTo(5000);
         assertThat(bench.metrics.count("snapshotFailures", Direction.INBOUND)).isEqualTo(1);
-    }
-
-    @Test
-    void shouldRejectInboundSnapshotWhenPaused() {
-        bench.peer.setPaused(true);
-
-        assertThatThrownBy(() -> bench.peer.inbox().acceptPost(SNAPSHOT))
-                .isInstanceOf(PeerUnreachableException.class)
-                .hasMessage("peer 2 is paused");
-
-        assertThat(bench.peer.status().received()).isZero();
-        assertThat(bench.status(Lane.PIPELINE).dropped()).isEqualTo(Map.of(DropReason.PAUSED, 1L));
     }
 }

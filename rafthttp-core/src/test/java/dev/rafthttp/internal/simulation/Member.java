@@ -200,8 +200,8 @@ final class Member implements RaftCallback {
             return peer == null
                     ? CompletableFuture.failedStage(new IOException("sender not found"))
                     : peer.inbox().deliverPost(peer.inbox().recipient(), message);
-        } catch (Exception paused) {
-            return CompletableFuture.failedStage(paused);
+        } catch (Exception failure) {
+            return CompletableFuture.failedStage(failure);
         }
     }
 

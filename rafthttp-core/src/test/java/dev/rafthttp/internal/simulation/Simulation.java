@@ -300,7 +300,7 @@ final class Simulation {
             long nanos = world.random.nextLong(200 * World.MILLIS);
             switch (world.random.nextInt(10)) {
                 case 0, 1 -> restart(end, nanos);
-                case 2 -> changePeer(end, nanos);
+                case 2 -> removePeer(end, nanos);
                 case 3 -> end.slowDown(10 * nanos);
                 case 4 -> member(from).snapshotRateLimiter.setRate(anySnapshotRate());
                 default -> {}
@@ -362,7 +362,7 @@ final class Simulation {
             case 3 -> network.isolate(member, nanos);
             case 4 -> restart(member, nanos);
             case 5 -> renew(member);
-            default -> changePeer(member, nanos);
+            default -> removePeer(member, nanos);
         }
     }
 
@@ -400,18 +400,12 @@ final class Simulation {
         });
     }
 
-    private void changePeer(Member member, long nanos) {
+    private void removePeer(Member member, long nanos) {
         if (member.links().isEmpty()) {
             return;
         }
-        Link link = world.anyOf(member.links());
-        if (world.chance(2)) {
-            member.remove(link);
-            world.after(nanos, () -> addMissingPeers(member));
-        } else {
-            link.peer.setPaused(true);
-            world.after(nanos, () -> link.peer.setPaused(false));
-        }
+        member.remove(world.anyOf(member.links()));
+        world.after(nanos, () -> addMissingPeers(member));
     }
 
     private static void renew(Member member) {

@@ -5,7 +5,6 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.error.CustomResponse;
-import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.jetty.MinDataRate;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.LocalNode.Recipient;
@@ -163,19 +162,15 @@ final class SnapshotServlet extends HttpServlet {
         }
     }
 
-    private static SnapshotReceipt begin(Message message, Peer peer) throws RejectedException {
+    private static SnapshotReceipt begin(Message message, Peer peer) {
         LOG.info(
                 "receiving snapshot (term {}, index {}) from member {}",
                 message.getSnapshot().getMetadata().getTerm(),
                 message.getSnapshot().getMetadata().getIndex(),
                 Long.toHexString(message.getFrom()));
-        try {
-            peer.inbox().acceptPost(message);
-            SnapshotMetadata metadata = message.getSnapshot().getMetadata();
-            return new SnapshotReceipt(peer, Envelope.NO_GROUP, metadata.getTerm(), metadata.getIndex());
-        } catch (PeerUnreachableException paused) {
-            throw notProcessed(paused);
-        }
+        peer.inbox().acceptPost(message);
+        SnapshotMetadata metadata = message.getSnapshot().getMetadata();
+        return new SnapshotReceipt(peer, Envelope.NO_GROUP, metadata.getTerm(), metadata.getIndex());
     }
 
     private static void write(SnapshotBody body, StagedSnapshot staged) throws RejectedException {

@@ -134,14 +134,7 @@ class PipelineServletTest {
                         },
                         BODY,
                         503,
-                        "member is shutting down"),
-                rejection(
-                        "paused",
-                        post(),
-                        m -> m.peers.get(ReceivingMember.PEER).setPaused(true),
-                        BODY,
-                        500,
-                        "error processing raft message"));
+                        "member is shutting down"));
     }
 
     private static byte[] to(long member) {

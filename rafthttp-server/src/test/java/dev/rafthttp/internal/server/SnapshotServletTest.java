@@ -283,12 +283,6 @@ class SnapshotServletTest {
                         400,
                         "failed to decode raft message (Protocol message end-group tag did not match expected tag.)"),
                 rejection(
-                        "paused",
-                        post(),
-                        m -> m.peers.get(ReceivingMember.PEER).setPaused(true),
-                        500,
-                        "failed to process raft message (peer 2 is paused)"),
-                rejection(
                         "Raft failed",
                         post(),
                         m -> m.raft = message -> {

@@ -68,7 +68,6 @@ class DocumentsTest {
                 Dialect.ETCD,
                 Optional.of(NOW),
                 false,
-                false,
                 Map.of(Lane.MSGAPP, lane),
                 9,
                 10,

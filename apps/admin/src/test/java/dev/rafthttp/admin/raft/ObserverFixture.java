@@ -59,7 +59,6 @@ abstract class ObserverFixture {
                 Dialect.PUSH,
                 Optional.empty(),
                 false,
-                false,
                 lanes,
                 0,
                 0,

@@ -35,7 +35,6 @@ final class Statuses {
                 Dialect.PUSH,
                 Optional.of(Instant.EPOCH),
                 false,
-                false,
                 Map.of(Lane.MSGAPP, lane, Lane.MESSAGE, lane, Lane.PIPELINE, lane),
                 0,
                 0,
