@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.Dialect;
+import dev.rafthttp.RemotePolicy;
 import dev.rafthttp.network.Pair.Load;
 import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.FreeUrls;
@@ -39,6 +40,9 @@ class ProxiesIT {
     private static final int MAX_WARNINGS = 10;
     private static final String TRUST_STORE = "javax.net.ssl.trustStore";
     private static final String PASSWORD = "public";
+
+    /** Longer than the default, because 26 members and 24 proxies share one machine. Also scales the other timeouts. */
+    private static final Duration UNREACHABLE_TIMEOUT = Duration.ofSeconds(5);
 
     /** Contains the proxy logs. The directory is kept if a test fails. */
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
@@ -107,7 +111,7 @@ class ProxiesIT {
         warmUp();
         URI leader = FreeUrls.next();
         URI follower = FreeUrls.next();
-        cases.add(new Case("direct", new Pair(Dialect.PUSH, leader, follower, directory), leader, follower));
+        cases.add(new Case("direct", pair(Dialect.PUSH, leader, follower), leader, follower));
         addAll(Configuration.DEFAULT);
 
         // Run for at least 65 s, to exceed the default 60 s request timeout of nginx and Traefik.
@@ -166,13 +170,24 @@ class ProxiesIT {
         URI follower = FreeUrls.next();
         URI leaderUrl = proxy(program, configuration, tls, leader);
         URI followerUrl = proxy(program, configuration, tls, follower);
-        Pair pair = new Pair(dialect, leader, follower, directory);
+        Pair pair = pair(dialect, leader, follower);
         cases.add(new Case(
                 program + (tls ? ", TLS" : "") + (dialect == Dialect.ETCD ? ", etcd" : ""),
                 pair,
                 leaderUrl,
                 followerUrl));
         return pair;
+    }
+
+    private static Pair pair(Dialect dialect, URI leader, URI follower) {
+        // Without remotes, no member bypasses its proxy or closes an early stream when the peer is added.
+        return new Pair(
+                leader,
+                follower,
+                directory,
+                builder -> builder.peerDialect(dialect)
+                        .remotePolicy(RemotePolicy.DENY_ALL)
+                        .unreachableTimeout(UNREACHABLE_TIMEOUT));
     }
 
     private URI proxy(Program program, Configuration configuration, boolean tls, URI member) throws IOException {
