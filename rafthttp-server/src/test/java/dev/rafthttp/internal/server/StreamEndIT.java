@@ -176,6 +176,7 @@ class StreamEndIT {
             assertThat(peer.isAborted()).isTrue();
             assertThat(member.processed).containsExactly(frames.message(1));
             assertThat(member.corrupted).containsExactly(type.lane());
+            await().until(() -> !log.warnings().isEmpty());
             assertThat(log.warnings())
                     .singleElement(InstanceOfAssertFactories.STRING)
                     .contains(type.label() + " stream", "peer 2", "offset " + (frame.length + corrupt.length - 1));
