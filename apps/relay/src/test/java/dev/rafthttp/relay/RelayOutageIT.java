@@ -90,7 +90,7 @@ class RelayOutageIT {
         await().until(() -> {
             a.send(heartbeat(Relays.A));
             b.send(heartbeat(Relays.B));
-            return log.texts().stream().anyMatch(line -> line.startsWith(prefix));
+            return relayLines(log, Level.INFO).stream().anyMatch(line -> line.startsWith(prefix));
         });
     }
 
@@ -101,14 +101,14 @@ class RelayOutageIT {
                 JettyRaftTransport b = start(members.get(1));
                 LogLines log = LogLines.named("dev.rafthttp")) {
             relay.start();
-            awaitLine(log, "member c is unreachable", a, b);
+            awaitLine(log, "peer c ", a, b);
 
             startAndAwaitC().close();
-            awaitLine(log, "member c has shut down", a, b);
+            awaitLine(log, "peer c has shut down", a, b);
 
-            assertThat(relayLines(log, Level.WARN)).singleElement().asString().startsWith("member c is unreachable: ");
-            assertThat(log.texts())
-                    .filteredOn(line -> line.startsWith("member c is reachable again"))
+            assertThat(relayLines(log, Level.WARN)).singleElement().asString().startsWith("peer c ").endsWith("; retrying");
+            assertThat(relayLines(log, Level.INFO))
+                    .filteredOn(line -> line.startsWith("connected to peer c after"))
                     .hasSize(1);
         }
     }

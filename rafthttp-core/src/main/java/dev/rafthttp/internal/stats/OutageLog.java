@@ -10,6 +10,7 @@ import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.internal.util.Scheduler;
 import java.security.GeneralSecurityException;
+import java.time.Duration;
 import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.Objects;
@@ -25,7 +26,7 @@ import org.slf4j.event.Level;
  * Logs one line when a peer becomes unreachable and one when it recovers, regardless of how many streams, dials and
  * messages fail in between. The first line is a warning, unless the peer has shut down cleanly. Thread-safe.
  */
-final class OutageLog {
+public final class OutageLog {
     private static final Logger LOG = LoggerFactory.getLogger(OutageLog.class);
 
     /** The maximum number of outages logged per interval, so that a flapping link cannot flood the log. */
@@ -43,6 +44,9 @@ final class OutageLog {
      */
     private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    /** An outage that begins within this time after a graceful close is logged as a shutdown. */
+    private static final long SHUTDOWN_NANOS = TimeUnit.SECONDS.toNanos(5);
+
     private enum State {
         STARTING,
         CONNECTED,
@@ -50,12 +54,13 @@ final class OutageLog {
         LOST,
         SHUT_DOWN,
         UNREACHABLE,
-        /** The peer is unreachable, but the rate limit has suppressed the warning so far. */
+        /** The peer is unreachable, but the tolerance or the rate limit has suppressed the warning so far. */
         UNLOGGED
     }
 
     private final MemberId peer;
     private final Scheduler clock;
+    private final long toleranceNanos;
     private final Level warn;
     private final Level info;
     private final RateLimitedLogger limiter;
@@ -65,13 +70,18 @@ final class OutageLog {
     private final Set<StreamType> failedStreams = EnumSet.noneOf(StreamType.class);
     private final Set<String> rejections = new HashSet<>();
     private boolean isShutdownExpected;
+    private long gracefulCloseNanos;
     private long startNanos;
     private String lossWarning = "";
     private Scheduler.Cancellable graceTimer = Scheduler.Cancellable.NONE;
     private volatile State state = State.STARTING;
 
-    /** @param level WARN, or DEBUG if the application logs outages itself */
-    OutageLog(MemberId peer, Scheduler clock, Level level) {
+    /**
+     * @param level WARN, or DEBUG if the application logs outages itself
+     * @param tolerance how long dials may fail before anything is logged
+     */
+    public OutageLog(MemberId peer, Scheduler clock, Level level, Duration tolerance) {
+        this.toleranceNanos = tolerance.toNanos();
         this.peer = peer;
         this.clock = clock;
         this.warn = level;
@@ -92,12 +102,13 @@ final class OutageLog {
      * Sets whether a shutdown is expected. A peer that closes its stream gracefully is either about to open another one
      * or shutting down.
      */
-    synchronized void expectShutdown(boolean isExpected) {
+    public synchronized void expectShutdown(boolean isExpected) {
         if (isShutdownExpected && !isExpected) {
             // The peer has restarted within the grace period.
             endGrace();
         }
         isShutdownExpected = isExpected;
+        gracefulCloseNanos = clock.nanoTime();
     }
 
     synchronized void streamLost(StreamType type, Throwable cause) {
@@ -105,7 +116,8 @@ final class OutageLog {
         String reason = Failures.brief(Objects.requireNonNullElse(cause.getCause(), cause));
         if (!isOngoing()) {
             lossWarning = "lost connection to peer " + peer + ": " + reason + "; reconnecting";
-            enter(State.LOST);
+            start();
+            state = State.LOST;
             graceTimer = clock.schedule(this::endGrace, GRACE_NANOS);
         }
     }
@@ -113,16 +125,25 @@ final class OutageLog {
     private synchronized void endGrace() {
         if (state == State.LOST) {
             graceTimer.cancel();
-            begin(lossWarning);
+            logStart(lossWarning);
         }
+    }
+
+    /** Logs a failed dial of a stream that must reopen before the outage ends. */
+    synchronized void dialFailed(StreamType type, RaftTransportException failure) {
+        failedStreams.add(type);
+        dialFailed(failure);
     }
 
     /**
      * Logs a failed dial. Rejections are logged even during an outage, because they indicate a running but
      * misconfigured peer.
      */
-    synchronized void dialFailed(StreamType type, RaftTransportException cause) {
-        failedStreams.add(type);
+    public synchronized void dialFailed(RaftTransportException cause) {
+        start();
+        if (clock.nanoTime() - startNanos < toleranceNanos) {
+            return;
+        }
         String line = cause.getMessage() + "; retrying";
         if (!isRejection(cause)) {
             failed(line);
@@ -152,14 +173,15 @@ final class OutageLog {
 
     /** Records the start of an outage, unless an ongoing outage has already been logged. */
     synchronized void failed(String line) {
-        if (!isOngoing() || state == State.UNLOGGED) {
-            begin(line);
+        start();
+        if (state == State.UNLOGGED) {
+            logStart(line);
         }
     }
 
-    private void begin(String line) {
-        if (isShutdownExpected) {
-            enter(State.SHUT_DOWN);
+    private void logStart(String line) {
+        if (isShutdownExpected && startNanos - gracefulCloseNanos < SHUTDOWN_NANOS) {
+            state = State.SHUT_DOWN;
             LOG.atLevel(info).log("peer {} has shut down", peer);
         } else {
             warn(line);
@@ -167,14 +189,14 @@ final class OutageLog {
     }
 
     private void warn(String line) {
-        enter(limiter.log(warn, "{}", line) ? State.UNREACHABLE : State.UNLOGGED);
+        state = limiter.log(warn, "{}", line) ? State.UNREACHABLE : State.UNLOGGED;
     }
 
-    private void enter(State next) {
+    private void start() {
         if (!isOngoing()) {
             startNanos = clock.nanoTime();
+            state = State.UNLOGGED;
         }
-        state = next;
     }
 
     synchronized void streamOpened(StreamType type) {
@@ -183,7 +205,7 @@ final class OutageLog {
     }
 
     /** Ends the outage, unless a stream is still down. */
-    synchronized void reached() {
+    public synchronized void reached() {
         if (state == State.CONNECTED || !failedStreams.isEmpty()) {
             return;
         }

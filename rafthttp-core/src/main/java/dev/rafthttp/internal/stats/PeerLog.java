@@ -13,6 +13,7 @@ import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.internal.util.Scheduler;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerEvent.StreamEnd;
+import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -35,7 +36,7 @@ final class PeerLog {
         this.local = local;
         this.peer = peer;
         this.health = health;
-        this.outage = new OutageLog(peer, scheduler, outageLevel);
+        this.outage = new OutageLog(peer, scheduler, outageLevel, Duration.ZERO);
         this.messages = new RateLimitedLogger(LOG, scheduler::nanoTime, 1);
         this.brokenStreams = new RateLimitedLogger(LOG, scheduler::nanoTime, 4);
     }

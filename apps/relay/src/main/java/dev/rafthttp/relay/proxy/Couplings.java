@@ -13,6 +13,7 @@ import dev.rafthttp.internal.error.ClusterMismatchException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.internal.server.TransportInternals;
+import dev.rafthttp.internal.stats.OutageLog;
 import dev.rafthttp.internal.tls.CertificateCheck;
 import dev.rafthttp.internal.util.Scheduler;
 import dev.rafthttp.spi.PeerEvent;
@@ -30,6 +31,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Routes the stream events of all member proxies to the {@link Coupling} of their link. For a link from A to B, the
@@ -50,12 +52,17 @@ final class Couplings {
     /** How long a removal notice is retained. This is long enough for the other relay to redial several times. */
     private static final Duration REMOVAL_NOTICE_TTL = Duration.ofSeconds(5);
 
+    /** Another relay routinely rejects dials until its local member requests the stream. */
+    private static final Duration OUTAGE_TOLERANCE = Duration.ofSeconds(1);
+
     private final Topology topology;
     private final Function<MemberId, Optional<TransportInternals>> streams;
     private final Scheduler scheduler;
     private final RelayEvents events;
     private final TargetListener targets;
-    private final OutageLog outages;
+    /** One log per member, however many proxies dial it. */
+    private final Map<MemberId, OutageLog> outages = new ConcurrentHashMap<>();
+
     private final Map<Link, Coupling> couplings = new ConcurrentHashMap<>();
     private final Map<Link, UplinkDialer> dialers = new ConcurrentHashMap<>();
 
@@ -98,7 +105,6 @@ final class Couplings {
         this.scheduler = scheduler;
         this.events = events;
         this.targets = targets;
-        this.outages = new OutageLog(scheduler);
     }
 
     /** Returns the hooks for a member's proxy, which forward posted messages with {@code posts}. */
@@ -108,6 +114,7 @@ final class Couplings {
 
     /** Creates the links from a member to a peer. Call once per pair, and again after {@link #forget}. */
     void addPeer(MemberId proxied, MemberId peer) {
+        outages.computeIfAbsent(peer, id -> new OutageLog(id, scheduler, Level.WARN, OUTAGE_TOLERANCE));
         for (StreamType type : StreamType.values()) {
             Link link = new Link(proxied, peer, type);
             getOrCreate(link);
@@ -123,7 +130,7 @@ final class Couplings {
     void forget(MemberId member) {
         versions.remove(member);
         running.remove(member);
-        outages.forget(member);
+        outages.remove(member);
         forgetRemoval(member);
         couplings.forEach((link, coupling) -> {
             if (link.from().equals(member) || link.to().equals(member)) {
@@ -331,6 +338,10 @@ final class Couplings {
 
             @Override
             public void onEvent(PeerEvent event) {
+                OutageLog outage = outages.get(peer);
+                if (outage != null) {
+                    log(outage, event);
+                }
                 if (event instanceof PeerEvent.VersionAnnounced announced) {
                     ServerVersion previous = versions.put(peer, announced.version());
                     if (!announced.version().equals(previous == null ? ServerVersion.DEFAULT : previous)) {
@@ -339,21 +350,12 @@ final class Couplings {
                 } else if (event instanceof PeerEvent.StreamOpened stream) {
                     streamOpened(stream.type(), stream.direction());
                 } else if (event instanceof PeerEvent.StreamClosed stream) {
-                    if (stream.end() == StreamEnd.GRACEFUL
-                            && stream.direction() == Direction.INBOUND
-                            && topology.isDirect(peer)) {
-                        outages.onClosedGracefully(peer);
-                    }
                     if (stream.direction() == Direction.INBOUND) {
                         withCoupling(inbound(peer, stream.type()), coupling -> coupling.onSourceClosed(stream.cause()));
                     } else {
                         onSinkClosed(outbound(peer, stream.type()), stream.cause());
                     }
                 } else if (event instanceof PeerEvent.DialFailed dial) {
-                    // Removals are logged by forwardRemoval().
-                    if (!dial.canceled() && !(dial.cause() instanceof RemovedMemberException)) {
-                        outages.onDialFailed(peer, dial.cause());
-                    }
                     if (!dial.canceled() && !(dial.cause().getCause() instanceof RejectionResponse)) {
                         onNoResponse(peer);
                     }
@@ -361,9 +363,25 @@ final class Couplings {
                 }
             }
 
+            private void log(OutageLog outage, PeerEvent event) {
+                if (event instanceof PeerEvent.StreamOpened stream && isDialed(peer, stream.direction())) {
+                    outage.expectShutdown(false);
+                    outage.reached();
+                } else if (event instanceof PeerEvent.StreamClosed stream
+                        && stream.end() == StreamEnd.GRACEFUL
+                        && stream.direction() == Direction.INBOUND
+                        && topology.isDirect(peer)) {
+                    outage.expectShutdown(true);
+                } else if (event instanceof PeerEvent.DialFailed dial
+                        && !dial.canceled()
+                        // Removals are logged by forwardRemoval().
+                        && !(dial.cause() instanceof RemovedMemberException)) {
+                    outage.dialFailed(dial.cause());
+                }
+            }
+
             private void streamOpened(StreamType type, Direction direction) {
                 if (isDialed(peer, direction)) {
-                    outages.onDialSucceeded(peer);
                     targets.confirmed(peer);
                     if (topology.isDirect(peer)) {
                         running.add(peer);

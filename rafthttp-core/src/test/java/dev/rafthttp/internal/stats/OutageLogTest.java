@@ -1,7 +1,5 @@
-package dev.rafthttp.relay.proxy;
+package dev.rafthttp.internal.stats;
 
-import static dev.rafthttp.relay.fixture.Relays.B;
-import static dev.rafthttp.relay.fixture.Relays.C;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.MemberId;
@@ -14,12 +12,13 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.slf4j.event.Level;
 
 class OutageLogTest {
     private static final PeerUnreachableException REFUSED = new PeerUnreachableException("connection refused");
 
     private final VirtualScheduler clock = new VirtualScheduler();
-    private final OutageLog outages = new OutageLog(clock);
+    private final OutageLog outages = new OutageLog(new MemberId(0xb), clock, Level.WARN, Duration.ofSeconds(1));
     private final LogLines log = LogLines.of(OutageLog.class);
 
     @AfterEach
@@ -27,9 +26,9 @@ class OutageLogTest {
         log.close();
     }
 
-    private void failForTwoSeconds(MemberId member, RaftTransportException cause) {
+    private void failForTwoSeconds(RaftTransportException cause) {
         for (int i = 0; i < 20; i++) {
-            outages.onDialFailed(member, cause);
+            outages.dialFailed(cause);
             clock.advance(Duration.ofMillis(100));
         }
     }
@@ -41,26 +40,24 @@ class OutageLogTest {
     }
 
     @Test
-    void shouldLogOneWarningAndOneRecoveryPerMember() {
-        failForTwoSeconds(B, REFUSED);
-        failForTwoSeconds(C, REFUSED);
-        failForTwoSeconds(B, new PeerUnreachableException("timed out"));
-        outages.onDialSucceeded(B);
-        outages.onDialSucceeded(B);
+    void shouldLogOneWarningAndOneRecovery() {
+        failForTwoSeconds(REFUSED);
+        failForTwoSeconds(new PeerUnreachableException("timed out"));
+        outages.reached();
+        outages.reached();
 
         assertThat(lines())
                 .containsExactly(
-                        "WARN member b is unreachable: connection refused",
-                        "WARN member c is unreachable: connection refused",
-                        "INFO member b is reachable again after 6 s");
+                        "WARN connection refused; retrying",
+                        "INFO connected to peer b after 4000 ms");
     }
 
     @Test
     void shouldNotLogIsolatedFailures() {
         for (int i = 0; i < 3; i++) {
-            outages.onDialFailed(B, REFUSED);
+            outages.dialFailed(REFUSED);
             clock.advance(Duration.ofSeconds(1));
-            outages.onDialSucceeded(B);
+            outages.reached();
         }
 
         assertThat(lines()).isEmpty();
@@ -68,36 +65,45 @@ class OutageLogTest {
 
     @Test
     void shouldWarnAboutCrashAfterEarlierCleanShutdown() {
-        outages.onClosedGracefully(B);
-        failForTwoSeconds(B, REFUSED);
-        outages.onDialSucceeded(B);
-        failForTwoSeconds(B, REFUSED);
+        outages.expectShutdown(true);
+        failForTwoSeconds(REFUSED);
+        outages.reached();
+        failForTwoSeconds(REFUSED);
 
         assertThat(lines())
                 .containsExactly(
-                        "INFO member b has shut down",
-                        "INFO member b is reachable again after 2 s",
-                        "WARN member b is unreachable: connection refused");
+                        "INFO peer b has shut down",
+                        "INFO connected to peer b after 2000 ms",
+                        "WARN connection refused; retrying");
     }
 
     @Test
     void shouldWarnAboutOutageLongAfterGracefulClose() {
-        outages.onClosedGracefully(B);
+        outages.expectShutdown(true);
         clock.advance(Duration.ofMinutes(1));
 
-        failForTwoSeconds(B, REFUSED);
+        failForTwoSeconds(REFUSED);
 
         assertThat(log.warnings()).hasSize(1);
     }
 
     @Test
     void shouldWarnOnceWhenMemberRestartsMisconfigured() {
-        outages.onClosedGracefully(B);
-        failForTwoSeconds(B, REFUSED);
+        outages.expectShutdown(true);
+        failForTwoSeconds(REFUSED);
 
-        failForTwoSeconds(B, new ClusterMismatchException("wrong cluster"));
-        failForTwoSeconds(B, REFUSED);
+        failForTwoSeconds(new ClusterMismatchException("wrong cluster"));
+        failForTwoSeconds(REFUSED);
 
-        assertThat(log.warnings()).containsExactly("member b is unreachable: wrong cluster");
+        assertThat(log.warnings()).containsExactly("wrong cluster; retrying");
+    }
+
+    @Test
+    void shouldUseSingularWhenOneMessageWasDropped() {
+        failForTwoSeconds(REFUSED);
+        outages.messageDropped();
+        outages.reached();
+
+        assertThat(lines()).endsWith("INFO connected to peer b after 2000 ms (1 message dropped)");
     }
 }
