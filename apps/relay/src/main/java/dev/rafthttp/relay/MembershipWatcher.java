@@ -154,6 +154,7 @@ final class MembershipWatcher implements AutoCloseable {
             listed = all;
         }
         route();
+        client.forget(membership.former()::contains);
         if (!lists.isEmpty()) {
             voters.accept(Stream.concat(
                             listed.values().stream()

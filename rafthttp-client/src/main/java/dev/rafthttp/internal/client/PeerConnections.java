@@ -4,6 +4,7 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.internal.client.connector.ClientTls;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Dialers;
 import dev.rafthttp.internal.peer.Peer;
@@ -31,6 +32,7 @@ final class PeerConnections {
     private final Prober prober;
     private final SnapshotSender snapshots;
     private final PeerEnvironment environment;
+    private final HttpClient http;
     private final AtomicBoolean isRemoteDialed = new AtomicBoolean();
     private volatile Cancellable idleCheck = Cancellable.NONE;
 
@@ -44,6 +46,7 @@ final class PeerConnections {
             Dialect dialect,
             boolean remote) {
         this.environment = environment;
+        this.http = http;
         // Posts use the read timeout, which corresponds to etcd's ConnReadTimeout.
         poster = new HttpPoster(
                 http, headers, this::peer, environment.config().timers().readTimeout());
@@ -163,5 +166,6 @@ final class PeerConnections {
         prober.close();
         dialers.close(new PeerUnreachableException("peer " + peer.id() + " has been removed or closed"));
         snapshots.close();
+        ClientTls.forget(http, peer.id()::equals);
     }
 }

@@ -373,7 +373,6 @@ public final class PeerTable implements PeerRegistry {
             introduced.remove(id);
         }
         remote.close();
-        environment.memory().requests().forget(id);
         LOG.info("removed idle remote {}", id);
     }
 

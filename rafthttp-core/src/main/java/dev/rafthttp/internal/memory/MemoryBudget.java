@@ -68,6 +68,7 @@ public final class MemoryBudget {
     private final List<Reclaimable> consumers = new CopyOnWriteArrayList<>();
     private final Pressure pressure = new Pressure();
     private final Quota requests;
+    private final Quota unauthenticatedRequests;
     private final Quota snapshots;
     private final CompressionContexts compressionContexts;
 
@@ -110,6 +111,7 @@ public final class MemoryBudget {
     public MemoryBudget(long maxBytes) {
         this.maxBytes = maxBytes;
         this.requests = Quota.forRequests(this);
+        this.unauthenticatedRequests = requests.newUnauthenticatedShare();
         this.snapshots = Quota.forSnapshots(this);
         this.compressionContexts = new CompressionContexts(maxBytes);
         this.msgAppStreams = new DecoderMemory(this);
@@ -178,6 +180,11 @@ public final class MemoryBudget {
     /** Returns the quota for request bodies on the peer port. */
     public Quota requests() {
         return requests;
+    }
+
+    /** Returns the part of {@link #requests} that senders without a certificate share, because they can claim any ID. */
+    public Quota unauthenticatedRequests() {
+        return unauthenticatedRequests;
     }
 
     /** Returns the quota for the MsgSnap messages of outbound snapshot transfers. */

@@ -3,9 +3,6 @@ package dev.rafthttp.internal.memory;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.internal.util.LogText;
-import java.util.Map;
-import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -35,7 +32,6 @@ public final class Quota {
     private final long maxBytes;
     private final int freeBytes;
     private final AtomicLong usedBytes = new AtomicLong();
-    private final Map<Optional<MemberId>, Quota> senders = new ConcurrentHashMap<>();
 
     /**
      * Creates a top-level quota, which draws directly on the budget.
@@ -71,27 +67,14 @@ public final class Quota {
         return new Quota(budget, null, "outgoing snapshots", budget.maxBytes() / 2 + FREE_BYTES, SMALL_FREE_BYTES);
     }
 
-    /**
-     * Returns a sender's quota, which is two thirds of this quota.
-     *
-     * @param member the sender, or empty if no certificate authenticates it. Unauthenticated senders share one quota,
-     *     because anyone can claim a member's ID
-     */
-    public Quota of(Optional<MemberId> member) {
-        return senders.computeIfAbsent(
-                member,
-                key -> new Quota(
-                        budget,
-                        this,
-                        member.map(id -> "requests from peer " + id).orElse("unauthenticated requests"),
-                        maxBytes / 3 * 2,
-                        member.isPresent() ? MEMBER_FREE_BYTES : SMALL_FREE_BYTES));
+    /** Creates a member's share, which is two thirds of this quota. Only the caller retains it. */
+    public Quota newShare(MemberId member) {
+        return new Quota(budget, this, "requests from peer " + member, maxBytes / 3 * 2, MEMBER_FREE_BYTES);
     }
 
-    /** Discards the quotas of a removed member. Open charges stay valid. */
-    public void forget(MemberId member) {
-        senders.remove(Optional.of(member));
-        senders.values().forEach(quota -> quota.forget(member));
+    /** Creates the share of all unauthenticated senders, which is as large as a member's. */
+    Quota newUnauthenticatedShare() {
+        return new Quota(budget, this, "unauthenticated requests", maxBytes / 3 * 2, SMALL_FREE_BYTES);
     }
 
     /** Opens a charge for one request. */

@@ -18,6 +18,7 @@ import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.memory.MessageSize;
+import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.queue.MessageQueue;
 import dev.rafthttp.internal.queue.QueuedMessage;
 import dev.rafthttp.internal.stats.PeerEvents;
@@ -72,6 +73,8 @@ public final class Peer {
     private final boolean remote;
     private final UrlPicker urls;
     private final PeerEvents events;
+    private final Quota requests;
+    private final Quota unauthenticatedRequests;
     private final Mailbox mailbox;
 
     private final StreamWriter msgApp;
@@ -103,6 +106,8 @@ public final class Peer {
         this.dialect = dialect;
         this.remote = remote;
         this.urls = new UrlPicker(urls);
+        this.requests = environment.memory().requests().newShare(id);
+        this.unauthenticatedRequests = environment.memory().unauthenticatedRequests().newShare(id);
         this.events = new PeerEvents(
                 config,
                 id,
@@ -443,6 +448,16 @@ public final class Peer {
 
     public UrlPicker urls() {
         return urls;
+    }
+
+    /** Returns the memory quota for this peer's requests. */
+    public Quota requests() {
+        return requests;
+    }
+
+    /** Returns this peer's share of {@link MemoryBudget#unauthenticatedRequests}. */
+    public Quota unauthenticatedRequests() {
+        return unauthenticatedRequests;
     }
 
     public PeerEvents events() {

@@ -345,7 +345,7 @@ final class InboundUpload {
         // Charge the memory to the quota for unauthenticated clients, because without TLS any client can impersonate
         // the sender.
         Quota.Charge charge =
-                environment.memory().requests().of(Optional.empty()).open();
+                environment.memory().unauthenticatedRequests().open();
         StagedSnapshot staged = staging.get();
         CompletionStage<Void> outcome;
         try {

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.error.MemoryLimitException;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ForkJoinPool;
 import java.util.stream.IntStream;
@@ -15,8 +14,8 @@ class QuotaTest {
     private static final int MIB = 1 << 20;
 
     private final MemoryBudget budget = new MemoryBudget(16 * MIB);
-    private final Quota peer = budget.requests().of(Optional.of(new MemberId(2)));
-    private final Quota unauthenticated = budget.requests().of(Optional.empty());
+    private final Quota peer = budget.requests().newShare(new MemberId(2));
+    private final Quota unauthenticated = budget.unauthenticatedRequests();
 
     @Test
     void shouldChargeOnlyBytesAboveFreeAllowance() {

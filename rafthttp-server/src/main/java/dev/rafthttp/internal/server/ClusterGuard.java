@@ -400,8 +400,10 @@ final class ClusterGuard {
      * only if the sender is authenticated by a certificate.
      */
     Quota.Charge charge(Optional<Peer> sender) {
-        Optional<MemberId> authenticated = binding.templates().isEmpty() ? Optional.empty() : sender.map(Peer::id);
-        return environment.memory().requests().of(authenticated).open();
+        return sender.filter(peer -> !binding.templates().isEmpty())
+                .map(Peer::requests)
+                .orElse(environment.memory().unauthenticatedRequests())
+                .open();
     }
 
     /**
@@ -409,10 +411,7 @@ final class ClusterGuard {
      * not authenticated by a certificate.
      */
     Quota.Charge uploadCharge(Peer sender) {
-        Quota budget = binding.templates().isEmpty()
-                ? environment.memory().requests().of(Optional.empty())
-                : environment.memory().requests();
-        return budget.of(Optional.of(sender.id())).open();
+        return (binding.templates().isEmpty() ? sender.unauthenticatedRequests() : sender.requests()).open();
     }
 
     private Peer resolveSender(MemberId id, HttpServletRequest request) throws RejectedException {

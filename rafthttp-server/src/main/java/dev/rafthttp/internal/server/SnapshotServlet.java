@@ -41,13 +41,12 @@ final class SnapshotServlet extends HttpServlet {
     private final transient PeerEnvironment environment;
     private final transient ClusterGuard guard;
     private final transient Optional<Uploads> uploads;
-    private final transient SnapshotSlots slots;
+    private final transient SnapshotSlots slots = new SnapshotSlots();
 
     SnapshotServlet(PeerEnvironment environment, ClusterGuard guard, Optional<Uploads> uploads) {
         this.environment = environment;
         this.guard = guard;
         this.uploads = uploads;
-        this.slots = new SnapshotSlots(environment.scheduler()::nanoTime);
     }
 
     @Override

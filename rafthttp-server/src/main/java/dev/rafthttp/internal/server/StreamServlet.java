@@ -6,7 +6,6 @@ import dev.rafthttp.ServerVersion;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.error.CustomResponse;
-import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.Batch;
 import dev.rafthttp.internal.peer.BatchReceiver;
 import dev.rafthttp.internal.peer.Extensions;
@@ -112,8 +111,7 @@ final class StreamServlet extends HttpServlet {
             if (batch.position() == Batch.Position.FIRST) {
                 ServletStreamRequest.announce(peer, stream.get().extensions(), response);
             }
-            Quota budget = environment.memory().requests().of(Optional.of(peer.id()));
-            BatchPost.read(environment, guard, request, batch, stream.get(), budget.open());
+            BatchPost.read(environment, guard, request, batch, stream.get(), peer.requests().open());
         } else if (batch.position() != Batch.Position.FIRST) {
             throw new RejectedException(RejectionReason.UNKNOWN_STREAM, "unknown or replaced stream " + batch.id());
         }

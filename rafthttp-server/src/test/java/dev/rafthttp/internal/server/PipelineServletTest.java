@@ -22,7 +22,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -469,7 +468,7 @@ class PipelineServletTest {
     void shouldRejectPostEarlyWhenDeclaredLengthExceedsFreeMemory() throws Exception {
         member.close();
         member = new ReceivingMember();
-        member.received.requests().of(Optional.empty()).open().reserve(member.received.maxBytes() / 2 - (1 << 20));
+        member.received.unauthenticatedRequests().open().reserve(member.received.maxBytes() / 2 - (1 << 20));
 
         assertThat(ScriptedPeer.exchange(member, Request.post(2 << 20), BODY).status())
                 .isEqualTo(503);
@@ -484,9 +483,9 @@ class PipelineServletTest {
             client.send(new byte[1 << 20]);
 
             await().until(() -> member.received.usedBytes() > 0);
-            assertThat(member.received
-                            .requests()
-                            .of(Optional.of(ReceivingMember.PEER))
+            assertThat(member.find(ReceivingMember.PEER)
+                .orElseThrow()
+                .requests()
                             .usedBytes())
                     .isZero();
         }

@@ -9,6 +9,8 @@ import dev.rafthttp.fixture.CountedDeflate;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestSnapshots;
 import dev.rafthttp.internal.memory.Quota;
+import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.peer.PeerRegistry;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
 import dev.rafthttp.internal.snapshot.UploadHeaders;
@@ -23,7 +25,6 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.platform.commons.support.ReflectionSupport;
 
 /** Tests how the bodies of upload parts are read. */
 class UploadServletTest {
@@ -65,6 +67,13 @@ class UploadServletTest {
         location = Objects.requireNonNull(await().until(this::offer, Objects::nonNull));
     }
 
+    private Peer peer(MemberId id) {
+        var peers = ReflectionSupport.findMethod(member.getClass(), "peers").orElseThrow();
+        return ((PeerRegistry) Objects.requireNonNull(ReflectionSupport.invokeMethod(peers, member)))
+                .find(id)
+                .orElseThrow();
+    }
+
     private @Nullable String offer() throws IOException {
         peer.send(request("POST", Protocol.UPLOADS_PATH)
                 .with(UploadHeaders.LENGTH, Integer.toString(BYTES))
@@ -94,7 +103,7 @@ class UploadServletTest {
 
         peer.send(Arrays.copyOf(body, body.length - 1));
         await().until(() -> budget.usedBytes() > 0);
-        assertThat(budget.of(Optional.of(ReceivingMember.PEER)).usedBytes()).isZero();
+        assertThat(peer(ReceivingMember.PEER).requests().usedBytes()).isZero();
 
         peer.close();
         await().until(() -> budget.usedBytes() == 0);
@@ -117,7 +126,7 @@ class UploadServletTest {
     void shouldAcceptPartWhenAnotherPeerExhaustsQuota() throws IOException {
         MemberId greedy = new MemberId(3);
         member.addPeer(greedy, List.of(URI.create("http://127.0.0.1:9")));
-        Quota share = budget.of(Optional.empty()).of(Optional.of(greedy));
+        Quota share = peer(greedy).unauthenticatedRequests();
         try (Quota.Charge held = share.open();
                 ScriptedPeer other = new ScriptedPeer(member.urls().get(0))) {
             held.reserve(share.maxBytes() - Quota.FREE_BYTES);

@@ -29,6 +29,7 @@ import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.eclipse.jetty.client.BufferingResponseListener;
 import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.client.Request;
@@ -276,6 +277,11 @@ public final class MemberListClient implements AutoCloseable {
             throw new CancellationException("the client is closed");
         }
         return clients.computeIfAbsent(key, this::start);
+    }
+
+    /** Discards the state of former members. */
+    public synchronized void forget(Predicate<MemberId> isFormer) {
+        clients.values().forEach(http -> ClientTls.forget(http, isFormer));
     }
 
     private HttpClient start(ClientKey key) {

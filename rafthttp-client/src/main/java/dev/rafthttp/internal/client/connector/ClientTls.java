@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import javax.net.ssl.SSLContext;
 import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.client.Origin;
@@ -73,6 +74,13 @@ public final class ClientTls {
         return origin.getTag() instanceof Certificates tag
                 ? new Certificates(peer, List.of(), tag.own(), tag.presented())
                 : null;
+    }
+
+    /** Discards the certificates that removed peers presented. */
+    public static void forget(HttpClient client, Predicate<MemberId> isRemoved) {
+        if (client.getHttpClientTransport() instanceof PeerTransport transport) {
+            transport.presented.keySet().removeIf(isRemoved);
+        }
     }
 
     /** Prevents new requests on connections older than {@code age}. */

@@ -1,15 +1,13 @@
 package dev.rafthttp.internal.server.connector;
 
 import dev.rafthttp.MemberId;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.Objects;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 
 /**
- * Limits the concurrency and rate of incoming snapshots, because each snapshot can occupy a thread and create a file.
+ * Limits the concurrency of incoming snapshots, because each snapshot can occupy a thread and create a file.
  * The limits prevent one sender from starving the others. All requests without a sender ID header are treated as coming
  * from one sender. Thread-safe.
  */
@@ -26,35 +24,8 @@ public final class SnapshotSlots {
      */
     public static final int PER_SENDER = 8;
 
-    /**
-     * The number of snapshots that a sender may start in a burst. The allowance is replenished at a rate of one
-     * snapshot per interval.
-     */
-    static final int BURST = 16;
-
-    static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
-
-    private final LongSupplier nanoTime;
-
-    // The state of each sender, guarded by this. The map's size is bounded by the number of peers ever seen.
-    private final Map<Optional<MemberId>, Sender> senders = new HashMap<>();
-    private int inUse;
-
-    private static final class Sender {
-        private int inUse;
-
-        /** The time at which the burst allowance is fully replenished. */
-        private long dueNanos;
-
-        Sender(long nowNanos) {
-            dueNanos = nowNanos;
-        }
-    }
-
-    /** @param nanoTime a clock like {@link System#nanoTime} */
-    public SnapshotSlots(LongSupplier nanoTime) {
-        this.nanoTime = nanoTime;
-    }
+    /** The sender of each snapshot in progress. Guarded by this. */
+    private final List<Optional<MemberId>> inUse = new ArrayList<>();
 
     /**
      * Acquires a slot, which must be released with {@link #release}.
@@ -63,30 +34,19 @@ public final class SnapshotSlots {
      * @return the reason for rejection, or empty if a slot was acquired
      */
     public synchronized Optional<String> acquire(Optional<MemberId> peer) {
-        long now = nanoTime.getAsLong();
-        Sender sender = senders.computeIfAbsent(peer, any -> new Sender(now));
-        if (inUse >= MAX_TOTAL && sender.inUse > 0) {
+        int own = Collections.frequency(inUse, peer);
+        if (inUse.size() >= MAX_TOTAL && own > 0) {
             return Optional.of("limit of " + MAX_TOTAL + " concurrent snapshots reached");
         }
-        if (sender.inUse >= PER_SENDER) {
-            return Optional.of("limit of " + PER_SENDER + " concurrent snapshots reached for " + name(peer));
+        if (own >= PER_SENDER) {
+            return Optional.of("limit of " + PER_SENDER + " concurrent snapshots reached for "
+                    + peer.map(id -> "peer " + id).orElse("anonymous senders"));
         }
-        long due = Math.max(0, sender.dueNanos - now);
-        if (due >= BURST * INTERVAL_NANOS) {
-            return Optional.of(name(peer) + " exceeded the limit of one snapshot per second");
-        }
-        sender.dueNanos = now + due + INTERVAL_NANOS;
-        sender.inUse++;
-        inUse++;
+        inUse.add(peer);
         return Optional.empty();
     }
 
-    private static String name(Optional<MemberId> peer) {
-        return peer.map(id -> "peer " + id).orElse("anonymous senders");
-    }
-
     public synchronized void release(Optional<MemberId> peer) {
-        Objects.requireNonNull(senders.get(peer), "release() without acquire()").inUse--;
-        inUse--;
+        inUse.remove(peer);
     }
 }

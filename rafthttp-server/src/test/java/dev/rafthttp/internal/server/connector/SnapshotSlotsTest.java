@@ -4,14 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.MemberId;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class SnapshotSlotsTest {
     private static final Optional<MemberId> ANONYMOUS = Optional.empty();
 
-    private final AtomicLong nanos = new AtomicLong();
-    private final SnapshotSlots slots = new SnapshotSlots(nanos::get);
+    private final SnapshotSlots slots = new SnapshotSlots();
 
     private static Optional<MemberId> peer(int id) {
         return Optional.of(new MemberId(id));
@@ -41,19 +39,5 @@ class SnapshotSlotsTest {
 
         assertThat(slots.acquire(peer(100))).isEmpty();
         assertRejected(peer(100), "limit of 32 concurrent snapshots reached");
-    }
-
-    @Test
-    void shouldRejectSenderExceedingRateLimit() {
-        for (int i = 0; i < SnapshotSlots.BURST; i++) {
-            assertThat(slots.acquire(peer(1))).isEmpty();
-            slots.release(peer(1));
-        }
-        assertRejected(peer(1), "peer 1 exceeded the limit of one snapshot per second");
-
-        nanos.addAndGet(SnapshotSlots.INTERVAL_NANOS);
-        assertThat(slots.acquire(peer(1))).isEmpty();
-        slots.release(peer(1));
-        assertRejected(peer(1), "one snapshot per second");
     }
 }
