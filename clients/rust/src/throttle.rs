@@ -21,6 +21,7 @@ impl Throttle {
         self.last = Some(Instant::now());
         match mem::take(&mut self.suppressed) {
             0 => warn!("{message}"),
+            1 => warn!("{message} (1 similar message suppressed)"),
             suppressed => warn!("{message} ({suppressed} similar messages suppressed)"),
         }
     }

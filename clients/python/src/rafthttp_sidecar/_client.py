@@ -379,7 +379,8 @@ class Client:
             self._log_limits[kind] = due, suppressed + 1
         else:
             self._log_limits[kind] = time.monotonic() + LOG_INTERVAL_SECONDS, 0
-            log.warning("%s%s", text, f" ({suppressed} similar messages suppressed)" if suppressed else "")
+            noun = "message" if suppressed == 1 else "messages"
+            log.warning("%s%s", text, f" ({suppressed} similar {noun} suppressed)" if suppressed else "")
 
 
 def _member(peer: Peer) -> pb.Member:

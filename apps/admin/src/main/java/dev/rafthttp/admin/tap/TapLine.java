@@ -5,6 +5,7 @@ import dev.rafthttp.admin.json.MessageJson;
 import dev.rafthttp.admin.json.MessageJsonEncoder;
 import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.admin.json.RoutedMessage;
+import dev.rafthttp.internal.util.LogText;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -27,7 +28,7 @@ enum TapLine {
 
         @Override
         String missed(long messages) {
-            return "… " + messages + " messages skipped because the reader is too slow";
+            return "… " + LogText.count(messages, "message") + " skipped because the reader is too slow";
         }
     },
     /** One JSON object per line, containing the entire message. */

@@ -112,7 +112,7 @@ function showGroups({ raft: { groups }, members, nameOf }) {
   }
   const { led, quiet, leaderless } = groups.states;
   const parts = [`${count(led)} with a leader`, `${count(leaderless)} without`, quiet > 0 && `${count(quiet)} quiet`];
-  parts.push(groups.untrackedMessages > 0 && `${count(groups.untrackedMessages)} messages from untracked groups`);
+  parts.push(groups.untrackedMessages > 0 && `${plural(groups.untrackedMessages, "1 message", "# messages")} from untracked groups`);
   write($("groups-title"), plural(led + quiet + leaderless, "1 group", "# groups"));
   write($("groups-facts"), parts.filter(Boolean).join(" · "));
   const share = (cell, { id, name }) => {

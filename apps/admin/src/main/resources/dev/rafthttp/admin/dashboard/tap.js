@@ -2,7 +2,7 @@
 
 import { lines } from "./api.js";
 import { children, element, mark, write } from "./dom.js";
-import { count } from "./words.js";
+import { plural } from "./words.js";
 
 /** Maximum number of lines to show. Older lines are discarded. */
 const MAX_LINES = 200;
@@ -36,7 +36,7 @@ export function tap(name) {
     isDrawn = true;
     children(shown, newest, (each) => String(each.number), (each) => row(each.line), () => {});
     shown.hidden = newest.length === 0;
-    write(note, `${count(seen)} messages`);
+    write(note, plural(seen, "1 message", "# messages"));
   }
 
   function row(line) {

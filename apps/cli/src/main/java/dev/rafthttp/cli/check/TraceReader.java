@@ -6,6 +6,7 @@ import com.google.gson.JsonParser;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.json.MessageJson;
 import dev.rafthttp.admin.json.RoutedMessage;
+import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.raftpb.Message;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -39,7 +40,7 @@ final class TraceReader {
                 JsonObject json = JsonParser.parseString(line).getAsJsonObject();
                 if (json.has("missed")) {
                     gaps.accept("line " + number + ": tap missed "
-                            + json.get("missed").getAsLong() + " messages");
+                            + LogText.count(json.get("missed").getAsLong(), "message"));
                 } else if (json.has("time") && json.has("message")) {
                     Message message = MessageJson.parse(
                             StandardCharsets.UTF_8.encode(json.get("message").toString()));
