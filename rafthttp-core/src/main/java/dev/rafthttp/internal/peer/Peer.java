@@ -24,7 +24,7 @@ import dev.rafthttp.internal.queue.QueuedMessage;
 import dev.rafthttp.internal.stats.PeerEvents;
 import dev.rafthttp.internal.stats.PeerHealth;
 import dev.rafthttp.internal.stats.PeerStats;
-import dev.rafthttp.internal.util.Clock;
+import dev.rafthttp.internal.stats.SnapshotMeter;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.internal.util.Stages;
 import dev.rafthttp.raftpb.MessageType;
@@ -460,6 +460,11 @@ public final class Peer {
         return unauthenticatedRequests;
     }
 
+    /** Lists a snapshot transfer in the status, until its meter ends. */
+    public SnapshotMeter newSnapshotMeter(Direction direction, long group, long term, long index) {
+        return new SnapshotMeter(direction == Direction.OUTBOUND, group, term, index, environment.scheduler(), events);
+    }
+
     public PeerEvents events() {
         return events;
     }
@@ -517,10 +522,6 @@ public final class Peer {
 
     MemoryBudget memory() {
         return environment.memory();
-    }
-
-    Clock clock() {
-        return environment.scheduler();
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.peer;
 
+import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
@@ -93,7 +94,7 @@ public final class SnapshotDelivery {
         this.events = peer.events();
         this.envelope = new Envelope(peer.id(), group, message);
         SnapshotMetadata metadata = message.getSnapshot().getMetadata();
-        this.meter = new SnapshotMeter(true, group, metadata.getTerm(), metadata.getIndex(), peer.clock(), events);
+        this.meter = peer.newSnapshotMeter(Direction.OUTBOUND, group, metadata.getTerm(), metadata.getIndex());
     }
 
     /** Returns the snapshot's group, or {@link Envelope#NO_GROUP}. */

@@ -2,6 +2,7 @@ package dev.rafthttp.internal.snapshot;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
@@ -17,7 +18,6 @@ import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.LocalNode.Recipient;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
-import dev.rafthttp.internal.peer.SnapshotReceipt;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.snapshot.UploadRequest.Complete;
 import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
@@ -25,6 +25,7 @@ import dev.rafthttp.internal.snapshot.UploadRequest.PartData;
 import dev.rafthttp.internal.snapshot.UploadResponse.Accepted;
 import dev.rafthttp.internal.snapshot.UploadResponse.Rejected;
 import dev.rafthttp.internal.snapshot.UploadResponse.Status;
+import dev.rafthttp.internal.stats.SnapshotMeter;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.FatalErrors;
 import dev.rafthttp.internal.util.SafeFiles;
@@ -79,7 +80,7 @@ final class InboundUpload {
     private final Recipient recipient;
     private final Path path;
     private final PartialFile file;
-    private final SnapshotReceipt receipt;
+    private final SnapshotMeter meter;
 
     private Phase phase = Phase.LOADING;
     private String id = "";
@@ -135,8 +136,8 @@ final class InboundUpload {
             directory.release(path);
             throw e;
         }
-        receipt = new SnapshotReceipt(sender, group, term, index);
-        receipt.meter().enter(State.RESUMING);
+        meter = sender.newSnapshotMeter(Direction.INBOUND, group, term, index);
+        meter.enter(State.RESUMING);
         inBackground(file::load, () -> enter(Phase.OPEN));
     }
 
@@ -210,15 +211,15 @@ final class InboundUpload {
     private Accepted accept(Offer offer) throws IOException {
         closePart();
         if (!id.isEmpty()) {
-            receipt.meter().retried(RetryReason.CONNECTION, "resumed at byte " + file.length());
+            meter.retried(RetryReason.CONNECTION, "resumed at byte " + file.length());
         }
         announced = offer.length();
         inline = offer.inline();
         directory.reserve(announced - file.length());
         // The ID must be unguessable: without TLS, any client that knows the ID can write to the upload.
         id = UUID.randomUUID().toString();
-        receipt.meter().setTotal(announced);
-        receipt.meter().resumed(file.length());
+        meter.setTotal(announced);
+        meter.resumed(file.length());
         CompressionContexts contexts = environment.memory().compressionContexts();
         compression = environment
                 .config()
@@ -272,7 +273,7 @@ final class InboundUpload {
 
     private void onChecksumMismatch() {
         sender.stats().checksumMismatch(Lane.PIPELINE);
-        receipt.meter().retried(RetryReason.DAMAGED, "checksum mismatch after byte " + file.length());
+        meter.retried(RetryReason.DAMAGED, "checksum mismatch after byte " + file.length());
     }
 
     private Rejected damaged(String problem) {
@@ -301,7 +302,7 @@ final class InboundUpload {
         file.append(content);
         allowance -= bytes;
         received += bytes;
-        receipt.meter().add(bytes);
+        meter.add(bytes);
     }
 
     /**
@@ -330,12 +331,12 @@ final class InboundUpload {
         }
         if (!request.sha256().equals(file.digest())) {
             String reason = "SHA-256 verification failed; discarded " + file.length() + " bytes";
-            receipt.meter().retried(RetryReason.DAMAGED, reason);
+            meter.retried(RetryReason.DAMAGED, reason);
             throw new SnapshotRejectedException(RejectionReason.DIGEST_MISMATCH, reason);
         }
         closePart();
         enter(Phase.COMPLETING);
-        receipt.meter().enter(State.COMPLETING);
+        meter.enter(State.COMPLETING);
         hold(waiting);
         environment.executor().execute(this::handOver);
     }
@@ -479,9 +480,9 @@ final class InboundUpload {
             LOG.warn("cannot clean up snapshot upload files: {}", Failures.brief(e));
         }
         if (outcome == Status.DONE) {
-            receipt.succeeded(received);
+            meter.end(true, received);
         } else {
-            receipt.failed(received);
+            meter.end(false, received);
         }
         closePart();
         if (phase == Phase.LOADING) {

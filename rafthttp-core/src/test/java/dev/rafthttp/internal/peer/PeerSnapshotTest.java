@@ -188,9 +188,9 @@ class PeerSnapshotTest {
     @Test
     void shouldCountInboundSnapshots() {
         bench.peer.inbox().acceptPost(SNAPSHOT);
-        new SnapshotReceipt(bench.peer, 0, 1, 1).succeeded(5000);
+        bench.peer.newSnapshotMeter(Direction.INBOUND, 0, 1, 1).end(true, 5000);
         bench.peer.inbox().acceptPost(SNAPSHOT);
-        new SnapshotReceipt(bench.peer, 0, 1, 1).failed(100);
+        bench.peer.newSnapshotMeter(Direction.INBOUND, 0, 1, 1).end(false, 100);
 
         assertThat(bench.peer.status().received()).isEqualTo(2);
         assertThat(bench.metrics.count("snapshotBytes", Direction.INBOUND)).isEqualTo(5000);

@@ -2,6 +2,7 @@ package dev.rafthttp.internal.server;
 
 import dev.rafthttp.Checksums;
 import dev.rafthttp.Dialect;
+import dev.rafthttp.Direction;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.error.CustomResponse;
@@ -10,12 +11,12 @@ import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.LocalNode.Recipient;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
-import dev.rafthttp.internal.peer.SnapshotReceipt;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.server.connector.SnapshotSlots;
 import dev.rafthttp.internal.snapshot.SnapshotRejectedException;
 import dev.rafthttp.internal.snapshot.StagedSnapshot;
 import dev.rafthttp.internal.snapshot.Uploads;
+import dev.rafthttp.internal.stats.SnapshotMeter;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.FatalErrors;
 import dev.rafthttp.raftpb.Message;
@@ -120,22 +121,22 @@ final class SnapshotServlet extends HttpServlet {
         if (uploads.isEmpty()) {
             throw notSaved(new IOException("no snapshot receiver is configured"));
         }
-        SnapshotReceipt receipt = begin(message, peer);
+        SnapshotMeter meter = begin(message, peer);
         CompletionStage<Void> delivery;
         try {
-            receipt.meter().setTotal(request.getContentLengthLong());
-            body.reportTo(receipt.meter()::add);
+            meter.setTotal(request.getContentLengthLong());
+            body.reportTo(meter::add);
             delivery = store(recipient, snapshot, body, peer, sender, request);
         } catch (RejectedException | RuntimeException | Error e) {
-            receipt.failed(body.bytes());
+            meter.end(false, body.bytes());
             throw e;
         }
         return delivery.whenComplete((done, failure) -> {
             if (failure == null) {
-                receipt.succeeded(body.bytes());
+                meter.end(true, body.bytes());
             } else {
                 FatalErrors.report(Failures.cause(failure));
-                receipt.failed(body.bytes());
+                meter.end(false, body.bytes());
             }
         });
     }
@@ -161,7 +162,7 @@ final class SnapshotServlet extends HttpServlet {
         }
     }
 
-    private static SnapshotReceipt begin(Message message, Peer peer) {
+    private static SnapshotMeter begin(Message message, Peer peer) {
         LOG.info(
                 "receiving snapshot (term {}, index {}) from member {}",
                 message.getSnapshot().getMetadata().getTerm(),
@@ -169,7 +170,7 @@ final class SnapshotServlet extends HttpServlet {
                 Long.toHexString(message.getFrom()));
         peer.inbox().acceptPost(message);
         SnapshotMetadata metadata = message.getSnapshot().getMetadata();
-        return new SnapshotReceipt(peer, Envelope.NO_GROUP, metadata.getTerm(), metadata.getIndex());
+        return peer.newSnapshotMeter(Direction.INBOUND, Envelope.NO_GROUP, metadata.getTerm(), metadata.getIndex());
     }
 
     private static void write(SnapshotBody body, StagedSnapshot staged) throws RejectedException {
