@@ -15,6 +15,7 @@ import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.PeerEncoding;
 import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.snapshot.UploadHeaders;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
@@ -23,6 +24,7 @@ import dev.rafthttp.relay.fixture.RawConnection;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.fixture.ScriptedOrigin;
 import dev.rafthttp.relay.proxy.Topology;
+import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.transport.JettyRaftTransport;
 import dev.rafthttp.zstd.ZstdCompression;
 import java.net.URI;
@@ -38,7 +40,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests checksums and compression on the uplink between two relays. */
+/** Tests checksums, compression and shutdown on the uplink between two relays. */
 class UplinkEncodingIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final byte[] POST = Relays.heartbeatOfB();
@@ -138,6 +140,29 @@ class UplinkEncodingIT {
                         assertThat(inboxOfA.processed().contains(message)).isTrue();
                     });
                 });
+    }
+
+    @Test
+    void shouldAbortUplinkStreamsWhenRelayStops() {
+        List<PeerEvent> events = new CopyOnWriteArrayList<>();
+        JettyRaftTransport otherRelay = closeLater(JettyRaftTransport.builder(A, Relays.CLUSTER)
+                .listen("127.0.0.1", 0)
+                .listener(id -> events::add)
+                .build(new RecordingCallback()));
+        otherRelay.addPeer(B, List.of(Relays.freeUrl()));
+        otherRelay.start();
+        JettyRaftTransport b = member(B, A, frontendOfA, new RecordingCallback());
+        relay(B, uplinkOfB, otherRelay.urls().get(0), b.urls().get(0), PeerEncoding.DEFAULT);
+        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(events)
+                .filteredOn(PeerEvent.StreamOpened.class::isInstance)
+                .hasSizeGreaterThanOrEqualTo(2));
+
+        ((Relay) running.remove(0)).close();
+
+        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(events)
+                .filteredOn(PeerEvent.StreamClosed.class::isInstance)
+                .hasSizeGreaterThanOrEqualTo(2)
+                .noneMatch(event -> ((PeerEvent.StreamClosed) event).cause() instanceof GracefulClose));
     }
 
     private <T extends AutoCloseable> T closeLater(T opened) {
