@@ -313,20 +313,13 @@ public class PeerManager implements RaftTransport {
                 : connections.post(envelope.message(), writing);
     }
 
-    public void dial(MemberId id, StreamType type) {
+    public boolean dial(MemberId id, StreamType type) {
         PeerConnections connections = peers.get(id);
-        if (connections != null && !connections.peer().isRemote() && peers.isRunning()) {
-            connections.dialers().dial(type);
-        } else {
-            environment
-                    .hooks()
-                    .forPeer(id)
-                    .onEvent(new PeerEvent.DialFailed(
-                            type,
-                            new PeerUnreachableException(
-                                    "cannot dial member " + id + ": it is not a peer or the transport is not running"),
-                            true));
+        if (connections == null || connections.peer().isRemote() || !peers.isRunning()) {
+            return false;
         }
+        connections.dialers().dial(type);
+        return true;
     }
 
     public void closeStream(MemberId id, StreamType type, Direction direction, Throwable cause) {

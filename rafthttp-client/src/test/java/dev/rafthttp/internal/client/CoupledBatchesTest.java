@@ -24,7 +24,7 @@ class CoupledBatchesTest {
     private final RecordingCoupler coupler = new RecordingCoupler();
     private final ScriptedPeer peer;
     private final TransportRuntime runtime =
-            new TransportRuntime(Transports.config().build(), new RecordingCallback(), List.of(), coupler);
+            new TransportRuntime(Transports.config().build(), new RecordingCallback(), List.of(coupler), coupler);
     private final PeerManager manager = new PeerManager(runtime);
 
     CoupledBatchesTest() throws IOException {

@@ -35,7 +35,7 @@ class CoupledDialTest {
     private final RecordingCoupler coupler = new RecordingCoupler();
     private final RecordingCallback raft = new RecordingCallback();
     private final ScriptedPeer peer;
-    private final TransportRuntime runtime = new TransportRuntime(pullConfig().build(), raft, List.of(), coupler);
+    private final TransportRuntime runtime = new TransportRuntime(pullConfig().build(), raft, List.of(coupler), coupler);
     private final PeerManager manager = new PeerManager(runtime);
 
     CoupledDialTest() throws IOException {
@@ -227,12 +227,7 @@ class CoupledDialTest {
     void shouldFailDialWhenPeerIsUnknown(String id) {
         manager.removePeer(REMOTE);
 
-        manager.dial(MemberId.parse(id), StreamType.MESSAGE);
-
-        awaitEvents("refused message");
-        assertThat(coupler.causes())
-                .singleElement()
-                .satisfies(cause -> assertThat(cause).hasMessageContaining(id + ": it is not a peer"));
+        assertThat(manager.dial(MemberId.parse(id), StreamType.MESSAGE)).isFalse();
     }
 
     @Test

@@ -5,11 +5,12 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
+import dev.rafthttp.spi.TransportListener;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /** A coupler that records its calls and disables automatic dialing. Thread-safe. */
-final class RecordingCoupler implements TransportHooks, PeerListener {
+final class RecordingCoupler implements TransportHooks, TransportListener, PeerListener {
     private final List<String> events = new CopyOnWriteArrayList<>();
     private final List<Throwable> causes = new CopyOnWriteArrayList<>();
     private volatile Runnable onClosed = () -> {};

@@ -9,12 +9,11 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.error.CustomResponse;
 import dev.rafthttp.internal.tls.CertificateCheck;
 import dev.rafthttp.spi.PeerEvent;
-import dev.rafthttp.spi.PeerListener;
-import dev.rafthttp.spi.TransportListener;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import org.slf4j.event.Level;
 
 /**
  * Behaviors of a transport that an application may replace through {@code TransportInternals.Builder}. Each hook is
@@ -22,7 +21,7 @@ import java.util.concurrent.Executor;
  *
  * <p>Methods are called concurrently from any thread and must not block.
  */
-public interface TransportHooks extends TransportListener {
+public interface TransportHooks {
     /** Keeps every default. */
     TransportHooks NONE = new TransportHooks() {};
 
@@ -53,29 +52,14 @@ public interface TransportHooks extends TransportListener {
         return node.process(envelope);
     }
 
-    /**
-     * Returns whether the coupler logs outages itself. If so, the transport logs lost streams
-     * and failed dials at a level below WARN. This avoids duplicate warnings when several transports of a relay have
-     * the same peer. Defaults to false.
-     */
-    default boolean logsOutages() {
-        return false;
+    /** Returns the log level for lost streams, failed dials and the resulting drops. */
+    default Level outageLevel() {
+        return Level.WARN;
     }
 
     /** Returns the etcd version to announce to peers, or empty to use the configured one. */
     default Optional<ServerVersion> announcedVersion() {
         return Optional.empty();
-    }
-
-    /** Returns the coupler's listener for one peer, which is notified before all other listeners. */
-    @Override
-    default PeerListener forPeer(MemberId id) {
-        return PeerListener.NONE;
-    }
-
-    @Override
-    default PeerListener forUnknown(MemberId id) {
-        return PeerListener.NONE;
     }
 
     /** Called when a peer requests a stream, after the transport has validated the request. */
@@ -85,7 +69,7 @@ public interface TransportHooks extends TransportListener {
 
     /**
      * Controls when reading of an inbound stream starts. Called once per stream, after {@link
-     * PeerEvent.StreamOpened}. A waiting stream does not time out, so the coupler must either complete the stage or
+     * PeerEvent.StreamOpened}. A waiting stream does not time out, so the application must either complete the stage or
      * close the stream.
      *
      * @return a stage that completes normally when the stream may be read

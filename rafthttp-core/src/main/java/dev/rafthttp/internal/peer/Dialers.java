@@ -25,12 +25,12 @@ public final class Dialers {
                 .toList();
     }
 
-    /** Starts dialing, unless dials are triggered on demand by the coupler. */
+    /** Starts dialing, unless dials are triggered on demand by the application. */
     public void start() {
         mailbox.execute(() -> lanes.forEach(StreamDialer::start));
     }
 
-    /** Implements {@code TransportInternals.dial}. Never invokes the coupler on the calling thread. */
+    /** Implements {@code TransportInternals.dial}. Never invokes a listener on the calling thread. */
     public void dial(StreamType type) {
         mailbox.executeLater(lanes.get(type.ordinal())::dial);
     }

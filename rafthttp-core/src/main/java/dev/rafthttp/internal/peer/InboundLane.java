@@ -229,7 +229,7 @@ public final class InboundLane {
         }
     }
 
-    /** Records that a stream is in use, and starts reading it as soon as the coupler allows reading. */
+    /** Records that a stream is in use, and starts reading it as soon as the application allows reading. */
     void begun(StreamReceiver receiver) {
         if (!receiver.equals(current) || receiver.isClosed()) {
             return;

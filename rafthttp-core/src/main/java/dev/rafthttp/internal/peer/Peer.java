@@ -115,7 +115,7 @@ public final class Peer {
                 environment.listeners(),
                 environment.reports(),
                 environment.scheduler(),
-                environment.outageLevel());
+                environment.hooks().outageLevel());
         this.mailbox = new Mailbox(environment.writeScheduler()::executeUrgent);
 
         Mailbox bulk = new Mailbox(environment.writeScheduler()::executeBulk);

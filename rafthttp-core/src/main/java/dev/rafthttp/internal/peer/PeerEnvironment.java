@@ -13,8 +13,6 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
-import java.util.stream.Stream;
-import org.slf4j.event.Level;
 
 /**
  * The dependencies shared by all peers of a transport.
@@ -57,8 +55,7 @@ public record PeerEnvironment(
                 executor,
                 WriteScheduler.ofProcessors(executor, scheduler),
                 random,
-                new Listeners(
-                        Stream.concat(Stream.of(hooks), listeners.stream()).toList(), scheduler),
+                new Listeners(List.copyOf(listeners), scheduler),
                 hooks);
     }
 
@@ -69,10 +66,5 @@ public record PeerEnvironment(
     /** Returns the etcd version announced to peers, which may change over time. */
     public ServerVersion announcedVersion() {
         return hooks.announcedVersion().orElse(config.serverVersion());
-    }
-
-    /** Returns the log level for lost streams, failed dials and the resulting drops. */
-    public Level outageLevel() {
-        return hooks.logsOutages() ? Level.DEBUG : Level.WARN;
     }
 }

@@ -56,9 +56,9 @@ final class StreamDialer {
     /** What happens when the current dial ends. */
     private enum Mode {
         REDIAL,
-        /** Do not dial again until the relay's coupler requests it. */
+        /** Do not dial again until the application requests it. */
         ON_REQUEST,
-        /** Dial once more, because the coupler has requested it. */
+        /** Dial once more, because the application has requested it. */
         REQUESTED,
         CLOSED
     }
@@ -109,7 +109,7 @@ final class StreamDialer {
         this.renewalLog = new RateLimitedLogger(StreamDialer.class, environment.scheduler()::nanoTime);
     }
 
-    /** Starts dialing, unless dials are triggered on demand by the coupler. */
+    /** Starts dialing, unless dials are triggered on demand by the application. */
     void start() {
         if (mode == Mode.REDIAL) {
             dial();
@@ -384,7 +384,7 @@ final class StreamDialer {
     void abandon(Throwable cause) {
         if (mode == Mode.REQUESTED) {
             mode = Mode.ON_REQUEST;
-            // The coupler expects an outcome for every request.
+            // The application expects an outcome for every request.
             var canceled = new PeerUnreachableException("dial canceled: " + Failures.brief(cause));
             peer.events().emit(new PeerEvent.DialFailed(type, canceled, true));
         }

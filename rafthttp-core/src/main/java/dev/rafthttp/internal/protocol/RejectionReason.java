@@ -211,10 +211,7 @@ public enum RejectionReason {
         };
     }
 
-    /**
-     * Returns the rejection for a snapshot that could not be processed. In a relay, {@code cause} is the failure
-     * reported by the next hop.
-     */
+    /** Returns the rejection for a snapshot that could not be processed. */
     public static RejectionReason ofSnapshot(Throwable cause) {
         if (cause instanceof NodeDetachedException) {
             return NODE_DETACHED;

@@ -143,19 +143,6 @@ class FailureTest {
 
     @ParameterizedTest
     @FieldSource("FAILURES")
-    void shouldSendAndReceiveWhenCouplerListenerThrows(Throwable failure) {
-        TransportHooks coupler = new TransportHooks() {
-            @Override
-            public PeerListener forPeer(MemberId id) {
-                return throwing(PeerListener.class, failure);
-            }
-        };
-
-        assertSendsAndReceives(peer(fixture.metrics, coupler, fixture.executor));
-    }
-
-    @ParameterizedTest
-    @FieldSource("FAILURES")
     void shouldCloseStreamWhenReadabilityCheckThrows(Throwable failure) {
         TransportHooks broken = throwing(TransportHooks.class, failure);
         TransportHooks coupler = new TransportHooks() {

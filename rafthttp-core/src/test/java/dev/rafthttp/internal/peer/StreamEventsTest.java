@@ -45,11 +45,6 @@ class StreamEventsTest {
         };
         TransportHooks coupler = new TransportHooks() {
             @Override
-            public PeerListener forPeer(MemberId id) {
-                return listener;
-            }
-
-            @Override
             public CompletionStage<Void> whenReadable(MemberId peer, StreamType type) {
                 return readable;
             }
@@ -60,7 +55,7 @@ class StreamEventsTest {
                 fixture.scheduler,
                 fixture.executor,
                 new Random(1),
-                List.of(fixture.metrics),
+                List.of(id -> listener, fixture.metrics),
                 coupler);
         return new Peer(environment, PeerBench.ID, List.of(PeerBench.URL), Dialect.PUSH, false, new ScriptedPoster());
     }

@@ -122,9 +122,11 @@ public interface TransportInternals extends RaftTransport {
 
     /**
      * Makes one attempt to dial a lane's stream. If a stream is already open or being dialed, the attempt starts after
-     * that stream closes. The hooks are always notified of the outcome, even if the peer is unknown.
+     * that stream closes. Listeners are always notified of the outcome.
+     *
+     * @return false if there is no attempt, because the member is not a peer or the transport is not running
      */
-    void dial(MemberId peer, StreamType type);
+    boolean dial(MemberId peer, StreamType type);
 
     /**
      * Closes a stream as if the network had failed, or aborts the dial if the stream is not open yet. Unacknowledged

@@ -19,6 +19,7 @@ import dev.rafthttp.internal.server.ScriptedPeer.Request;
 import dev.rafthttp.internal.server.ScriptedPeer.Response;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
+import dev.rafthttp.spi.TransportListener;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -39,7 +40,7 @@ class CoupledStreamTest {
             new ReceivingMember(ReceivingMember.ID, ReceivingMember.PEER, Dialect.ETCD, coupler, builder -> builder);
 
     /** Queues stream requests for the test, and records events. */
-    private static final class Coupler implements TransportHooks, PeerListener {
+    private static final class Coupler implements TransportHooks, TransportListener, PeerListener {
         private final BlockingQueue<StreamRequest> requests = new LinkedBlockingQueue<>();
         private final List<String> events = new CopyOnWriteArrayList<>();
         private volatile @Nullable Error failure;

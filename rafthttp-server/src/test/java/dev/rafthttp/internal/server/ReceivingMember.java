@@ -124,7 +124,8 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
                 .apply(TestConfig.of(id, new ClusterId(0xcafe)).streamTimeout(Duration.ofMinutes(1)))
                 .build();
         received = config.memory();
-        runtime = new TransportRuntime(config, this, List.of(new Metrics()), coupler);
+        TransportListener streams = coupler instanceof TransportListener listener ? listener : TransportListener.NONE;
+        runtime = new TransportRuntime(config, this, List.of(streams, new Metrics()), coupler);
         environment = runtime.environment();
         runtime.start();
         addPeer(peer);

@@ -19,6 +19,7 @@ import dev.rafthttp.internal.util.Scheduler;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerEvent.StreamEnd;
 import dev.rafthttp.spi.PeerListener;
+import dev.rafthttp.spi.TransportListener;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -108,7 +109,7 @@ final class Couplings {
     }
 
     /** Returns the hooks for a member's proxy, which forward posted messages with {@code posts}. */
-    TransportHooks of(MemberId proxied, Function<Envelope, CompletionStage<Void>> posts) {
+    ProxyHooks of(MemberId proxied, Function<Envelope, CompletionStage<Void>> posts) {
         return new ProxyHooks(proxied, posts);
     }
 
@@ -182,10 +183,15 @@ final class Couplings {
     }
 
     private void dialSink(Link link) {
-        streams.apply(link.from())
-                .ifPresentOrElse(
-                        control -> control.dial(link.to(), link.type()),
-                        () -> onSinkClosed(link, noProxy(link.from())));
+        dial(link.from(), link.to(), link.type(), cause -> onSinkClosed(link, cause));
+    }
+
+    /** Dials from a member's proxy, or calls {@code notDialed} if either member has been removed. */
+    private void dial(MemberId proxied, MemberId peer, StreamType type, Consumer<RaftTransportException> notDialed) {
+        Optional<TransportInternals> transport = streams.apply(proxied);
+        if (transport.isEmpty() || !transport.get().dial(peer, type)) {
+            notDialed.accept(new PeerUnreachableException("no route from member " + proxied + " to member " + peer));
+        }
     }
 
     private void onSinkClosed(Link link, Throwable cause) {
@@ -235,11 +241,8 @@ final class Couplings {
         }
     }
 
-    private static PeerUnreachableException noProxy(MemberId member) {
-        return new PeerUnreachableException("no proxy for member " + member);
-    }
-
-    private final class ProxyHooks implements TransportHooks {
+    /** The hooks and the stream listener of one proxy's transport. */
+    final class ProxyHooks implements TransportHooks, TransportListener {
         private final MemberId proxied;
         private final Function<Envelope, CompletionStage<Void>> posts;
 
@@ -262,8 +265,9 @@ final class Couplings {
         }
 
         @Override
-        public boolean logsOutages() {
-            return true;
+        public Level outageLevel() {
+            // Several proxies have the same peer, so the relay logs each outage itself, once.
+            return Level.DEBUG;
         }
 
         /** A pending message is in the next hop's queue, and must not hold memory that other streams wait for. */
@@ -327,6 +331,11 @@ final class Couplings {
         @Override
         public PeerListener forPeer(MemberId peer) {
             return new StreamListener(peer);
+        }
+
+        @Override
+        public PeerListener forUnknown(MemberId id) {
+            return PeerListener.NONE;
         }
 
         private final class StreamListener implements PeerListener {
@@ -425,10 +434,11 @@ final class Couplings {
             if (!topology.isDirect(link.from())) {
                 return false;
             }
-            streams.apply(link.to())
-                    .ifPresentOrElse(
-                            control -> control.dial(link.from(), link.type()),
-                            () -> withCoupling(link, coupling -> coupling.onSourceDialFailed(noProxy(link.to()))));
+            dial(
+                    link.to(),
+                    link.from(),
+                    link.type(),
+                    cause -> withCoupling(link, coupling -> coupling.onSourceDialFailed(cause)));
             return true;
         }
 

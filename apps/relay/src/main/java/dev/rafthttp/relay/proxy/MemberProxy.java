@@ -93,7 +93,9 @@ public final class MemberProxy implements AutoCloseable {
         JettyRaftTransport.Builder builder = builder(member, topology, grace, settings)
                 .executor(threads.pool())
                 .scheduler(threads.timer());
-        ((TransportInternals.Builder) builder).hooks(couplings.of(member.id(), messages::forwardPost));
+        Couplings.ProxyHooks hooks = couplings.of(member.id(), messages::forwardPost);
+        ((TransportInternals.Builder) builder).hooks(hooks);
+        builder.listener(hooks);
         builder.snapshotReceiver(snapshots);
         EventLoop loop = new EventLoop(threads.pool());
         ((TransportInternals.Builder) builder).connectors(loop);

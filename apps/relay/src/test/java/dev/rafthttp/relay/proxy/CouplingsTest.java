@@ -56,7 +56,7 @@ class CouplingsTest {
             scheduler,
             new RelayEvents(new EventLog(), BESIDE_A, (task, millis) -> {}),
             new Couplings.TargetListener() {});
-    private final TransportHooks ofA = couplings.of(Relays.A, NO_POSTS);
+    private final Couplings.ProxyHooks ofA = couplings.of(Relays.A, NO_POSTS);
     private final StreamRequest rejected = new StreamRequest() {
         @Override
         public void accept() {
@@ -72,25 +72,25 @@ class CouplingsTest {
     private enum LateEvent {
         REFUSED {
             @Override
-            void fire(TransportHooks coupler) {
+            void fire(Couplings.ProxyHooks coupler) {
                 coupler.forPeer(Relays.B).onEvent(new PeerEvent.DialFailed(StreamType.MESSAGE, REMOVED, false));
             }
         },
         CLOSED {
             @Override
-            void fire(TransportHooks coupler) {
+            void fire(Couplings.ProxyHooks coupler) {
                 coupler.forPeer(Relays.B).onEvent(new PeerEvent.StreamClosed(StreamType.MESSAGE, Direction.OUTBOUND, REMOVED, StreamEnd.LOST));
             }
         },
         OPENED {
             @Override
-            void fire(TransportHooks coupler) {
+            void fire(Couplings.ProxyHooks coupler) {
                 coupler.forPeer(Relays.B).onEvent(new PeerEvent.StreamOpened(StreamType.MESSAGE, Direction.OUTBOUND));
                 coupler.forPeer(Relays.B).onEvent(new PeerEvent.StreamClosed(StreamType.MESSAGE, Direction.OUTBOUND, REMOVED, StreamEnd.LOST));
             }
         };
 
-        abstract void fire(TransportHooks coupler);
+        abstract void fire(Couplings.ProxyHooks coupler);
     }
 
     @ParameterizedTest
@@ -109,7 +109,7 @@ class CouplingsTest {
 
     @Test
     void shouldNotReadUplinkUntilLocalStreamIsOpen() {
-        TransportHooks ofB = couplings.of(Relays.B, NO_POSTS);
+        Couplings.ProxyHooks ofB = couplings.of(Relays.B, NO_POSTS);
         TransportHooks.StreamRequest request = new TransportHooks.StreamRequest() {
             @Override
             public void accept() {}
@@ -223,7 +223,7 @@ class CouplingsTest {
                 }
                 default -> throw new AssertionError("unexpected call of " + method);
             }
-            return null;
+            return true;
         };
         return (TransportInternals)
                 Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {TransportInternals.class}, handler);
