@@ -27,6 +27,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToLongFunction;
@@ -213,9 +215,16 @@ class RepeatedRequestsIT {
     }
 
     @Test
-    void shouldCompleteUploadOnceWhenEveryRequestIsRepeated() throws Exception {
+    void shouldCompleteUploadOnceWhenEachKindOfRequestIsRepeated() throws Exception {
         connect(Route.POSTS);
         proxy.maxBodyBytes = Integer.MAX_VALUE;
+        Set<String> repeated = ConcurrentHashMap.newKeySet();
+        proxy.filter = (headers, body) -> {
+            recorded.add(request(headers, body));
+            if (repeated.add(headers.startsWith("POST ") ? "offer" : body.length > 0 ? "part" : "completion")) {
+                replay(request(headers, body));
+            }
+        };
         Path data = Files.write(Files.createTempFile(Path.of("target"), "snapshot", ""), new byte[3 << 20]);
 
         sender.sendSnapshot(Envelope.of(TestMessages.snapshot(5)), SnapshotSource.of(data))

@@ -74,6 +74,7 @@ final class HttpSnapshots implements SnapshotClient {
     public Cancellable request(URI url, UploadRequest uploadRequest, Outcome outcome) {
         ResponseText text = new ResponseText();
         Request request = headers.prepare(http.newRequest(url), peer)
+                .headers(headers::addSequence)
                 .path(
                         uploadRequest instanceof ToUpload upload
                                 ? UploadHeaders.location(upload.id())

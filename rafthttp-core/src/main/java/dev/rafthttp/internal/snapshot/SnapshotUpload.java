@@ -373,6 +373,14 @@ final class SnapshotUpload implements SnapshotTransfer {
             }
             case NOT_RUNNING, NO_NODE, SENDER_NOT_FOUND, TOO_MANY_CONNECTIONS, POST_OUT_OF_MEMORY, SNAPSHOTS_TOO_MANY ->
                 retry(RetryReason.BUSY, cause);
+            case OUTCOME_UNKNOWN -> {
+                // A proxy may have repeated the request. If asking again does not help, the peer does not know either.
+                if (completion == Completion.RESPONSE_LOST) {
+                    fail(cause);
+                } else {
+                    retry(RetryReason.CONNECTION, cause);
+                }
+            }
             default -> {
                 delivery.begun();
                 // If the response to an earlier completion request was lost, the snapshot may have been delivered

@@ -62,6 +62,7 @@ final class UploadServlet extends HttpServlet {
         response.setHeader(Protocol.CLUSTER_ID, environment.config().clusterId().toString());
         try {
             Recipient recipient = guard.bind(request, response);
+            guard.checkNotRepeated(request);
             Uploads uploads = configured.orElseThrow(
                     () -> new RejectedException(RejectionReason.NOT_FOUND, "no snapshot receiver is configured"));
             String id = Objects.requireNonNullElse(request.getPathInfo(), "/").substring(1);
