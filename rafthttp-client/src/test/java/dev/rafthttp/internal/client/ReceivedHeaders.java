@@ -45,7 +45,7 @@ record ReceivedHeaders(String requestLine, List<String> fields) {
     }
 
     /**
-     * Returns the header lines. The instance ID and sequence number vary between runs, so they are replaced with
+     * Returns the header lines. The incarnation and sequence number vary between runs, so they are replaced with
      * placeholders.
      */
     List<String> knownFields() {

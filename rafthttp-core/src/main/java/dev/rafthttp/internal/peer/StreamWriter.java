@@ -264,7 +264,7 @@ final class StreamWriter {
     }
 
     void attach(OutboundStream stream) {
-        mailbox.execute(() -> adopt(stream, stream.reader()));
+        mailbox.execute(() -> adopt(stream));
     }
 
     /** Sends link heartbeats on a stream until it is attached or closed, and reports their round-trip times. */
@@ -275,7 +275,7 @@ final class StreamWriter {
         });
     }
 
-    private void adopt(OutboundStream stream, @Nullable Incarnation reader) {
+    private void adopt(OutboundStream stream) {
         if (stream.hasEnded()) {
             return;
         }
@@ -284,6 +284,7 @@ final class StreamWriter {
             stream.closeSink(closeCause);
             return;
         }
+        Incarnation reader = stream.reader();
         // WIRE: etcd states no incarnation. It never renews a stream, so if it replaces one, it may have restarted.
         boolean hasRestarted = addressee == null ? current != null : !addressee.equals(reader);
         if (current != null) {

@@ -7,7 +7,6 @@ import dev.rafthttp.internal.util.Scheduler;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.util.Callback;
@@ -30,13 +29,8 @@ final class RejectedBody {
 
     /** Rejects a post and then discards its unread body. */
     void rejectPost(HttpServletRequest request, RejectedException rejection) {
-        discard(request, (exchange, then) -> guard.reject(exchange, rejection, then));
-    }
-
-    /** Responds to a post and then discards its unread body. */
-    void discard(HttpServletRequest request, BiConsumer<AsyncContext, Runnable> responder) {
         Content.Source body = Exchanges.body(request);
-        respond(request, responder, drain -> new ContentReader(body, environment.executor(), drain).start());
+        respond(request, rejection, drain -> new ContentReader(body, environment.executor(), drain).start());
     }
 
     /**
@@ -47,20 +41,18 @@ final class RejectedBody {
         Content.Source body = Exchanges.body(request);
         respond(
                 request,
-                (exchange, then) -> guard.reject(exchange, rejection, then),
+                rejection,
                 drain -> drain.readThrottled(body, environment.executor(), environment.scheduler()::schedule));
     }
 
-    private void respond(
-            HttpServletRequest request, BiConsumer<AsyncContext, Runnable> responder, Consumer<LingeringClose> read) {
+    private void respond(HttpServletRequest request, RejectedException rejection, Consumer<LingeringClose> read) {
         AsyncContext exchange = Exchanges.open(request);
         if (request.getHeader("Expect") != null) {
             // The sender is waiting for 100 Continue and will not send a body.
-            responder.accept(exchange, () -> Exchanges.complete(exchange));
+            guard.reject(exchange, rejection, () -> Exchanges.complete(exchange));
             return;
         }
-        responder.accept(
-                exchange,
+        guard.reject(exchange, rejection,
                 () -> read.accept(linger(exchange, environment.scheduler(), () -> Exchanges.complete(exchange))));
     }
 

@@ -28,7 +28,7 @@ import java.util.function.Consumer;
  * members. If a test case crashes the process, the process is restarted with a new data directory. Not thread-safe.
  */
 public final class Subject implements AutoCloseable {
-    /** Instance ID sent with every request, so that the simulated peer is not mistaken for a duplicate member. */
+    /** Incarnation sent with every request, so that the simulated peer is not mistaken for a duplicate member. */
     private static final String INCARNATION = UUID.randomUUID().toString();
 
     /** The initial term of test messages. It is higher than any term that the implementation reaches on its own. */
