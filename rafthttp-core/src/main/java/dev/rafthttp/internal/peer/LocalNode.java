@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.RaftCallback;
+import dev.rafthttp.internal.config.SnapshotFileCallback;
 import org.jspecify.annotations.Nullable;
 
 /** Tracks the Raft node that is attached to a transport, and the transport's {@link Incarnation}. Thread-safe. */

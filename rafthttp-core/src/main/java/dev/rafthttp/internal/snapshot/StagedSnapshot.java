@@ -1,9 +1,9 @@
 package dev.rafthttp.internal.snapshot;
 
 import dev.rafthttp.Envelope;
+import dev.rafthttp.internal.config.SnapshotFileCallback;
 import dev.rafthttp.internal.peer.Inbox;
 import dev.rafthttp.internal.peer.LocalNode.Recipient;
-import dev.rafthttp.internal.peer.SnapshotFileCallback;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.SafeFiles;
 import dev.rafthttp.spi.SnapshotReceiver;

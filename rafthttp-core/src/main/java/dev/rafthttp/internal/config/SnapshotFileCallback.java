@@ -1,4 +1,4 @@
-package dev.rafthttp.internal.peer;
+package dev.rafthttp.internal.config;
 
 import dev.rafthttp.Envelope;
 import dev.rafthttp.RaftCallback;
