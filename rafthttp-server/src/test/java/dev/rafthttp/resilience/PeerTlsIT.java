@@ -53,7 +53,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class PeerTlsIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    private final LogLines handshakes = LogLines.named("dev.rafthttp.internal.server.connector.HandshakeFailureLog");
+    private final LogLines handshakes = LogLines.named("dev.rafthttp.internal.http.HandshakeFailureLog");
     private final LogLines dials = LogLines.named("dev.rafthttp.internal.stats.OutageLog");
     private final TestCa ca = new TestCa("ca");
     private final Map<Lane, Queue<Message>> received = new ConcurrentHashMap<>();

@@ -53,7 +53,7 @@ class RelayTlsIT {
     private final URI frontendOfA = secureUrl();
     private final URI frontendOfB = secureUrl();
     private final RecordingCallback inboxOfB = new RecordingCallback();
-    private final LogLines handshakes = LogLines.named("dev.rafthttp.internal.server.connector.HandshakeFailureLog");
+    private final LogLines handshakes = LogLines.named("dev.rafthttp.internal.http.HandshakeFailureLog");
 
     @TempDir
     private Path directory;

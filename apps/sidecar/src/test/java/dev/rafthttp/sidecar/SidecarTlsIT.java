@@ -33,7 +33,7 @@ class SidecarTlsIT extends SidecarPair {
     private final TestCa ca = new TestCa("ca");
     private final URI secureA = secure(peerA);
     private final URI secureB = secure(peerB);
-    private final LogLines handshakes = LogLines.named("dev.rafthttp.internal.server.connector.HandshakeFailureLog");
+    private final LogLines handshakes = LogLines.named("dev.rafthttp.internal.http.HandshakeFailureLog");
     private final LogLines dials = LogLines.named("dev.rafthttp.internal.stats.OutageLog");
     private final LogLines lost = LogLines.named("dev.rafthttp.internal.peer.Peer");
     private final LogLines reloads = LogLines.named("dev.rafthttp.internal.tls.TlsReloader");

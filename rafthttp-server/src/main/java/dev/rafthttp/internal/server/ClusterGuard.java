@@ -25,7 +25,7 @@ import dev.rafthttp.internal.peer.StreamOrigin;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.protocol.RemovalCheck;
-import dev.rafthttp.internal.server.connector.ClientTrust;
+import dev.rafthttp.internal.http.ClientTrust;
 import dev.rafthttp.internal.snapshot.UploadHeaders;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.RateLimitedLogger;

@@ -16,7 +16,7 @@ import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.PeerRegistry;
-import dev.rafthttp.internal.server.connector.ClientTrust;
+import dev.rafthttp.internal.http.ClientTrust;
 import dev.rafthttp.internal.util.Scheduler;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.testkit.Cost;

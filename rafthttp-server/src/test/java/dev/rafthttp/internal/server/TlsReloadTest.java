@@ -42,7 +42,7 @@ class TlsReloadTest {
     private final TestCa ca = new TestCa("ca");
     private final TestCa other = new TestCa("other");
     private final LogLines reloads = LogLines.of(TlsReloader.class);
-    private final LogLines handshakes = LogLines.named("dev.rafthttp.internal.server.connector.HandshakeFailureLog");
+    private final LogLines handshakes = LogLines.named("dev.rafthttp.internal.http.HandshakeFailureLog");
 
     @TempDir
     private Path directory;

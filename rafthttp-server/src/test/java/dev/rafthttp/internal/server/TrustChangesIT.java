@@ -44,7 +44,7 @@ class TrustChangesIT {
     private static final List<URI> NEW_URLS = List.of(URI.create("https://127.0.0.1:1"));
     private static final byte[] VOTE = Frames.message(MessageType.MsgVote, 7).toByteArray();
 
-    private final LogLines handshakes = LogLines.named("dev.rafthttp.internal.server.connector.HandshakeFailureLog");
+    private final LogLines handshakes = LogLines.named("dev.rafthttp.internal.http.HandshakeFailureLog");
     private final TestCa ca = new TestCa("ca");
     private final RecordingCallback raft = new RecordingCallback();
     private JettyRaftTransport transport;

@@ -5,6 +5,7 @@ import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.http.ConnectionLimiter;
 import dev.rafthttp.internal.http.ConnectionLimiter.Limits;
 import dev.rafthttp.internal.http.ConnectorFactory;
+import dev.rafthttp.internal.http.ServerTls;
 import dev.rafthttp.internal.jetty.TrustSweep;
 import dev.rafthttp.internal.tls.TlsReloader;
 import java.io.IOException;

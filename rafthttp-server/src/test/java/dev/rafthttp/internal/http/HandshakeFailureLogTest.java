@@ -1,4 +1,4 @@
-package dev.rafthttp.internal.server.connector;
+package dev.rafthttp.internal.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

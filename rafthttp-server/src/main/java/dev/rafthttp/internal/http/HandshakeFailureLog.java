@@ -1,4 +1,4 @@
-package dev.rafthttp.internal.server.connector;
+package dev.rafthttp.internal.http;
 
 import dev.rafthttp.internal.tls.PeerNotAllowedException;
 import dev.rafthttp.internal.util.Failures;

@@ -1,4 +1,4 @@
-package dev.rafthttp.internal.server.connector;
+package dev.rafthttp.internal.http;
 
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.config.TransportConfig.TlsContext;

@@ -1,7 +1,6 @@
-package dev.rafthttp.internal.server.connector;
+package dev.rafthttp.internal.http;
 
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.http.ConnectionLimiter;
 import dev.rafthttp.internal.jetty.ReloadingTls;
 import dev.rafthttp.internal.tls.TlsReloader;
 import java.util.Optional;
@@ -22,13 +21,13 @@ import org.eclipse.jetty.util.ssl.SslContextFactory;
  * Configures server-side TLS, optionally with client certificates, and logs failed handshakes. {@link
  * ConnectionLimiter} times out slow handshakes. Thread-safe.
  */
-final class ServerTls {
+public final class ServerTls {
     private final SslContextFactory.Server tls = new SslContextFactory.Server();
     private final HandshakeFailureLog failureLog;
     private final ClientTrust trust;
 
     /** Uses the given TLS files, and updates the configuration whenever they are reloaded. */
-    ServerTls(TlsReloader files, LongSupplier nanoTime) {
+    public ServerTls(TlsReloader files, LongSupplier nanoTime) {
         failureLog = new HandshakeFailureLog(nanoTime);
         trust = ClientTrust.of(files);
         tls.setNeedClientAuth(files.files().clientCertAuth());
@@ -39,7 +38,7 @@ final class ServerTls {
     }
 
     /** Uses the application's TLS context. */
-    ServerTls(TransportConfig.TlsContext context, LongSupplier nanoTime) {
+    public ServerTls(TransportConfig.TlsContext context, LongSupplier nanoTime) {
         failureLog = new HandshakeFailureLog(nanoTime);
         trust = ClientTrust.of(context);
         tls.setNeedClientAuth(context.clientCertAuth());
@@ -48,7 +47,7 @@ final class ServerTls {
     }
 
     /** Returns a log suffix that states whether client certificates are required. */
-    String clientAuthDescription() {
+    public String clientAuthDescription() {
         return tls.getNeedClientAuth() ? " (client certificates required)" : " (client certificates not required)";
     }
 
@@ -57,7 +56,7 @@ final class ServerTls {
      *
      * @param connector a connector that has not started
      */
-    void addTo(AbstractConnector connector) {
+    public void addTo(AbstractConnector connector) {
         SslConnectionFactory factory = new SslConnectionFactory(tls, connector.getDefaultProtocol());
         // Do not add Jetty's SecureRequestCustomizer. It would check the Host header against the server certificate,
         // which clients already verify.
@@ -70,7 +69,7 @@ final class ServerTls {
      * Wraps a handler to close the connections of {@linkplain ClientTrust untrusted} clients. Each closed connection is
      * counted as a failed handshake.
      */
-    Handler before(Handler handler) {
+    public Handler before(Handler handler) {
         return new Handler.Wrapper(handler) {
             @Override
             public boolean handle(Request request, Response response, Callback callback) throws Exception {
@@ -88,7 +87,7 @@ final class ServerTls {
         };
     }
 
-    long failedHandshakes() {
+    public long failedHandshakes() {
         return failureLog.count();
     }
 }
