@@ -225,7 +225,7 @@ class PeerTlsIT {
                         one.id(),
                         List.of(URI.create("http://127.0.0.1:" + one.url().getPort())));
 
-        awaitLine(handshakes, "client sent plaintext; check that its peer URL uses https");
+        awaitLine(handshakes, "client sent plaintext; check that its URL uses https");
         awaitLine(dials, "SSL");
         awaitLine(dials, "responded with 400");
     }

@@ -38,7 +38,7 @@ final class HandshakeFailureLog implements SslHandshakeListener {
         NO_CERTIFICATE("no client certificate from a trusted CA", "empty client certificate chain"),
         UNTRUSTED("client certificate is not trusted", "certificate for "),
         REJECTED_BY_CLIENT("client rejected the server certificate or TLS version", "received fatal alert"),
-        NO_TLS("client sent plaintext; check that its peer URL uses https", "plaintext connection"),
+        NO_TLS("client sent plaintext; check that its URL uses https", "plaintext connection"),
         CLOSED("client closed the connection; it may not trust the server certificate", "broken pipe|connection reset"),
         OTHER("handshake failed", "");
 

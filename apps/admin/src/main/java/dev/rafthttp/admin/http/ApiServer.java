@@ -8,9 +8,13 @@ import dev.rafthttp.admin.eventloop.EventLoopConnector;
 import dev.rafthttp.admin.eventloop.FieldLimit;
 import dev.rafthttp.internal.http.ConnectionLimiter;
 import dev.rafthttp.internal.http.ConnectionLimiter.Limits;
+import dev.rafthttp.internal.http.ServerTls;
 import dev.rafthttp.internal.jetty.SharedBufferPool;
 import dev.rafthttp.internal.net.UrlHost;
+import dev.rafthttp.internal.tls.TlsReloader;
+import dev.rafthttp.internal.tls.TlsUsage;
 import dev.rafthttp.internal.util.LimitedExecutor;
+import dev.rafthttp.internal.util.SystemScheduler;
 import dev.rafthttp.tls.PeerTls;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -35,6 +39,7 @@ import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.handler.GracefulHandler;
 import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.HostPort;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -75,7 +80,9 @@ public final class ApiServer implements AutoCloseable {
     private final GracefulHandler requests;
     private final EventLoopConnector connector;
     private final Optional<UnixSocketFile> socketFile;
-    private final Optional<ApiTls> tls;
+    private final Optional<PeerTls> tls;
+    private @Nullable SystemScheduler tlsPolls;
+    private volatile Optional<TlsReloader> tlsFiles = Optional.empty();
     private boolean isBound;
 
     /**
@@ -191,13 +198,12 @@ public final class ApiServer implements AutoCloseable {
         connector.setSendBufferBytes(SEND_BUFFER_BYTES);
         jetty.addConnector(connector);
         limiter.addTo(connector);
-        this.tls = tls.map(ApiTls::new);
-        this.tls.ifPresent(files -> files.addTo(connector));
+        this.tls = tls;
     }
 
     /** Returns the state of the server's certificate. Thread-safe. */
     public TlsStatus tlsStatus() {
-        return tls.map(ApiTls::status).orElse(TlsStatus.NONE);
+        return tlsFiles.map(TlsReloader::status).orElse(TlsStatus.NONE);
     }
 
     /** Returns whether the directory exists and its path is short enough for a {@link UnixSocketFile}. */
@@ -235,10 +241,21 @@ public final class ApiServer implements AutoCloseable {
             bind();
         }
         try {
+            if (tls.isPresent()) {
+                startTls(tls.get());
+            }
             jetty.start();
         } catch (Exception e) {
             throw new IllegalStateException("failed to start the API server", e);
         }
+    }
+
+    private void startTls(PeerTls settings) throws IOException {
+        tlsPolls = new SystemScheduler("tls-reload");
+        TlsReloader files = new TlsReloader(settings, TlsUsage.SERVER, tlsPolls, Runnable::run);
+        new ServerTls(files, System::nanoTime).addTo(connector);
+        files.start();
+        tlsFiles = Optional.of(files);
     }
 
     /**
@@ -255,6 +272,9 @@ public final class ApiServer implements AutoCloseable {
         }
         connector.close();
         socketFile.ifPresent(UnixSocketFile::delete);
+        if (tlsPolls != null) {
+            tlsPolls.close();
+        }
     }
 
     private void awaitRequests() {
