@@ -209,20 +209,20 @@ func (s *session) handle(kind int, body []byte) error {
 
 // write returns nil when the session has ended, or when it is closing and everything is written.
 func (s *session) write() error {
-	var batch []frame
+	var frames []frame
 	for s.Err() == nil {
 		closing := s.closing.Load()
 		// Dequeue only a buffer's worth of bulk messages, so that the next urgent ones can overtake the rest.
 		s.client.mu.Lock()
-		batch = s.bulk.pop(s.urgent.pop(batch[:0], s.urgent.bytes), bufferBytes)
+		frames = s.bulk.pop(s.urgent.pop(frames[:0], s.urgent.bytes), bufferBytes)
 		s.client.mu.Unlock()
-		for _, f := range batch {
+		for _, f := range frames {
 			if err := s.conn.writeFrame(f); err != nil {
 				return err
 			}
 		}
-		if len(batch) > 0 {
-			clear(batch)
+		if len(frames) > 0 {
+			clear(frames)
 			continue
 		}
 		if err := s.conn.w.Flush(); err != nil {
@@ -280,18 +280,18 @@ func (q *queue) push(f frame) {
 	q.bytes += f.size()
 }
 
-// pop moves frames to batch until the queue is empty, or at least the given number of bytes has been moved.
-func (q *queue) pop(batch []frame, bytes int) []frame {
+// pop moves frames to out until the queue is empty, or at least the given number of bytes has been moved.
+func (q *queue) pop(out []frame, bytes int) []frame {
 	n := 0
 	for rest := q.bytes - bytes; n < len(q.frames) && q.bytes > rest; n++ {
 		q.bytes -= q.frames[n].size()
 	}
-	batch = append(batch, q.frames[:n]...)
+	out = append(out, q.frames[:n]...)
 	clear(q.frames[:n])
 	if n == len(q.frames) {
 		q.frames = q.frames[:0]
 	} else {
 		q.frames = q.frames[n:]
 	}
-	return batch
+	return out
 }

@@ -71,7 +71,7 @@ class Node(sidecar.Handler):
                     next_tick = time.monotonic() + TICK_SECONDS
                     self.raft.tick()
                     self.expire_requests()
-                for message in self.raft.flush():  # One fsync for the whole batch.
+                for message in self.raft.flush():  # One fsync for all of them.
                     self.send(message)
                 self.apply_committed()
             await self.client.close()

@@ -113,26 +113,26 @@ func newLogger(config sidecar.Config) *ratelog.Logger {
 // Send sends the messages of a Ready, including snapshots of any size, and never blocks. Losses and the result of each
 // snapshot are reported to the node. A snapshot must not be modified before that.
 func (c *Client[M]) Send(messages []M) {
-	batch := make([]sidecar.Message, 0, len(messages))
+	encoded := make([]sidecar.Message, 0, len(messages))
 	for _, m := range messages {
-		batch = c.add(batch, Envelope[M]{Member: c.h.codec.To(m), Message: m})
+		encoded = c.add(encoded, Envelope[M]{Member: c.h.codec.To(m), Message: m})
 	}
-	c.Client.Send(batch...)
+	c.Client.Send(encoded...)
 }
 
 // SendGroups is like [Client.Send] for a node with many groups.
 func (c *Client[M]) SendGroups(envelopes []Envelope[M]) {
-	batch := make([]sidecar.Message, 0, len(envelopes))
+	encoded := make([]sidecar.Message, 0, len(envelopes))
 	for _, e := range envelopes {
-		batch = c.add(batch, e)
+		encoded = c.add(encoded, e)
 	}
-	c.Client.Send(batch...)
+	c.Client.Send(encoded...)
 }
 
-// add appends a message to the batch, or starts its transfer if it is a snapshot.
-func (c *Client[M]) add(batch []sidecar.Message, e Envelope[M]) []sidecar.Message {
+// add appends a message to encoded, or starts its transfer if it is a snapshot.
+func (c *Client[M]) add(encoded []sidecar.Message, e Envelope[M]) []sidecar.Message {
 	if e.Member == 0 {
-		return batch // etcd discards a message by clearing its recipient.
+		return encoded // etcd discards a message by clearing its recipient.
 	}
 	kind := c.h.codec.Type(e.Message)
 	if kind == msgSnap {
@@ -140,16 +140,16 @@ func (c *Client[M]) add(batch []sidecar.Message, e Envelope[M]) []sidecar.Messag
 		e.Message, data = c.h.codec.SwapSnapshotData(e.Message, nil)
 		snapshot := sidecar.Snapshot{Inline: true, Data: bytes.NewReader(data), Size: int64(len(data))}
 		go c.sendSnapshot(context.Background(), e, snapshot)
-		return batch
+		return encoded
 	}
 	m, err := c.h.encode(e)
 	if err != nil {
 		c.h.log.Limited("cannot encode a message", "member", strconv.FormatUint(e.Member, 16), "error", err)
 		go c.h.node.ReportLoss(sidecar.Loss{Member: e.Member, Group: e.Group, Reason: "invalid", Detail: err.Error()})
-		return batch
+		return encoded
 	}
 	m.Bulk = kind == msgApp || kind == msgProp
-	return append(batch, m)
+	return append(encoded, m)
 }
 
 // SendSnapshot sends a MsgSnap with separate data, which need not fit in memory. size is 0 if it is unknown. It blocks

@@ -122,13 +122,13 @@ impl SessionTask {
     /// Writes the queued frames until the client is closing and the queues are empty.
     async fn write(&self, writer: &mut Writer) -> io::Result<()> {
         loop {
-            let batch = self.shared.wait(&self.shared.sent, |state| {
-                let batch = state.session.as_mut()?.next_batch();
-                (!batch.is_empty() || self.shared.closing.is_cancelled()).then_some(batch)
+            let frames = self.shared.wait(&self.shared.sent, |state| {
+                let frames = state.session.as_mut()?.next_frames();
+                (!frames.is_empty() || self.shared.closing.is_cancelled()).then_some(frames)
             });
-            match batch.await {
-                batch if batch.is_empty() => return writer.shutdown().await,
-                batch => writer.write(batch).await?,
+            match frames.await {
+                frames if frames.is_empty() => return writer.shutdown().await,
+                frames => writer.write(frames).await?,
             }
         }
     }

@@ -24,7 +24,7 @@ const URGENT_BYTES: usize = 8 << 20;
 pub(crate) const BULK_BYTES: usize = 32 << 20;
 const INBOX_BYTES: usize = 8 << 20;
 /// The size at which a write takes no more frames. An urgent message waits for at most one write.
-const BATCH_BYTES: usize = 64 << 10;
+const WRITE_BYTES: usize = 64 << 10;
 /// Further snapshots to a member wait; see rule 8 of the session protocol.
 const MAX_TRANSFERS_PER_MEMBER: usize = 32;
 
@@ -120,14 +120,14 @@ impl Session {
     }
 
     /// Dequeues the frames for one write, urgent ones first.
-    pub(crate) fn next_batch(&mut self) -> Vec<Frame> {
-        let (mut batch, mut total) = (Vec::new(), 0);
-        while total < BATCH_BYTES {
+    pub(crate) fn next_frames(&mut self) -> Vec<Frame> {
+        let (mut frames, mut total) = (Vec::new(), 0);
+        while total < WRITE_BYTES {
             let Some((frame, bytes)) = self.urgent.pop().or_else(|| self.bulk.pop()) else { break };
-            batch.push(frame);
+            frames.push(frame);
             total += bytes;
         }
-        batch
+        frames
     }
 }
 

@@ -54,11 +54,11 @@ class _Queue:
         self.size, self.limit = 0, limit
 
     def take(self, max_bytes: int) -> bytes:
-        batch, remaining = [], max(0, self.size - max_bytes)
+        frames, remaining = [], max(0, self.size - max_bytes)
         while self.size > remaining:
-            batch.append(self.frames.popleft())
-            self.size -= len(batch[-1])
-        return b"".join(batch)
+            frames.append(self.frames.popleft())
+            self.size -= len(frames[-1])
+        return b"".join(frames)
 
 
 class _Session:

@@ -32,8 +32,8 @@ import java.util.stream.Stream;
 /** Converts MicroRaft messages to raftpb messages, as described in {@link RaftpbMapping}. Immutable. */
 final class ToRaftpb {
     /**
-     * The size limit for an append. MicroRaft limits a batch only by entry count, so a batch of large entries could
-     * exceed the message size limit. Truncating a batch is safe, because the leader continues from the acknowledged
+     * The size limit for an append. MicroRaft limits an append only by entry count, so one with large entries could
+     * exceed the message size limit. Truncating it is safe, because the leader continues from the acknowledged
      * index.
      */
     private static final int MAX_APPEND_BYTES = 2 << 20;

@@ -23,7 +23,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects a batch of encoded frames until it is written. Small data is copied into pooled arrays, and large data is
+ * Collects encoded frames until they are written. Small data is copied into pooled arrays, and large data is
  * referenced. Not thread-safe.
  *
  * <p>The writer encodes frames, writes the pieces from {@link #next} until there are none, and calls {@link #clear}.
@@ -33,10 +33,10 @@ public final class FrameBuffer {
     static final int ARRAY_BYTES = 64 << 10;
 
     /**
-     * Target batch size. It is slightly smaller than a pooled array, so that the last frame usually fits in the same
-     * array and the batch needs only one write.
+     * Target size of a write. It is slightly smaller than a pooled array, so that the last frame usually fits in the same
+     * array and one system call is enough.
      */
-    public static final int BATCH_BYTES = ARRAY_BYTES - (4 << 10);
+    public static final int WRITE_BYTES = ARRAY_BYTES - (4 << 10);
 
     /**
      * Data of at least this size is referenced instead of copied. A reference costs two extra writes: one for the data
@@ -50,13 +50,13 @@ public final class FrameBuffer {
      */
     static final int PIECE_BYTES = 128 << 10;
 
-    /** The pool holds enough pages for two 1 MiB batches of small entries. */
+    /** The pool holds enough pages for two 1 MiB writes of small entries. */
     private static final ArrayPool<Page> POOL = new ArrayPool<>(40, Page::new);
 
     private static final byte[] NO_ARRAY = {};
 
     /**
-     * The maximum number of cached views per array. Each referenced buffer in a batch requires one view, which covers
+     * The maximum number of cached views per array. Each referenced buffer requires one view, which covers
      * the bytes that precede that buffer.
      */
     private static final int MAX_CACHED_VIEWS = 64;
@@ -265,7 +265,7 @@ public final class FrameBuffer {
     }
 
     /**
-     * Returns the unsealed bytes of the current page, or null if there are none. Most batches consist of only this
+     * Returns the unsealed bytes of the current page, or null if there are none. Most writes consist of only this
      * piece.
      */
     private @Nullable ByteBuffer lastPiece() {

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes group messages as {@link GroupFrames}, interleaved with the ordinary frames of a stream. Repeated heartbeats
- * are deferred until {@link #flush}, so that a batch needs only one frame for them. Confined to the stream's writer.
+ * are deferred until {@link #flush}, so that they share one frame. Confined to the stream's writer.
  */
 public final class GroupEncoder {
     private final FrameEncoder frames;
@@ -99,7 +99,7 @@ public final class GroupEncoder {
         return slot;
     }
 
-    /** Appends the deferred heartbeats. Must be called at the end of each batch. */
+    /** Appends the deferred heartbeats. Must be called before each write. */
     public void flush(FrameBuffer out) {
         while (!repeated.isEmpty()) {
             out.putByte(GroupFrames.REPEAT);

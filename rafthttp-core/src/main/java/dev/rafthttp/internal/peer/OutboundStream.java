@@ -12,7 +12,7 @@ import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.queue.MessageQueue;
 import dev.rafthttp.internal.queue.QueuedMessage;
-import dev.rafthttp.internal.stats.BatchCounter;
+import dev.rafthttp.internal.stats.MessageCounter;
 import dev.rafthttp.internal.stats.PeerEvents;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.Failures;
@@ -37,7 +37,7 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the sink, encoder, current batch and acknowledgement state of an outbound stream. Corresponds to etcd's {@code
+ * Holds the sink, encoder, frame buffer and acknowledgement state of an outbound stream. Corresponds to etcd's {@code
  * outgoingConn}.
  *
  * <p>Public methods are thread-safe and post events. All other methods are called in the lane's mailbox, which owns the
@@ -59,7 +59,7 @@ public final class OutboundStream {
     /** Implemented by the stream's lane. Called in the mailbox while the stream is attached. */
     interface Listener {
 
-        /** Called when a piece of the current batch has been written to the socket. */
+        /** Called when a piece of the buffered frames has been written to the socket. */
         void written(long nowNanos);
 
         /** Called when there may be data to write, or the in-flight count has decreased. */
@@ -86,8 +86,8 @@ public final class OutboundStream {
     private final long idleAllowanceNanos;
 
     /**
-     * If a link heartbeat becomes due within this time after a batch, the heartbeat is deferred so that it can share a
-     * packet with the next batch. Zero unless the stream is in quiet mode.
+     * If a link heartbeat becomes due within this time after a write, the heartbeat is deferred so that it can share a
+     * packet with the next write. Zero unless the stream is in quiet mode.
      */
     private final long piggybackNanos;
 
@@ -104,8 +104,8 @@ public final class OutboundStream {
     private final int peerMaxBytes;
 
     private final StreamCounters counters;
-    private final BatchCounter sent;
-    private final FrameBuffer batch = new FrameBuffer();
+    private final MessageCounter sent;
+    private final FrameBuffer frames = new FrameBuffer();
     private final Yielder yielder = new Yielder();
     private final Completion completion = new Completion();
 
@@ -135,19 +135,19 @@ public final class OutboundStream {
 
     private boolean isWriting;
 
-    /** The current or next piece of the batch; null once the batch is written. */
+    /** The current or next piece of the frames; null once all are written. */
     private @Nullable ByteBuffer piece;
 
-    /** Keeps the batch charged to the memory budget until it is written. */
-    private MessageQueue.@Nullable Batch dequeued;
+    /** Keeps the messages charged to the memory budget until they are written. */
+    private MessageQueue.@Nullable Dequeued dequeued;
 
     private final Consumer<Throwable> abort = this::close;
-    private int batchMessages;
+    private int bufferedMessages;
 
     /** Cumulative count of messages that the peer has rejected. */
     private long rejected;
 
-    private long batchStartNanos;
+    private long writeStartNanos;
     private boolean heartbeatDue;
     private long lastHeartbeatNanos;
     /**
@@ -200,7 +200,7 @@ public final class OutboundStream {
                 Math.max(idleHeartbeatNanos - heartbeatNanos, extensions.idleNanos(type, ackIdle) - ackIdle.toNanos());
         this.piggybackNanos = extensions.isQuiet() ? heartbeatNanos / 2 : 0;
         this.counters = new StreamCounters(events.stats(), type.lane(), acknowledged);
-        this.sent = new BatchCounter(type.lane(), events::sent);
+        this.sent = new MessageCounter(type.lane(), events::sent);
         this.groups = extensions.hasGroups() ? new GroupEncoder(encoder, limits.groupSlots()) : null;
         this.peerMaxBytes = limits.maxMessageBytes();
         this.maxSnapshots = config.memory().maxTrackedGroups();
@@ -212,7 +212,7 @@ public final class OutboundStream {
         listener = lane;
         lastProgressNanos = clock.nanoTime();
         lastHeartbeatNanos = lastProgressNanos;
-        batchStartNanos = lastProgressNanos - piggybackNanos;
+        writeStartNanos = lastProgressNanos - piggybackNanos;
     }
 
     /** See {@link StreamWriter#standBy}. */
@@ -260,7 +260,7 @@ public final class OutboundStream {
     void endStandby(Throwable cause) {
         if (!hasEnded()) {
             state = State.ENDED;
-            batch.discard();
+            frames.discard();
             closeSink(cause);
         }
     }
@@ -290,18 +290,18 @@ public final class OutboundStream {
         return piece != null;
     }
 
-    /** Encodes the next batch of queued messages, and a link heartbeat if one is due. */
+    /** Encodes the next queued messages, and a link heartbeat if one is due. */
     void fill(MessageQueue queue) {
         try {
             dequeue(queue);
             if (groups != null) {
-                groups.flush(batch);
+                groups.flush(frames);
             }
         } finally {
             // A message that failed to encode is counted as well, because it has already been dequeued and is now in
             // doubt.
             sent.enter();
-            counters.sent(batchMessages);
+            counters.sent(bufferedMessages);
         }
         addHeartbeatIfDue();
     }
@@ -309,18 +309,18 @@ public final class OutboundStream {
     private void addHeartbeatIfDue() {
         if (heartbeatDue) {
             heartbeatDue = false;
-            hasSentSinceHeartbeat = batchMessages > 0;
-            encoder.encodeLinkHeartbeat(batch);
+            hasSentSinceHeartbeat = bufferedMessages > 0;
+            encoder.encodeLinkHeartbeat(frames);
             counters.linkHeartbeatSent(clock.nanoTime());
         }
-        piece = batch.next();
+        piece = frames.next();
         if (piece == null) {
             releaseDequeued();
         }
     }
 
     private void dequeue(MessageQueue queue) {
-        dequeued = queue.poll(FrameBuffer.BATCH_BYTES, true, abort);
+        dequeued = queue.poll(FrameBuffer.WRITE_BYTES, true, abort);
         if (dequeued == null) {
             return;
         }
@@ -360,7 +360,7 @@ public final class OutboundStream {
     }
 
     private void releaseDequeued() {
-        MessageQueue.Batch written = dequeued;
+        MessageQueue.Dequeued written = dequeued;
         dequeued = null;
         if (written != null) {
             written.release();
@@ -369,22 +369,22 @@ public final class OutboundStream {
 
     private void encode(Envelope envelope) {
         Message message = envelope.message();
-        if (batchMessages++ == 0) {
-            batchStartNanos = clock.nanoTime();
+        if (bufferedMessages++ == 0) {
+            writeStartNanos = clock.nanoTime();
             hasSentSinceHeartbeat = true;
         }
         if (message.getType() == MessageType.MsgSnap) {
-            snapshots.add(new UnackedSnapshot(withoutData(envelope), counters.sent() + batchMessages));
+            snapshots.add(new UnackedSnapshot(withoutData(envelope), counters.sent() + bufferedMessages));
         }
-        long before = batch.size();
+        long before = frames.size();
         try {
             if (envelope.group() == Envelope.NO_GROUP) {
-                encoder.encode(message, batch);
+                encoder.encode(message, frames);
             } else {
-                Objects.requireNonNull(groups).encode(envelope.group(), message, batch);
+                Objects.requireNonNull(groups).encode(envelope.group(), message, frames);
             }
         } finally {
-            sent.add(message.getType(), batch.size() - before);
+            sent.add(message.getType(), frames.size() - before);
         }
     }
 
@@ -447,11 +447,11 @@ public final class OutboundStream {
         }
         long now = clock.nanoTime();
         isWriting = false;
-        piece = batch.next();
+        piece = frames.next();
         if (piece == null) {
-            counters.written(batchMessages);
-            batchMessages = 0;
-            batch.clear();
+            counters.written(bufferedMessages);
+            bufferedMessages = 0;
+            frames.clear();
             releaseDequeued();
         }
         listener.written(now);
@@ -561,14 +561,14 @@ public final class OutboundStream {
             lastHeartbeatNanos = now;
             heartbeatDue = true;
             // On a busy stream, send the heartbeat together with the next message, but delay it by at most one tick.
-            if (!hasSentSinceHeartbeat || piggybackNanos == 0 || now - batchStartNanos >= piggybackNanos) {
+            if (!hasSentSinceHeartbeat || piggybackNanos == 0 || now - writeStartNanos >= piggybackNanos) {
                 listener.changed();
             }
         }
     }
 
     /**
-     * Closes the stream gracefully: stops accepting messages, writes the current batch and ends the body. In the push
+     * Closes the stream gracefully: stops accepting messages, writes the buffered frames and ends the body. In the push
      * dialect, the peer then acknowledges the remaining messages and ends its response.
      */
     public void finish() {
@@ -616,7 +616,7 @@ public final class OutboundStream {
         boolean isFinished = state == State.BODY_ENDED && cause instanceof GracefulClose;
         state = State.ENDED;
         piece = null;
-        batch.discard();
+        frames.discard();
         releaseDequeued();
         if (!isFinished) {
             closeSink(cause);

@@ -125,12 +125,12 @@ final class Pipeline {
             // Count the message as in flight before dequeuing it, so that a concurrent status query cannot miss it.
             inFlight.incrementAndGet();
             CompletableFuture<Throwable> aborted = new CompletableFuture<>();
-            MessageQueue.Batch batch = queue.poll(0, bulkInFlight < Math.max(1, maxInFlight - 1), aborted::complete);
-            if (batch == null) {
+            MessageQueue.Dequeued dequeued = queue.poll(0, bulkInFlight < Math.max(1, maxInFlight - 1), aborted::complete);
+            if (dequeued == null) {
                 inFlight.decrementAndGet();
                 break;
             }
-            start(new Post(batch, urls.pick(), aborted));
+            start(new Post(dequeued, urls.pick(), aborted));
         }
         return false;
     }
@@ -149,7 +149,7 @@ final class Pipeline {
     /** A post in flight. Only its first outcome is recorded. */
     private final class Post implements Poster.Outcome {
 
-        private final MessageQueue.Batch batch;
+        private final MessageQueue.Dequeued dequeued;
         private final Envelope envelope;
         private final Message message;
         private final boolean isBulk;
@@ -158,9 +158,9 @@ final class Pipeline {
         private boolean begun;
         private boolean ended;
 
-        Post(MessageQueue.Batch batch, URI url, CompletableFuture<Throwable> aborted) {
-            this.envelope = batch.takeMessages().get(0).envelope();
-            this.batch = batch;
+        Post(MessageQueue.Dequeued dequeued, URI url, CompletableFuture<Throwable> aborted) {
+            this.envelope = dequeued.takeMessages().get(0).envelope();
+            this.dequeued = dequeued;
             this.message = envelope.message();
             this.isBulk = QueuedMessage.isBulk(envelope);
             this.url = url;
@@ -217,7 +217,7 @@ final class Pipeline {
             mailbox.execute(() -> {
                 if (!ended) {
                     ended = true;
-                    batch.release();
+                    dequeued.release();
                     bulkInFlight -= isBulk ? 1 : 0;
                     flusher.signal();
                     try {

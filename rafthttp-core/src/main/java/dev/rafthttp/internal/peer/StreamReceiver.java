@@ -14,7 +14,7 @@ import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.memory.DecoderMemory;
 import dev.rafthttp.internal.peer.LocalNode.Recipient;
-import dev.rafthttp.internal.stats.BatchCounter;
+import dev.rafthttp.internal.stats.MessageCounter;
 import dev.rafthttp.internal.stats.PeerEvents;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.Failures;
@@ -115,7 +115,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     private final AtomicLong delivered = new AtomicLong();
 
     // Owned by the reading thread.
-    private final BatchCounter received;
+    private final MessageCounter received;
     private FrameDecoder decoder;
     private boolean begun;
     private boolean mayDeliver;
@@ -153,7 +153,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         this.timeoutNanos = timeoutNanos;
         this.memory = environment.memory().streams(lane.type()).open(stream::resume);
         this.retainsMessages = !environment.hooks().chargesPendingMessages();
-        this.received = new BatchCounter(lane.type().lane(), events::received);
+        this.received = new MessageCounter(lane.type().lane(), events::received);
         this.lastInputNanos = clock.nanoTime();
         this.inputMark = new Mark(0, lastInputNanos);
     }

@@ -25,7 +25,7 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Dequeues the messages of one lane, encodes them in batches and writes them to the attached stream. Corresponds to
+ * Dequeues the messages of one lane, encodes them and writes them to the attached stream. Corresponds to
  * etcd's {@code streamWriter}.
  *
  * <p>Thread-safe: callers only enqueue a message or post an event, and the mailbox owns the state.
@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
  * <h2>Threading</h2>
  *
  * A sender that finds the lane idle writes on its own thread, for the lowest latency. While a write is in flight,
- * senders only enqueue, so batches form whenever the network is the bottleneck. On a fast network, writes complete
- * immediately and no batches would form. A recently written lane is therefore handed to the {@link WriteScheduler}, and
+ * senders only enqueue, so writes are coalesced whenever the network is the bottleneck. On a fast network, writes complete
+ * immediately and none would be coalesced. A recently written lane is therefore handed to the {@link WriteScheduler}, and
  * messages accumulate while the scheduler's thread wakes up.
  *
  * <p>If a selector thread sends messages while processing its reads, the lane is not handed off. Instead, the selector
@@ -227,7 +227,7 @@ final class StreamWriter {
             }
             if (!stream.hasPiece()) {
                 if (queue.messages() > 0) {
-                    // Every message in the batch was dropped, so continue with the next batch.
+                    // All dequeued messages were dropped, so continue with the next ones.
                     flusher.signal();
                 }
                 return false;

@@ -116,14 +116,14 @@ public final class GroupDispatcher {
             Flow flow;
             synchronized (backlog) {
                 inProgress.incrementAndGet();
-                MessageQueue.Batch batch = backlog.poll(0, true, null);
-                if (batch == null) {
+                MessageQueue.Dequeued dequeued = backlog.poll(0, true, null);
+                if (dequeued == null) {
                     inProgress.decrementAndGet();
                     return false;
                 }
-                next = batch.takeMessages().get(0).envelope();
+                next = dequeued.takeMessages().get(0).envelope();
                 flow = backlog.hold(next);
-                batch.release();
+                dequeued.release();
             }
             CompletionStage<Void> processed = RaftCallback.ACCEPTED;
             try {

@@ -52,7 +52,7 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
     private final LongSupplier clock;
     private final BiConsumer<Envelope, DropReason> onDrop;
     private final FairQueue queue;
-    private final List<Batch> inFlight = new ArrayList<>(1);
+    private final List<Dequeued> inFlight = new ArrayList<>(1);
 
     /** A copy of the queued message count that can be read without the lock. */
     private final AtomicInteger messages = new AtomicInteger();
@@ -185,34 +185,34 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
 
     /**
      * Dequeues messages until their total size reaches {@code targetBytes}. A message that exceeds this size is
-     * returned in a batch of its own.
+     * returned alone.
      *
      * @param bulk false to dequeue only urgent messages
-     * @param abort called to abort the write when the batch's memory is reclaimed, or null if the write cannot be
+     * @param abort called to abort the write when its memory is reclaimed, or null if the write cannot be
      *     aborted. Must not block
-     * @return the batch, or null if no message is ready
+     * @return the messages, or null if no message is ready
      */
-    public synchronized @Nullable Batch poll(int targetBytes, boolean bulk, @Nullable Consumer<Throwable> abort) {
+    public synchronized @Nullable Dequeued poll(int targetBytes, boolean bulk, @Nullable Consumer<Throwable> abort) {
         QueuedMessage next = queue.poll(Integer.MAX_VALUE, bulk);
         if (next == null) {
             return null;
         }
-        Batch batch = new Batch(abort);
+        Dequeued dequeued = new Dequeued(abort);
         for (long left = targetBytes; next != null; next = left > 0 ? queue.poll(targetBytes, bulk) : null) {
-            batch.add(next);
+            dequeued.add(next);
             left -= (long) next.size() + FairQueue.FRAME_BYTES;
         }
-        batch.bytes = removed(batch.messages);
-        inFlight.add(batch);
+        dequeued.bytes = removed(dequeued.messages);
+        inFlight.add(dequeued);
         recordProgress();
-        return batch;
+        return dequeued;
     }
 
     /**
-     * A batch of dequeued messages, owned by the consumer. The messages remain charged to the memory budget until the
-     * batch is released.
+     * Messages that were dequeued together, owned by the consumer. The messages remain charged to the memory budget until they
+     * are released.
      */
-    public final class Batch {
+    public final class Dequeued {
         private final @Nullable Consumer<Throwable> abort;
         private final List<CompletableFuture<Void>> backpressure = new ArrayList<>();
         private List<QueuedMessage> messages = new ArrayList<>();
@@ -220,7 +220,7 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
         private int count;
         private long size;
 
-        private Batch(@Nullable Consumer<Throwable> abort) {
+        private Dequeued(@Nullable Consumer<Throwable> abort) {
             this.abort = abort;
         }
 
@@ -243,7 +243,7 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
         }
 
         /**
-         * Returns the messages and removes them from this batch, so that they can be garbage collected as soon as they
+         * Returns the messages and clears the reference, so that they can be garbage collected as soon as they
          * are encoded.
          */
         public List<QueuedMessage> takeMessages() {
@@ -266,7 +266,7 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
         }
     }
 
-    /** Records that the consumer is not stalled, for example because it has written part of a batch. */
+    /** Records that the consumer is not stalled, for example because it has written part of a message. */
     public void recordProgress() {
         progressNanos = clock.getAsLong();
     }
@@ -276,8 +276,8 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
         long kept = losslessBytes + Math.min(queue.urgentBytes(), budget.urgentBytesPerQueue());
         long queuedBytes = Math.max(0, queue.bytes() - kept);
         long inFlightBytes = 0;
-        for (Batch batch : inFlight) {
-            inFlightBytes += batch.abort == null ? 0 : batch.bytes;
+        for (Dequeued dequeued : inFlight) {
+            inFlightBytes += dequeued.abort == null ? 0 : dequeued.bytes;
         }
         long idleNanos = clock.getAsLong() - progressNanos;
         long stalledMillis = idleNanos > STALL_NANOS ? TimeUnit.NANOSECONDS.toMillis(idleNanos) : 0;
@@ -293,15 +293,15 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
 
     @Override
     public void abortWrites() {
-        List<Batch> batches;
+        List<Dequeued> writes;
         synchronized (this) {
-            batches = List.copyOf(inFlight);
+            writes = List.copyOf(inFlight);
         }
-        for (Batch batch : batches) {
-            if (batch.abort != null) {
-                batch.abort.accept(new MemoryLimitException(
+        for (Dequeued dequeued : writes) {
+            if (dequeued.abort != null) {
+                dequeued.abort.accept(new MemoryLimitException(
                         "memory limit exceeded while the peer was not reading (" + budget + ")"));
-                batch.release();
+                dequeued.release();
             }
         }
     }
@@ -320,7 +320,7 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
     }
 
     /**
-     * Drops all queued messages and rejects new ones. The consumer must still release the batches that it has dequeued.
+     * Drops all queued messages and rejects new ones. The consumer must still release what it has dequeued.
      *
      * @param failure the exception with which pending backpressure stages fail, or null to complete them normally
      */
@@ -381,7 +381,7 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
         return queue.messages() == 0;
     }
 
-    /** Returns the number of queued messages, excluding those in dequeued batches. */
+    /** Returns the number of queued messages, excluding dequeued ones. */
     public int messages() {
         return messages.get();
     }

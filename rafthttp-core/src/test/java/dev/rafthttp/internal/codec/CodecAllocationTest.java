@@ -45,25 +45,25 @@ class CodecAllocationTest {
 
     @ParameterizedTest
     @CsvSource({"1, 1", "1, 1000000", "64, 1", "64, 1000000"})
-    void shouldAllocateNothingWhenEncodingAppEntries(int entries, int batch) {
+    void shouldAllocateNothingWhenEncodingAppEntries(int entries, int frames) {
         List<Message> messages = replication(entries);
         FrameBuffer buffer = new FrameBuffer();
-        encode(messages, new MsgAppV2Encoder(LEADER, FOLLOWER, FrameLimits.DEFAULT), batch, buffer);
+        encode(messages, new MsgAppV2Encoder(LEADER, FOLLOWER, FrameLimits.DEFAULT), frames, buffer);
 
         long allocated = Allocation.of(
-                () -> encode(messages, new MsgAppV2Encoder(LEADER, FOLLOWER, FrameLimits.DEFAULT), batch, buffer));
+                () -> encode(messages, new MsgAppV2Encoder(LEADER, FOLLOWER, FrameLimits.DEFAULT), frames, buffer));
 
         assertNegligible(allocated);
     }
 
     @ParameterizedTest
     @ValueSource(ints = {1, 1_000_000})
-    void shouldCopyNothingWhenEncodingMessages(int batch) {
+    void shouldCopyNothingWhenEncodingMessages(int frames) {
         List<Message> messages = replication(1);
         FrameBuffer buffer = new FrameBuffer();
-        encode(messages, new MessageEncoder(), batch, buffer);
+        encode(messages, new MessageEncoder(), frames, buffer);
 
-        long allocated = Allocation.of(() -> encode(messages, new MessageEncoder(), batch, buffer));
+        long allocated = Allocation.of(() -> encode(messages, new MessageEncoder(), frames, buffer));
 
         // Subtract the unknown-field iterators that protobuf-java 3.25 allocates for each message and entry, even when
         // there are no unknown fields.
@@ -107,11 +107,11 @@ class CodecAllocationTest {
         assertThat(allocated).isGreaterThan(baseline / 2).isLessThan(limit);
     }
 
-    private static void encode(List<Message> messages, FrameEncoder encoder, int batch, FrameBuffer buffer) {
+    private static void encode(List<Message> messages, FrameEncoder encoder, int frames, FrameBuffer buffer) {
         int inBatch = 0;
         for (Message message : messages) {
             encoder.encode(message, buffer);
-            if (++inBatch == batch || buffer.size() >= FrameBuffer.BATCH_BYTES) {
+            if (++inBatch == frames || buffer.size() >= FrameBuffer.WRITE_BYTES) {
                 drain(buffer);
                 inBatch = 0;
             }

@@ -21,7 +21,7 @@ class FrameBufferTest {
     @Test
     void shouldBeEmptyWhenNew() {
         assertThat(buffer.size()).isZero();
-        assertThat(buffer.size() >= FrameBuffer.BATCH_BYTES).isFalse();
+        assertThat(buffer.size() >= FrameBuffer.WRITE_BYTES).isFalse();
         assertThat(buffer.next()).isNull();
     }
 
@@ -140,7 +140,7 @@ class FrameBufferTest {
         Entry entry = Entry.newBuilder().setData(data(128)).build();
         for (int batch = 0; batch < 1000; batch++) {
             for (int i = batch % 7 == 0 ? Integer.MAX_VALUE : batch % 100;
-                    i >= 0 && buffer.size() < FrameBuffer.BATCH_BYTES;
+                    i >= 0 && buffer.size() < FrameBuffer.WRITE_BYTES;
                     i--) {
                 putEntry(entry);
             }
@@ -153,7 +153,7 @@ class FrameBufferTest {
     void shouldBeFullWhenOneEntryIsLarge() {
         putEntry(Entry.newBuilder().setData(data(FrameBuffer.ARRAY_BYTES)).build());
 
-        assertThat(buffer.size() >= FrameBuffer.BATCH_BYTES).isTrue();
+        assertThat(buffer.size() >= FrameBuffer.WRITE_BYTES).isTrue();
     }
 
     @Test
@@ -165,7 +165,7 @@ class FrameBufferTest {
         buffer.clear();
 
         assertThat(buffer.size()).isZero();
-        assertThat(buffer.size() >= FrameBuffer.BATCH_BYTES).isFalse();
+        assertThat(buffer.size() >= FrameBuffer.WRITE_BYTES).isFalse();
         assertThat(buffer.next()).isNull();
         buffer.putByte(2);
         assertThat(pieces()).containsExactly(ByteString.fromHex("02"));

@@ -82,7 +82,7 @@ class RandomStreamIT {
             int left = MESSAGES;
             while (left > 0) {
                 for (int batch = 1 + random.nextInt(400);
-                        batch > 0 && left > 0 && buffer.size() < FrameBuffer.BATCH_BYTES;
+                        batch > 0 && left > 0 && buffer.size() < FrameBuffer.WRITE_BYTES;
                         batch--) {
                     put(messages.get());
                     left--;

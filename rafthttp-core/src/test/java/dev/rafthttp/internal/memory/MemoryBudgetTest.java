@@ -35,7 +35,7 @@ class MemoryBudgetTest {
         private final List<DropReason> drops = new ArrayList<>();
         private final MessageQueue queue =
                 new MessageQueue(budget, 4096, () -> nanos, (envelope, reason) -> drops.add(reason));
-        private MessageQueue.@Nullable Batch writing;
+        private MessageQueue.@Nullable Dequeued writing;
         private int aborts;
 
         Receiver() {

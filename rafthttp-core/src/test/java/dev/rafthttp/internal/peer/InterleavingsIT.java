@@ -65,9 +65,9 @@ class InterleavingsIT {
     }
 
     private static void drain(MessageQueue queue, List<Envelope> dequeued) {
-        for (var batch = queue.poll(0, true, null); batch != null; batch = queue.poll(0, true, null)) {
-            dequeued.add(batch.takeMessages().get(0).envelope());
-            batch.release();
+        for (var next = queue.poll(0, true, null); next != null; next = queue.poll(0, true, null)) {
+            dequeued.add(next.takeMessages().get(0).envelope());
+            next.release();
         }
     }
 

@@ -31,12 +31,12 @@ class MessageQueueTest {
         return new QueuedMessage(Envelope.of(message));
     }
 
-    private MessageQueue.Batch poll(int targetBytes) {
+    private MessageQueue.Dequeued poll(int targetBytes) {
         return Objects.requireNonNull(queue.poll(targetBytes, true, null));
     }
 
-    private static List<Message> messagesOf(MessageQueue.Batch batch) {
-        return batch.takeMessages().stream()
+    private static List<Message> messagesOf(MessageQueue.Dequeued dequeued) {
+        return dequeued.takeMessages().stream()
                 .map(each -> each.envelope().message())
                 .toList();
     }
@@ -66,11 +66,11 @@ class MessageQueueTest {
     @Test
     void shouldReserveMemoryUntilBatchIsReleased() {
         queue.offer(queued(app(1, MIB)));
-        MessageQueue.Batch batch = poll(0);
+        MessageQueue.Dequeued dequeued = poll(0);
         assertThat(budget.usedBytes()).isGreaterThan(MIB);
 
-        batch.release();
-        batch.release();
+        dequeued.release();
+        dequeued.release();
 
         assertThat(budget.usedBytes()).isZero();
     }
@@ -91,10 +91,10 @@ class MessageQueueTest {
         CompletionStage<Void> paused = queue.put(queued(app(2, 3 * MIB)));
         assertThat(queue.put(queued(heartbeat(1)))).isCompleted();
 
-        MessageQueue.Batch batch = poll(Integer.MAX_VALUE);
+        MessageQueue.Dequeued dequeued = poll(Integer.MAX_VALUE);
         assertThat(paused).isNotDone();
 
-        batch.release();
+        dequeued.release();
         assertThat(paused).isCompleted();
     }
 
@@ -142,10 +142,10 @@ class MessageQueueTest {
                                     small, 64, System::nanoTime, (envelope, reason) -> ended.incrementAndGet());
                             for (int i = 0; i < 10_000; i++) {
                                 own.offer(queued(message));
-                                MessageQueue.Batch batch = i % 2 == 0 ? own.poll(0, true, cause -> {}) : null;
-                                if (batch != null) {
-                                    ended.addAndGet(batch.count());
-                                    batch.release();
+                                MessageQueue.Dequeued dequeued = i % 2 == 0 ? own.poll(0, true, cause -> {}) : null;
+                                if (dequeued != null) {
+                                    ended.addAndGet(dequeued.count());
+                                    dequeued.release();
                                 }
                             }
                             own.close(null);

@@ -52,7 +52,7 @@ public class CodecBenchmark {
     public int size;
 
     private final List<Message> messages = new ArrayList<>();
-    private final FrameBuffer batch = new FrameBuffer();
+    private final FrameBuffer frames = new FrameBuffer();
     private final Count count = new Count();
     private MsgAppV2Encoder encoder = encoder();
     private MsgAppV2Decoder decoder = decoder();
@@ -85,51 +85,51 @@ public class CodecBenchmark {
             messages.add(next.build());
         }
         long frameBytes = (long) entries * size;
-        int frames = (int) Math.max(1, Math.min(MESSAGES, INPUT_BYTES / frameBytes));
-        frames = Integer.highestOneBit(frames);
-        repeats = MESSAGES / frames;
+        int frameCount = (int) Math.max(1, Math.min(MESSAGES, INPUT_BYTES / frameBytes));
+        frameCount = Integer.highestOneBit(frameCount);
+        repeats = MESSAGES / frameCount;
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        encoder.encode(messages.get(0), batch);
-        decoder.decode(ByteBuffer.wrap(drainBatch()), count);
-        for (int i = 1; i <= frames; i++) {
-            encoder.encode(messages.get(i), batch);
-            bytes.writeBytes(drainBatch());
+        encoder.encode(messages.get(0), frames);
+        decoder.decode(ByteBuffer.wrap(drainFrames()), count);
+        for (int i = 1; i <= frameCount; i++) {
+            encoder.encode(messages.get(i), frames);
+            bytes.writeBytes(drainFrames());
         }
         input = bytes.toByteArray();
     }
 
-    private byte[] drainBatch() {
+    private byte[] drainFrames() {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        for (ByteBuffer segment = batch.next(); segment != null; segment = batch.next()) {
+        for (ByteBuffer segment = frames.next(); segment != null; segment = frames.next()) {
             byte[] copy = new byte[segment.remaining()];
             segment.get(copy);
             bytes.writeBytes(copy);
         }
-        batch.clear();
+        frames.clear();
         return bytes.toByteArray();
     }
 
-    /** Encodes messages into batches, as the transport does. */
+    /** Encodes several messages per write, as the transport does. */
     @Benchmark
     @OperationsPerInvocation(MESSAGES)
     public long encode() {
         long written = 0;
         for (int i = 0; i <= MESSAGES; i++) {
-            encoder.encode(messages.get(i), batch);
-            if (batch.size() >= FrameBuffer.BATCH_BYTES) {
+            encoder.encode(messages.get(i), frames);
+            if (frames.size() >= FrameBuffer.WRITE_BYTES) {
                 written += drop();
             }
         }
-        // Like the transport, never clear an empty buffer, because that would be recorded as a small batch.
-        return batch.size() > 0 ? written + drop() : written;
+        // Like the transport, never clear an empty buffer, because that would be recorded as a small write.
+        return frames.size() > 0 ? written + drop() : written;
     }
 
     private long drop() {
         long bytes = 0;
-        for (ByteBuffer segment = batch.next(); segment != null; segment = batch.next()) {
+        for (ByteBuffer segment = frames.next(); segment != null; segment = frames.next()) {
             bytes += segment.remaining();
         }
-        batch.clear();
+        frames.clear();
         return bytes;
     }
 

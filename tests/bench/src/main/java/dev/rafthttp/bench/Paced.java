@@ -21,7 +21,7 @@ import picocli.CommandLine.Spec;
 
 /**
  * Measures the latency, CPU time and context switches per MsgApp at a typical message rate. At this rate, messages are
- * not batched. The results include every process that the messages pass through.
+ * not coalesced. The results include every process that the messages pass through.
  */
 @Command(
         name = "paced",
@@ -56,7 +56,7 @@ final class Paced implements Callable<Integer> {
             received.add();
         })) {
             MsgApps messages = new MsgApps(Link.RECEIVER, 1, load.size());
-            // Warm up at full speed with one message in flight, so that the JIT quickly compiles the unbatched path.
+            // Warm up at full speed with one message in flight, so that the JIT quickly compiles the path of a single message.
             new WindowedLoad(link, messages::next, received, 1).warmUp(16, load.warmUpSeconds());
             Consumer<Message> sendAndFlush = message -> {
                 link.send(message);

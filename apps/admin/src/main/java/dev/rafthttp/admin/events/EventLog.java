@@ -78,7 +78,7 @@ public final class EventLog {
     public record Event(Position at, boolean isCounted, String kind, String data) {}
 
     /**
-     * A batch of unread events.
+     * A page of unread events.
      *
      * @param missed the number of unread events that were evicted
      * @param events the events, oldest first

@@ -33,7 +33,7 @@ public final class Tap {
      * How long to collect messages before writing them. Writing each message separately to every reader would cost more
      * than forwarding the message.
      */
-    private static final long BATCH_DELAY_MILLIS = 5;
+    private static final long COALESCING_DELAY_MILLIS = 5;
 
     private static final String TEXT = "text/plain";
     private static final String UTF_8 = ";charset=utf-8";
@@ -67,14 +67,14 @@ public final class Tap {
     }
 
     /**
-     * Returns an executor that formats pages after the batching delay. Tasks are serialized, so all readers together
+     * Returns an executor that formats pages after the coalescing delay. Tasks are serialized, so all readers together
      * use at most one core.
      */
     private Executor pageExecutor(Components server) {
         return task -> server.getScheduler()
                 .schedule(
                         () -> server.getExecutor().execute(() -> serializer.execute(task)),
-                        BATCH_DELAY_MILLIS,
+                        COALESCING_DELAY_MILLIS,
                         TimeUnit.MILLISECONDS);
     }
 

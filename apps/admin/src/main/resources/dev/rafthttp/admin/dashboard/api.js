@@ -42,7 +42,7 @@ export async function metrics() {
   return (await request("/metrics", {}, AbortSignal.timeout(TIMEOUT_MILLIS))).text();
 }
 
-/** Passes batches of lines from a streaming response to a callback, until the response ends or is aborted. */
+/** Passes arrays of lines from a streaming response to a callback, until the response ends or is aborted. */
 export async function lines(path, headers, signal, onOpen, onData) {
   const response = await request(path, headers, signal);
   onOpen();
@@ -67,8 +67,8 @@ export async function lines(path, headers, signal, onOpen, onData) {
  */
 export async function events(after, signal, onOpen, onData) {
   let event = {};
-  await lines("/v1/events", { "Last-Event-ID": after }, signal, onOpen, (batch) => {
-    for (const line of batch) {
+  await lines("/v1/events", { "Last-Event-ID": after }, signal, onOpen, (received) => {
+    for (const line of received) {
       if (line === "") {
         onData(event.event, JSON.parse(event.data), event.id);
         event = {};

@@ -46,8 +46,8 @@ export function tap(name) {
       : element("li", {}, line);
   }
 
-  function onLines(batch) {
-    for (const line of batch) {
+  function onLines(received) {
+    for (const line of received) {
       seen += 1;
       newest.unshift({ number: seen, line });
     }

@@ -76,20 +76,20 @@ final class Inbox {
 
     /** Dequeues about as many messages as fit in one write, or returns null if there are none. */
     NodeConnection.@Nullable Output poll() {
-        MessageQueue.Batch batch = messages.poll(FrameBuffer.BATCH_BYTES, true, null);
-        if (batch == null) {
+        MessageQueue.Dequeued dequeued = messages.poll(FrameBuffer.WRITE_BYTES, true, null);
+        if (dequeued == null) {
             return null;
         }
-        counters.taken.add(batch.count());
+        counters.taken.add(dequeued.count());
         return new NodeConnection.Output() {
             @Override
             public void encode(FrameBuffer out) {
-                batch.takeMessages().forEach(message -> FrameEncoder.put(out, message.envelope()));
+                dequeued.takeMessages().forEach(message -> FrameEncoder.put(out, message.envelope()));
             }
 
             @Override
             public boolean isSlow() {
-                return batch.size() > NodeConnection.MAX_LOOP_BYTES;
+                return dequeued.size() > NodeConnection.MAX_LOOP_BYTES;
             }
 
             @Override
@@ -100,9 +100,9 @@ final class Inbox {
             @Override
             public void onComplete(boolean written) {
                 if (!written) {
-                    counters.inDoubt.add(batch.count());
+                    counters.inDoubt.add(dequeued.count());
                 }
-                batch.release();
+                dequeued.release();
             }
         };
     }

@@ -205,7 +205,7 @@ final class Offers {
 
         @Override
         public void encode(FrameBuffer out) {
-            ByteBuffer chunk = ByteBuffer.allocate((int) Math.min(FrameBuffer.BATCH_BYTES, offer.data.size() + 1));
+            ByteBuffer chunk = ByteBuffer.allocate((int) Math.min(FrameBuffer.WRITE_BYTES, offer.data.size() + 1));
             try {
                 isWritten = offer.data.read(position, chunk) < 0;
             } catch (IOException e) {

@@ -52,7 +52,7 @@ class ServerTlsTest {
     private volatile long stepNanos;
 
     private final TestCa ca = new TestCa("ca");
-    private final LogLines failures = LogLines.of("dev.rafthttp.internal.http.HandshakeFailureLog");
+    private final LogLines failures = LogLines.named("dev.rafthttp.internal.http.HandshakeFailureLog");
 
     @TempDir
     private Path directory;

@@ -47,7 +47,7 @@ final class NodeSession implements AutoCloseable {
     private final CountDownLatch closed = new CountDownLatch(1);
 
     /** Guarded by this. */
-    private final FrameBuffer batch = new FrameBuffer();
+    private final FrameBuffer frames = new FrameBuffer();
 
     /** @param received receives each message on the reader thread */
     NodeSession(URI sidecar, MemberId member, Consumer<Message> received) {
@@ -103,12 +103,12 @@ final class NodeSession implements AutoCloseable {
         int raftpbBytes = message.getSerializedSize();
         int messageBytes = CodedOutputStream.computeUInt64Size(RaftMessage.MEMBER_FIELD_NUMBER, message.getTo())
                 + fieldBytes(raftpbBytes);
-        batch.putVarint(fieldBytes(messageBytes));
+        frames.putVarint(fieldBytes(messageBytes));
         put(MESSAGE_TAG, messageBytes);
         put(MEMBER_TAG, message.getTo());
         put(RAFTPB_TAG, raftpbBytes);
-        batch.putMessage(message, raftpbBytes);
-        if (flush || batch.size() >= FrameBuffer.BATCH_BYTES) {
+        frames.putMessage(message, raftpbBytes);
+        if (flush || frames.size() >= FrameBuffer.WRITE_BYTES) {
             flush();
         }
     }
@@ -119,25 +119,25 @@ final class NodeSession implements AutoCloseable {
     }
 
     private void put(int tag, long value) {
-        batch.putVarint(tag);
-        batch.putVarint(value);
+        frames.putVarint(tag);
+        frames.putVarint(value);
     }
 
     private synchronized void write(FromNode frame) {
-        batch.putVarint(frame.getSerializedSize());
-        batch.putMessage(frame, frame.getSerializedSize());
+        frames.putVarint(frame.getSerializedSize());
+        frames.putMessage(frame, frame.getSerializedSize());
         flush();
     }
 
     synchronized void flush() {
         try {
-            for (@Nullable ByteBuffer segment = batch.next(); segment != null; segment = batch.next()) {
+            for (@Nullable ByteBuffer segment = frames.next(); segment != null; segment = frames.next()) {
                 write(segment);
             }
         } catch (IOException e) {
             throw new UncheckedIOException("failed to write to the sidecar", e);
         }
-        batch.clear();
+        frames.clear();
     }
 
     private void write(ByteBuffer bytes) throws IOException {

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A minimal transport that uses rafthttp's codec over one blocking socket per lane. Its performance is an upper bound
- * for TCP transports. The sending thread writes to the socket when a batch is full or flushed, and each socket has a
+ * for TCP transports. The sending thread writes to the socket when the buffer is full or flushed, and each socket has a
  * reader thread.
  */
 final class TcpLink implements Link {
@@ -79,7 +79,7 @@ final class TcpLink implements Link {
         private final SocketChannel out;
         private final SocketChannel in;
         private final FrameEncoder encoder;
-        private final FrameBuffer batch = new FrameBuffer();
+        private final FrameBuffer frames = new FrameBuffer();
         private final Thread reader;
 
         Lane(ServerSocketChannel listener, FrameEncoder encoder, FrameDecoder decoder, Consumer<Message> received)
@@ -94,15 +94,15 @@ final class TcpLink implements Link {
         }
 
         void send(Message message) {
-            encoder.encode(message, batch);
-            if (batch.size() >= FrameBuffer.BATCH_BYTES) {
+            encoder.encode(message, frames);
+            if (frames.size() >= FrameBuffer.WRITE_BYTES) {
                 flush();
             }
         }
 
         void flush() {
             try {
-                for (@Nullable ByteBuffer segment = batch.next(); segment != null; segment = batch.next()) {
+                for (@Nullable ByteBuffer segment = frames.next(); segment != null; segment = frames.next()) {
                     while (segment.hasRemaining()) {
                         out.write(segment);
                     }
@@ -110,7 +110,7 @@ final class TcpLink implements Link {
             } catch (IOException e) {
                 throw new UncheckedIOException("socket I/O failed", e);
             }
-            batch.clear();
+            frames.clear();
         }
 
         private void read(FrameDecoder decoder, FrameDecoder.FrameSink sink) {

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * Aggregates the counts of messages that are written or read together on one lane. Consecutive messages of one type are
  * recorded in a single update, which reduces contention on shared counters. Not thread-safe.
  */
-public final class BatchCounter {
+public final class MessageCounter {
     private final Lane lane;
     private final Entry entry;
     private @Nullable MessageType type;
@@ -22,7 +22,7 @@ public final class BatchCounter {
         void enter(Lane lane, MessageType type, int messages, long bytes);
     }
 
-    public BatchCounter(Lane lane, Entry entry) {
+    public MessageCounter(Lane lane, Entry entry) {
         this.lane = lane;
         this.entry = entry;
     }

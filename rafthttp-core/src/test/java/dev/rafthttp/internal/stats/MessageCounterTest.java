@@ -8,9 +8,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-class BatchCounterTest {
+class MessageCounterTest {
     private final List<String> entries = new ArrayList<>();
-    private final BatchCounter counter = new BatchCounter(
+    private final MessageCounter counter = new MessageCounter(
             Lane.MESSAGE,
             (lane, type, messages, bytes) -> entries.add(lane + " " + type + " " + messages + " " + bytes));
 
