@@ -1,6 +1,7 @@
 package dev.rafthttp.admin.json;
 
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
 import java.util.List;
 
 /**
@@ -17,7 +18,8 @@ public final class MessageText {
 
     /**
      * Formats the sender, recipient, type, term, index, entry count, size and commit index. Member IDs are hexadecimal,
-     * and a missing ID is shown as {@code -}.
+     * and a missing ID is shown as {@code -}. The index of a MsgSnap is that of its snapshot, and a negative response
+     * is marked as {@code rejected}.
      *
      * @param bytes the encoded message size
      */
@@ -28,16 +30,20 @@ public final class MessageText {
     /** Formats a message between two members. For a group message, appends the group and replica IDs in decimal. */
     public static String line(RoutedMessage routed, long bytes) {
         Message message = routed.message();
-        String line = "%16s → %-16s  %-16s  term %s  index %s  entries %d  bytes %d  commit %s"
+        long index = message.getType() == MessageType.MsgSnap
+                ? message.getSnapshot().getMetadata().getIndex()
+                : message.getIndex();
+        String line = "%16s → %-16s  %-16s  term %s  index %s  entries %d  bytes %d  commit %s%s"
                 .formatted(
                         id(routed.from()),
                         id(routed.to()),
                         type(message),
                         Long.toUnsignedString(message.getTerm()),
-                        Long.toUnsignedString(message.getIndex()),
+                        Long.toUnsignedString(index),
                         message.getEntriesCount(),
                         bytes,
-                        Long.toUnsignedString(message.getCommit()));
+                        Long.toUnsignedString(message.getCommit()),
+                        message.getReject() ? "  rejected" : "");
         return routed.isInGroup()
                 ? line + "  group " + Long.toUnsignedString(routed.group()) + "  replicas "
                         + Long.toUnsignedString(message.getFrom()) + " → " + Long.toUnsignedString(message.getTo())
