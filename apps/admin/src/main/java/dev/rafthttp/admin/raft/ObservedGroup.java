@@ -45,7 +45,7 @@ final class ObservedGroup {
      */
     private static final long RATE_INTERVAL = TimeUnit.SECONDS.toNanos(2);
 
-    // WIRE: a MsgVote carries this context if the election was triggered by a MsgTimeoutNow.
+    // WIRE: the context of a MsgVote starts with this if the election was triggered by a MsgTimeoutNow.
     private static final ByteString TRANSFER = ByteString.copyFromUtf8("CampaignTransfer");
 
     private static final Progress[] NO_FOLLOWERS = {};
@@ -313,7 +313,7 @@ final class ObservedGroup {
         }
         ObservedElection current = election == null ? beginElection(now) : election;
         current.voteRequested(
-                new MemberId(from), message.getTerm(), message.getContext().equals(TRANSFER));
+                new MemberId(from), message.getTerm(), message.getContext().startsWith(TRANSFER));
         candidate = from;
         campaignedAt = now;
         steppedDown |= isLeader(from);
