@@ -5,12 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.rafthttp.testkit.Jvm;
 import dev.rafthttp.testkit.Toolchains;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Runs the tests of the Go client, its adapters for both etcd Raft versions, and the Go example stores. */
+/** Runs the tests of the Go client, its adapters, and the Go example stores. */
 class GoClientIT {
     @ParameterizedTest
     @ValueSource(strings = {"clients/go", "clients/go/etcdraft", "clients/go/etcdraft36", "examples/go-raft"})
@@ -18,12 +19,14 @@ class GoClientIT {
         Toolchains.go(module, "test", "-vet=all", "-count=1", "./...").check();
     }
 
-    @Test
+    @ParameterizedTest
+    @ValueSource(strings = {"clients/go/etcdraft", "clients/go/hashicorpraft"})
     @Tag("nodes")
-    void shouldPassGoTestsWithRealSidecars() {
+    @Timeout(value = 10, unit = TimeUnit.MINUTES)
+    void shouldPassGoTestsWithRealSidecars(String module) {
         List<String> rafthttp = Jvm.rafthttp(List.of("-Xmx128m"), List.of()).words();
 
-        String output = Toolchains.go("clients/go/etcdraft", "test", "-tags=sidecars", "-count=1", "-v")
+        String output = Toolchains.go(module, "test", "-tags=sidecars", "-count=1", "-v")
                 .env("RAFTHTTP", String.join("\n", rafthttp))
                 .check();
 

@@ -1,0 +1,220 @@
+//go:build sidecars
+
+package hashicorpraft
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/raft"
+	"rafthttp.dev/sidecar"
+)
+
+// batch returns an append with entries of the given sizes, which follow entry 1 of term 1.
+func batch(term, commit uint64, sizes ...int) *raft.AppendEntriesRequest {
+	args := &raft.AppendEntriesRequest{Term: term, PrevLogEntry: 1, PrevLogTerm: 1, LeaderCommitIndex: commit}
+	for i, size := range sizes {
+		args.Entries = append(args.Entries, &raft.Log{Index: uint64(2 + i), Term: term, Data: make([]byte, size)})
+	}
+	return args
+}
+
+func (s *server) append(to *server, args *raft.AppendEntriesRequest) <-chan error {
+	transport := s.Transport
+	return async(func() error { return transport.AppendEntries(to.id, to.address, args, &raft.AppendEntriesResponse{}) })
+}
+
+func (s *server) heartbeat(to *server) <-chan error {
+	return s.append(to, &raft.AppendEntriesRequest{})
+}
+
+func (s *server) replicate(t *testing.T, to *server, args *raft.AppendEntriesRequest) {
+	result := s.append(to, args)
+	accept(next(t, to.Consumer()))
+	is(t, next(t, result), nil)
+}
+
+func (s *server) awaitLink(t *testing.T, to *server) {
+	to.SetHeartbeatHandler(accept)
+	successes := 0
+	await(t, func() bool { // Loss reports of the old streams can follow the first success.
+		if successes++; next(t, s.heartbeat(to)) != nil {
+			successes = 0
+		}
+		return successes == 3
+	})
+}
+
+func (s *server) pipeline(t *testing.T, to *server, batches ...*raft.AppendEntriesRequest) raft.AppendPipeline {
+	p, err := s.AppendEntriesPipeline(to.id, to.address)
+	is(t, err, nil)
+	t.Cleanup(func() { p.Close() })
+	for _, args := range batches {
+		_, err := p.AppendEntries(args, &raft.AppendEntriesResponse{})
+		is(t, err, nil)
+	}
+	return p
+}
+
+func accept(rpc raft.RPC) { rpc.Respond(&raft.AppendEntriesResponse{Success: true}, nil) }
+
+// testCalls takes the place of Raft. Calls time out only after an hour, so each failure was detected in another way.
+func testCalls(t *testing.T, a, b, c *server) {
+	config := Config{Timeout: time.Hour, MaxRPCsInFlight: 32}
+	run := func(name string, test func(*testing.T)) {
+		t.Run(name, func(t *testing.T) {
+			for _, s := range []*server{a, b, c} {
+				s.attach(t, config)
+				defer func() { s.Close() }()
+				for _, peer := range []*server{a, b, c} {
+					s.members.resolve(peer.id, peer.address)
+				}
+			}
+			a.awaitLink(t, b)
+			b.request(t, "DELETE", "/v1/safety", "")
+			test(t)
+		})
+	}
+
+	run("BusyRaftDelaysNoHeartbeatAndKeepsOrder", func(t *testing.T) {
+		var batches []*raft.AppendEntriesRequest
+		for i := range 20 {
+			batches = append(batches, batch(1, uint64(i), 100))
+		}
+		awaitLine := b.tap(t, "MsgApp")
+		p := a.pipeline(t, b, batches...)
+		awaitLine("term 0") // A probe, which must not fail its call.
+		is(t, next(t, a.heartbeat(b)), nil)
+		for _, args := range batches {
+			rpc := next(t, b.Consumer())
+			equal(t, rpc.Command, any(args))
+			accept(rpc)
+			f := next(t, p.Consumer())
+			is(t, f.Error(), nil)
+			equal(t, f.Request(), args)
+		}
+	})
+	run("GapFailsPipeline", func(t *testing.T) {
+		a.fault(t, `{"action": "drop", "types": ["MsgApp"], "limit": 1}`)
+		p := a.pipeline(t, b, batch(1, 0), batch(1, 1))
+		accept(next(t, b.Consumer()))
+		is(t, next(t, p.Consumer()).Error(), ErrLost)
+		_, err := p.AppendEntries(batch(1, 1), &raft.AppendEntriesResponse{})
+		is(t, err, raft.ErrPipelineShutdown)
+	})
+	run("LossFailsCall", func(t *testing.T) {
+		a.fault(t, `{"action": "drop", "types": ["MsgApp"], "limit": 2}`)
+		is(t, next(t, a.append(b, batch(1, 0))), ErrLost)
+		b.fault(t, `{"action": "drop", "types": ["MsgHeartbeatResp"], "limit": 1}`)
+		is(t, next(t, a.heartbeat(b)), ErrLost)
+		result := a.append(b, batch(1, 0))
+		next(t, b.Consumer())
+		b.Close()
+		is(t, next(t, result), ErrLost)
+		is(t, next(t, b.heartbeat(a)), raft.ErrTransportShutdown)
+	})
+	run("UnansweredCallTimesOut", func(t *testing.T) {
+		a.attach(t, Config{Timeout: time.Second})
+		a.awaitLink(t, b)
+		is(t, next(t, a.append(b, batch(1, 0))), ErrTimeout)
+	})
+	run("StaleResponsesMatchNoCall", func(t *testing.T) {
+		for _, restart := range []func() error{
+			func() error { a.attach(t, config); return raft.ErrTransportShutdown },
+			func() error { a.killSidecar(); a.startSidecar(t); return sidecar.ErrNotConnected },
+		} {
+			b.SetHeartbeatHandler(nil)
+			result := a.heartbeat(b)
+			stale := next(t, b.Consumer())
+			lastCall := a.lastCall
+			cause := restart()
+			is(t, next(t, result), cause)
+			a.awaitLink(t, b)
+
+			b.SetHeartbeatHandler(nil)
+			result = a.heartbeat(b)
+			current := next(t, b.Consumer())
+			accept(stale)
+			if cause == raft.ErrTransportShutdown { // The old process could have made more calls than the new one.
+				for id := range uint64(200) {
+					h := header{kind: msgHeartbeatResp, from: b.member, to: a.member, call: lastCall - 100 + id}
+					b.client.Send(encode(h, &raft.AppendEntriesResponse{Success: true}))
+				}
+			}
+			b.awaitLink(t, a)
+			current.Respond(nil, errors.New("current"))
+			equal(t, next(t, result), errors.New("current"))
+		}
+	})
+	run("PartialBatchNeitherCommitsNorSucceeds", func(t *testing.T) {
+		p := a.pipeline(t, b)
+		go p.AppendEntries(batch(1, 3, 3<<20, 3<<20), &raft.AppendEntriesResponse{})
+		rpc := next(t, b.Consumer())
+		equal(t, rpc.Command.(*raft.AppendEntriesRequest).LeaderCommitIndex, 2)
+		accept(rpc)
+		rpc = next(t, b.Consumer())
+		equal(t, rpc.Command.(*raft.AppendEntriesRequest).PrevLogEntry, 2)
+		rpc.Respond(nil, errors.New("disk full"))
+		equal(t, next(t, p.Consumer()).Response().Success, false)
+	})
+	run("UnreadSnapshotReturnsRaftsError", func(t *testing.T) {
+		result := async(func() error {
+			args := &raft.InstallSnapshotRequest{Term: 1, LastLogIndex: 1, LastLogTerm: 1, Size: 4}
+			return a.InstallSnapshot(b.id, b.address, args, &raft.InstallSnapshotResponse{}, strings.NewReader("data"))
+		})
+		rpc := next(t, b.Consumer())
+		rpc.Respond(nil, errors.New("disk full"))
+		equal(t, next(t, result), errors.New("disk full"))
+	})
+	run("DeposedLeaderRaisesNoAlarm", func(t *testing.T) {
+		a.replicate(t, b, batch(1, 1, 1))
+		b.replicate(t, a, batch(2, 2, 1))
+		is(t, next(t, a.append(b, batch(1, 2))), raft.ErrNotLeader)
+		newer := batch(2, 2, 1)
+		newer.Term = 1
+		is(t, next(t, c.append(b, newer)), raft.ErrNotLeader)
+		equal(t, b.violations(t), nil)
+	})
+	run("DoubleVoteIsFound", func(t *testing.T) {
+		c.awaitLink(t, b)
+		vote := func(candidate *server, granted bool) {
+			result := async(func() error {
+				return candidate.RequestVote(b.id, b.address, &raft.RequestVoteRequest{Term: 5}, &raft.RequestVoteResponse{})
+			})
+			rpc := next(t, b.Consumer())
+			rpc.Respond(&raft.RequestVoteResponse{Term: 5, Granted: granted}, nil)
+			is(t, next(t, result), nil)
+		}
+		awaitLine := b.tap(t, "MsgVoteResp")
+		vote(a, true)
+		vote(c, false)
+		awaitLine("term 5 .* rejected$")
+		equal(t, b.violations(t), nil)
+		vote(c, true)
+		equal(t, b.violations(t), []string{"single-vote"})
+	})
+	run("LostEntryIsFound", func(t *testing.T) {
+		c.awaitLink(t, b)
+		a.replicate(t, b, batch(1, 2, 1))
+		c.replicate(t, b, batch(2, 1, 1))
+		equal(t, b.violations(t), []string{"leader-completeness"})
+	})
+	run("VotersFollowStoredAndOverwrittenConfigurations", func(t *testing.T) {
+		servers := []raft.Server{{ID: a.id, Address: a.address}, {ID: b.id, Address: b.address}, {ID: c.id, Address: c.address}}
+		entry := func(index uint64, voters int) *raft.Log {
+			data := raft.EncodeConfiguration(raft.Configuration{Servers: servers[:voters]})
+			return &raft.Log{Index: index, Term: 1, Type: raft.LogConfiguration, Data: data}
+		}
+		logs := raft.NewInmemStore()
+		is(t, logs.StoreLogs([]*raft.Log{entry(1, 3), entry(2, 2)}), nil)
+		b.attach(t, Config{Logs: logs, Snapshots: raft.NewInmemSnapshotStore()})
+		awaitVoters(t, 2, b)
+		a.awaitLink(t, b)
+		overwrite := batch(2, 1, 1)
+		is(t, logs.StoreLogs(overwrite.Entries), nil)
+		a.replicate(t, b, overwrite)
+		awaitVoters(t, 3, b)
+	})
+}
