@@ -4,8 +4,14 @@ import dev.rafthttp.ClusterIdentity;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.MemberOptions;
+import dev.rafthttp.cli.options.OptionException;
 import java.io.PrintStream;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -18,6 +24,7 @@ import picocli.CommandLine.Option;
         exitCodeList = {"0:Success", Commands.EXIT_2})
 @Examples("""
         rafthttp member-id --name a --initial-cluster a=http://127.0.0.1:2380,b=http://127.0.0.1:2390
+        rafthttp member-id --server-id node-1
         """)
 final class MemberIdCommand implements Callable<Integer> {
     private final PrintStream out;
@@ -31,15 +38,37 @@ final class MemberIdCommand implements Callable<Integer> {
             description = "Print IDs in decimal, as used in JSON messages, instead of hexadecimal.")
     private boolean decimal;
 
+    @Option(
+            names = "--server-id",
+            paramLabel = "ID",
+            description = "Print only the member ID of this hashicorp/raft server ID.")
+    private @Nullable String serverId;
+
     MemberIdCommand(PrintStream out) {
         this.out = out;
     }
 
     @Override
-    public Integer call() {
+    public Integer call() throws NoSuchAlgorithmException {
+        if (serverId != null) {
+            print("member", memberId(serverId));
+            return 0;
+        }
         print("member", member.derivedId().value());
         print("cluster", ClusterIdentity.clusterId(member.derivedIds().values()).value());
         return 0;
+    }
+
+    /** WIRE: the same rule as {@code MemberID} in {@code clients/go/hashicorpraft}. */
+    private static long memberId(String serverId) throws NoSuchAlgorithmException {
+        if (serverId.isEmpty()) {
+            throw OptionException.because("--server-id", serverId, "must not be empty");
+        }
+        if (serverId.matches("[1-9a-f][0-9a-f]{0,15}")) {
+            return Long.parseUnsignedLong(serverId, 16);
+        }
+        byte[] hash = MessageDigest.getInstance("SHA-256").digest(serverId.getBytes(StandardCharsets.UTF_8));
+        return ByteBuffer.wrap(hash).getLong();
     }
 
     private void print(String label, long id) {

@@ -64,6 +64,24 @@ class MainTest {
         assertThat(errLines()).isEmpty();
     }
 
+    /** TestMemberID in clients/go/hashicorpraft has the same cases. */
+    @ParameterizedTest
+    @CsvSource({
+        "a, a",
+        "10, 10",
+        "ffffffffffffffff, ffffffffffffffff",
+        "node-1, 35971be6e9bb024a",
+        "0, 5feceb66ffc86f38",
+        "0a, 6856c5a3a26b5a3f",
+        "A, 559aead08264d579",
+        "10000000000000000, 139eb39367570781",
+        "nœud, 5680e65a2010d83f"
+    })
+    void shouldPrintMemberIdWhenServerIdIsGiven(String serverId, String member) {
+        assertThat(run("member-id", "--server-id", serverId)).isZero();
+        assertThat(outLines()).containsExactly("member " + member);
+    }
+
     @Test
     void shouldPrintUnsignedIdsWhenDecimalOptionIsSet() {
         int status = run("member-id", "--decimal", "--name=c", "--initial-cluster", LAB, "--initial-cluster-token=lab");
