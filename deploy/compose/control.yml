@@ -3,18 +3,21 @@
 #   docker compose -f deploy/compose/control.yml up
 #   curl -X PUT -d hello http://127.0.0.1:8481/kv/greeting
 #
+# RAFT_NODE=hashicorp with TRANSPORT=tcp selects examples/go-raft/hashicorp on NetworkTransport instead. PORT_PREFIX
+# replaces the 848 in the published ports.
+#
 # Each node listens on the host name in its peer URL, which extra_hosts maps to 0.0.0.0.
 
 x-node: &node
-  image: rafthttp-control-raft
+  image: rafthttp-${RAFT_NODE:-control}-raft
   build:
     context: ../..
-    dockerfile: deploy/docker/control-raft/Dockerfile
+    dockerfile: deploy/docker/${RAFT_NODE:-control}-raft/Dockerfile
   entrypoint:
     - /usr/local/bin/raft-node
     - --cluster=1
     - --members=a=http://peer-a:2380,b=http://peer-b:2380,c=http://peer-c:2380
-    - --node=etcd
+    - --node=${TRANSPORT:-etcd}
     - --data=/var/lib/raft/data
     - --listen=0.0.0.0:8080
   # Protect the host from a node that leaks memory.
@@ -30,7 +33,7 @@ services:
       peers:
         aliases: [peer-a]
     volumes: ["node-a:/var/lib/raft"]
-    ports: ["127.0.0.1:8481:8080"]
+    ports: ["127.0.0.1:${PORT_PREFIX:-848}1:8080"]
   node-b:
     <<: *node
     command: --id=b
@@ -40,7 +43,7 @@ services:
       peers:
         aliases: [peer-b]
     volumes: ["node-b:/var/lib/raft"]
-    ports: ["127.0.0.1:8482:8080"]
+    ports: ["127.0.0.1:${PORT_PREFIX:-848}2:8080"]
   node-c:
     <<: *node
     command: --id=c
@@ -50,7 +53,7 @@ services:
       peers:
         aliases: [peer-c]
     volumes: ["node-c:/var/lib/raft"]
-    ports: ["127.0.0.1:8483:8080"]
+    ports: ["127.0.0.1:${PORT_PREFIX:-848}3:8080"]
 
   # An optional fourth member; see raft.yml.
   node-d:
@@ -64,7 +67,7 @@ services:
       peers:
         aliases: [peer-d]
     volumes: ["node-d:/var/lib/raft"]
-    ports: ["127.0.0.1:8484:8080"]
+    ports: ["127.0.0.1:${PORT_PREFIX:-848}4:8080"]
 
 networks:
   # Marked internal so that published ports use the clients network and remain reachable during a partition.

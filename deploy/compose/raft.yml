@@ -1,11 +1,12 @@
-# A three-member key-value store built on go.etcd.io/raft or raft-rs, with one sidecar per node:
+# A three-member key-value store with one sidecar per node:
 #
 #   docker compose -f deploy/compose/raft.yml up
 #   curl -X PUT -d hello http://127.0.0.1:8181/kv/greeting
 #   curl http://127.0.0.1:8183/kv/greeting
 #
-# RAFT_NODE selects the store: go (examples/go-raft), sharded (examples/go-raft/sharded, 64 groups) or rust
-# (examples/rust-raft). PORT_PREFIX replaces the 818 in the published ports, and SIDECAR_JAVA_OPTS sets JVM options.
+# RAFT_NODE selects the store: go (examples/go-raft), sharded (examples/go-raft/sharded, 64 groups), hashicorp
+# (examples/go-raft/hashicorp) or rust (examples/rust-raft).
+# PORT_PREFIX replaces the 818 in the published ports, and SIDECAR_JAVA_OPTS sets JVM options.
 #
 # Nodes connect to their sidecars over Unix sockets. The fault tests in docs/design/cluster-tests.md use this file.
 
@@ -80,7 +81,7 @@ services:
     volumes: ["socket-c:/run/rafthttp", "node-c:/var/lib/raft"]
     ports: ["127.0.0.1:${PORT_PREFIX:-818}3:8080"]
 
-  # A fourth member for the go and rust stores. Start it with --profile join, then add it:
+  # A fourth member for every store but the sharded one. Start it with --profile join, then add it:
   #   curl -X PUT -d http://sidecar-d:2380 http://127.0.0.1:8181/members/d
   sidecar-d:
     <<: *sidecar

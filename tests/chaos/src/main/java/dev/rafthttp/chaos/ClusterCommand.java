@@ -50,9 +50,10 @@ final class ClusterCommand implements Callable<Integer> {
 
     @Option(
             names = "--node",
-            paramLabel = "microraft|go|sharded|rust|control",
+            paramLabel = "TYPE",
             description = "node type for the kv cluster: microraft (rafthttp node), go (examples/go-raft),"
-                    + " sharded (go-raft's sharded store), rust (examples/rust-raft) or control"
+                    + " sharded (go-raft's sharded store), rust (examples/rust-raft),"
+                    + " hashicorp (examples/go-raft/hashicorp), control-hashicorp (on NetworkTransport) or control"
                     + " (go-raft on etcd's transport); repeatable;"
                     + " implies --cluster=kv unless --cluster is set (default: microraft)")
     private List<String> nodes = List.of();
@@ -196,8 +197,12 @@ final class ClusterCommand implements Callable<Integer> {
             case "go" -> Kind.KV_GO;
             case "sharded" -> Kind.KV_SHARDED;
             case "rust" -> Kind.KV_RUST;
+            case "hashicorp" -> Kind.KV_HASHICORP;
+            case "control-hashicorp" -> Kind.CONTROL_HASHICORP;
             case "control" -> Kind.CONTROL;
-            default -> throw invalidValue("--node", node, "microraft, go, sharded, rust or control");
+            default ->
+                throw invalidValue(
+                        "--node", node, "microraft, go, sharded, rust, hashicorp, control-hashicorp or control");
         };
     }
 

@@ -25,7 +25,14 @@ import java.util.stream.Stream;
  * scenario fails or changes its membership or data size.
  */
 final class Differential {
-    static final List<Kind> KINDS = List.of(Kind.CONTROL, Kind.KV_GO, Kind.KV_SHARDED, Kind.KV_RUST, Kind.KV);
+    static final List<Kind> KINDS = List.of(
+            Kind.CONTROL,
+            Kind.KV_GO,
+            Kind.KV_SHARDED,
+            Kind.KV_RUST,
+            Kind.KV,
+            Kind.CONTROL_HASHICORP,
+            Kind.KV_HASHICORP);
 
     /**
      * The maximum number of attempts for a scenario whose result is inconclusive. Retries run while the other clusters
@@ -37,7 +44,7 @@ final class Differential {
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(3);
 
     /**
-     * JVM options for the sidecars. The C2 compiler is disabled because, with twelve sidecars running, it would
+     * JVM options for the sidecars. The C2 compiler is disabled because, with so many sidecars running, it would
      * saturate two cores for several minutes.
      */
     private static final String SIDECAR_OPTIONS =

@@ -49,6 +49,23 @@ enum Kind {
         }
     },
 
+    /** Nodes from {@code examples/go-raft/hashicorp}, each with a sidecar. */
+    KV_HASHICORP("deploy/compose/raft.yml", "node", "sidecar", "RAFT_NODE=hashicorp", "PORT_PREFIX=878") {
+        @Override
+        Store store(Http http, int member) {
+            return raftStore(http, 8_781 + member);
+        }
+    },
+
+    /** The same nodes on hashicorp/raft's {@code NetworkTransport}, without sidecars. */
+    CONTROL_HASHICORP(
+            "deploy/compose/control.yml", "node", "node", "RAFT_NODE=hashicorp", "TRANSPORT=tcp", "PORT_PREFIX=888") {
+        @Override
+        Store store(Http http, int member) {
+            return raftStore(http, 8_881 + member);
+        }
+    },
+
     /** Unmodified etcd members, each with a relay. */
     ETCD("deploy/compose/etcd.yml", "etcd", "relay") {
         @Override
@@ -102,7 +119,7 @@ enum Kind {
     }
 
     boolean hasSidecars() {
-        return this != CONTROL;
+        return !sidecar.equals(node);
     }
 
     /**
@@ -110,7 +127,7 @@ enum Kind {
      * store has no membership API.
      */
     boolean hasMembershipChanges() {
-        return this == CONTROL || this == KV_GO || this == KV_RUST;
+        return this != KV && this != KV_SHARDED && this != ETCD;
     }
 
     /** Returns the number of writes that triggers log compaction, or 0 if the store compacts by size. */

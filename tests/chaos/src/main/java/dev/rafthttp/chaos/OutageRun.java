@@ -32,7 +32,7 @@ final class OutageRun {
      */
     private static final Duration SETTLE = Duration.ofSeconds(4);
 
-    /** The delay between a client's writes. It keeps the load low enough for five clusters to run on two cores. */
+    /** The delay between a client's writes. It keeps the load low enough for all clusters to run on two cores. */
     private static final Duration PAUSE = Duration.ofSeconds(1);
 
     /**
