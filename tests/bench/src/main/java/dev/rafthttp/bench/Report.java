@@ -37,7 +37,7 @@ import picocli.CommandLine.Spec;
 /** Runs all benchmarks and generates the benchmark page. */
 @Command(
         name = "report",
-        description = "Run all benchmarks (about 25 minutes) and write docs/design/benchmarks.md.",
+        description = "Run all benchmarks (about 30 minutes) and write docs/design/benchmarks.md.",
         mixinStandardHelpOptions = true)
 final class Report implements Callable<Integer> {
     private static final List<String> PEERS = List.of("go", "go-3.4", "grpc", "tcp", "no-compression");
@@ -141,6 +141,11 @@ final class Report implements Callable<Integer> {
         if (quick) {
             arguments.addAll(List.of("--first=1", "--warm-up=0", "--seconds=1"));
         }
+        int status = new CommandLine(new Writes()).execute(arguments.toArray(String[]::new));
+        if (status != CommandLine.ExitCode.OK) {
+            return status;
+        }
+        arguments.addAll(List.of("--stores=hashicorp-tcp,hashicorp-sidecar", "--writers=64"));
         return new CommandLine(new Writes()).execute(arguments.toArray(String[]::new));
     }
 

@@ -95,7 +95,7 @@ final class Writes implements Callable<Integer> {
         Arguments.atLeast(spec.commandLine(), "--seconds", seconds, 1);
         Arguments.atLeast(spec.commandLine(), "--rounds", rounds, 1);
         Path sidecar = launcher != null ? launcher.toAbsolutePath() : null;
-        if (sidecar == null && kinds.contains(StoreKind.GO_SIDECAR)) {
+        if (sidecar == null && kinds.stream().anyMatch(StoreKind::hasSidecars)) {
             sidecar = SidecarProcess.install();
         }
         WriteRuns runs = new WriteRuns(writers, size, firstSeconds, warmUpSeconds, seconds, rounds, sidecar);
@@ -109,7 +109,8 @@ final class Writes implements Callable<Integer> {
         out.print(text);
         out.flush();
         if (docs != null) {
-            Page.replaceSection(docs, "writes", text.toString());
+            String section = kinds.stream().allMatch(StoreKind::isHashicorp) ? "writes-hashicorp" : "writes";
+            Page.replaceSection(docs, section, text.toString());
         }
         return 0;
     }

@@ -68,13 +68,11 @@ final class GoStore implements Store {
         try {
             long start = System.nanoTime();
             switch (kind) {
-                case GO_SIDECAR -> startWithSidecars(Objects.requireNonNull(launcher));
+                case GO_SIDECAR, HASHICORP_SIDECAR -> startWithSidecars(Objects.requireNonNull(launcher));
                 case GO_HAPROXY -> startWithHaproxy();
-                default -> {
-                    for (int i = 0; i < MEMBERS; i++) {
-                        startNode(i, peerUrls, kind == StoreKind.GO_POST ? "post" : "etcd");
-                    }
-                }
+                case GO_POST -> startWithoutProxies("post");
+                case HASHICORP_TCP -> startWithoutProxies("tcp");
+                default -> startWithoutProxies("etcd");
             }
             awaitLeader();
             Sample elected = Sample.EMPTY.with(Figure.START_SECONDS, (System.nanoTime() - start) / 1e9);
@@ -88,11 +86,13 @@ final class GoStore implements Store {
 
     /** Builds the store. {@code store.mod} replaces the sidecar client with the alternative transports. */
     private static Path build(StoreKind kind) {
-        boolean hasSidecars = kind == StoreKind.GO_SIDECAR;
-        Path program = Checkout.resolve("tests/bench/target/" + (hasSidecars ? "go-raft" : "go-raft-others"));
-        Path module = Checkout.resolve(hasSidecars ? "examples/go-raft/go.mod" : "tests/bench/peers/go-raft/store.mod");
+        Path sources = Checkout.resolve(kind.isHashicorp() ? "examples/go-raft/hashicorp" : "examples/go-raft");
+        Path program = Checkout.resolve("tests/bench/target/" + kind);
+        Path module = kind.hasSidecars() || kind.isHashicorp()
+                ? sources.resolve("go.mod")
+                : Checkout.resolve("tests/bench/peers/go-raft/store.mod");
         Command.of("go", "build", "-modfile=" + module, "-o", program)
-                .in(Checkout.resolve("examples/go-raft"))
+                .in(sources)
                 .timeout(Duration.ofMinutes(20))
                 .check();
         return program;
@@ -100,6 +100,12 @@ final class GoStore implements Store {
 
     private static List<URI> freeUrls() {
         return Stream.generate(FreeUrls::next).limit(MEMBERS).toList();
+    }
+
+    private void startWithoutProxies(String transport) {
+        for (int i = 0; i < MEMBERS; i++) {
+            startNode(i, peerUrls, transport);
+        }
     }
 
     private void startWithSidecars(Path launcher) {

@@ -20,6 +20,11 @@ public enum StoreKind {
     GO_SIDECAR("sidecars"),
     /** A transport that sends each message directly to the peer in its own HTTP request. */
     GO_POST("POST per message"),
+    /** The hashicorp/raft store on that library's own transport. */
+    HASHICORP_TCP("NetworkTransport"),
+
+    HASHICORP_SIDECAR("hashicorp/raft, sidecars"),
+
     MICRORAFT("MicroRaft, rafthttp"),
     MICRORAFT_GRPC("MicroRaft, gRPC");
 
@@ -34,9 +39,17 @@ public enum StoreKind {
         return title;
     }
 
+    public boolean hasSidecars() {
+        return this == GO_SIDECAR || this == HASHICORP_SIDECAR;
+    }
+
+    public boolean isHashicorp() {
+        return this == HASHICORP_TCP || this == HASHICORP_SIDECAR;
+    }
+
     /** Returns whether the store uses a JVM and therefore needs a warm-up. */
     boolean hasJvm() {
-        return this == GO_SIDECAR || this == MICRORAFT || this == MICRORAFT_GRPC;
+        return hasSidecars() || this == MICRORAFT || this == MICRORAFT_GRPC;
     }
 
     /**
@@ -47,7 +60,8 @@ public enum StoreKind {
      */
     Store open(LogLocation log, int size, @Nullable Path launcher) throws IOException {
         return switch (this) {
-            case GO_ETCD, GO_HAPROXY, GO_SIDECAR, GO_POST -> new GoStore(this, log, size, launcher);
+            case GO_ETCD, GO_HAPROXY, GO_SIDECAR, GO_POST, HASHICORP_TCP, HASHICORP_SIDECAR ->
+                new GoStore(this, log, size, launcher);
             case MICRORAFT -> new LibraryStore(MicroRaftOverRafthttp.class, log, size);
             case MICRORAFT_GRPC -> new LibraryStore(MicroRaftOverGrpc.class, log, size);
         };
