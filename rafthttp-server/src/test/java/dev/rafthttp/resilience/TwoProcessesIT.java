@@ -113,7 +113,7 @@ class TwoProcessesIT {
         assertThat(duplicateWarnings())
                 .isNotEmpty()
                 .allSatisfy(line -> assertThat(line)
-                        .containsPattern("from 127.0.0.1:\\d+ \\(http://10.0.0.2:2380\\) as instance (\\S{36}) and"
-                                + " 127.0.0.1:\\d+ \\(http://10.0.0.2:2380\\) as instance (?!\\1)\\S{36}"));
+                        .containsPattern("from 127.0.0.1:\\d+ \\(http://10.0.0.2:2380\\) as incarnation (\\S{36}) and"
+                                + " 127.0.0.1:\\d+ \\(http://10.0.0.2:2380\\) as incarnation (?!\\1)\\S{36}"));
     }
 }
