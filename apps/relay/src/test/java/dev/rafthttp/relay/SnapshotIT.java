@@ -108,6 +108,7 @@ class SnapshotIT extends RelayFixture {
 
         await().untilAsserted(() -> assertThat(spool()).isEmptyDirectory());
         assertNothingForwarded();
+        assertThat(counts().types()).isEmpty();
     }
 
     @Test

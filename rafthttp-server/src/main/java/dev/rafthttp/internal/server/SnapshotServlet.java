@@ -154,6 +154,7 @@ final class SnapshotServlet extends HttpServlet {
             write(body, staged);
             // Validate the sender again, because it may have been removed or updated while the data was being read.
             guard.checkSnapshot(snapshot.message(), sender, request);
+            peer.inbox().acceptPost(snapshot.message());
             return staged.deliver(peer.inbox(), recipient, snapshot, false)
                     .whenComplete((done, failure) -> staged.discard());
         } catch (RejectedException | RuntimeException | Error e) {
@@ -168,7 +169,6 @@ final class SnapshotServlet extends HttpServlet {
                 message.getSnapshot().getMetadata().getTerm(),
                 message.getSnapshot().getMetadata().getIndex(),
                 Long.toHexString(message.getFrom()));
-        peer.inbox().acceptPost(message);
         SnapshotMetadata metadata = message.getSnapshot().getMetadata();
         return peer.newSnapshotMeter(Direction.INBOUND, Envelope.NO_GROUP, metadata.getTerm(), metadata.getIndex());
     }
