@@ -60,6 +60,9 @@ final class SnapshotUpload implements SnapshotTransfer {
      */
     private static final int MAX_EXTENSIONS = 19;
 
+    /** How often lost data is sent again. That counts as progress, so the deadline would never end such a cycle. */
+    private static final int MAX_REWINDS = 3;
+
     private static final long MIN_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
     private static final long MAX_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
@@ -128,6 +131,7 @@ final class SnapshotUpload implements SnapshotTransfer {
     private long deadlineNanos;
     private long extensionLeftNanos;
     private int failures;
+    private int rewinds;
     private @Nullable RaftTransportException lastError;
 
     /**
@@ -259,6 +263,10 @@ final class SnapshotUpload implements SnapshotTransfer {
     }
 
     private void continueAt(long stored, MessageDigest storedDigest) {
+        if (stored < offset && ++rewinds > MAX_REWINDS) {
+            giveUp("the peer lost the uploaded data " + rewinds + " times");
+            return;
+        }
         if (stored > offset) {
             backoff.reset();
             resetDeadline();
@@ -347,8 +355,7 @@ final class SnapshotUpload implements SnapshotTransfer {
             }
         }
         if (now() - deadlineNanos > 0) {
-            String detail = lastError == null ? "" : "; last error: " + lastError.getMessage();
-            fail(error("upload stalled and timed out at byte " + offset + detail, lastError));
+            giveUp("upload stalled and timed out at byte " + offset);
         } else if (now() - lastActivityNanos > responseTimeoutNanos()) {
             timeoutMultiplier = 2;
             retry(RetryReason.TIMEOUT, error("timed out waiting for a response", null));
@@ -461,6 +468,10 @@ final class SnapshotUpload implements SnapshotTransfer {
         String message =
                 "cannot send snapshot" + LogText.ofGroup(delivery.group()) + " to peer " + peer.id() + ": " + problem;
         return new PeerUnreachableException(message, cause);
+    }
+
+    private void giveUp(String problem) {
+        fail(error(lastError == null ? problem : problem + "; last error: " + lastError.getMessage(), lastError));
     }
 
     private void fail(RaftTransportException cause) {

@@ -394,6 +394,27 @@ class SnapshotUploadTest {
         assertReported(restarts ? FAILURE : FINISH);
     }
 
+    /** A receiver deletes its file after a write error, and a proxy may replace its early response with a 502. */
+    @Test
+    void shouldFailWhenReceiverKeepsLosingStoredBytes() {
+        intercepts = (part, outcome) -> {
+            if (part.offset() > 0) {
+                receiver.uploads.handle(
+                        receiver.sender,
+                        new UploadRequest.Cancel(part.id()),
+                        deleted -> outcome.failed(502, new PeerUnreachableException("bad gateway")));
+            }
+            return part.offset() > 0;
+        };
+        pacing.setRate(SLOW);
+
+        CompletableFuture<Void> outcome = send(1, data(1, 1 << 20));
+        receiver.pass(ofMinutes(2));
+
+        assertFailed(outcome, "lost the uploaded data 4 times; last error: bad gateway");
+        assertReported(FAILURE);
+    }
+
     @Test
     void shouldDeletePartialFileAfterOneHour() throws IOException {
         Path file = writePartialFile(1, data(1, 100));
