@@ -6,6 +6,7 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.peer.Incarnation;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
@@ -167,6 +168,7 @@ public final class SnapshotSender {
         private final SourceReader data;
         private final SnapshotDelivery delivery;
         private final boolean inline;
+        private final @Nullable Incarnation addressee = peer.incarnation();
         private final CompletableFuture<Boolean> outcome = new CompletableFuture<>();
 
         // Guarded by this.
@@ -193,7 +195,11 @@ public final class SnapshotSender {
 
         void start() {
             delivery.chargeBuffer(BodyWriter.BUFFER_BYTES);
-            if (peer.dialect() == Dialect.PUSH) {
+            Incarnation current = peer.incarnation();
+            if (addressee != null && current != null && !addressee.equals(current)) {
+                fail(new PeerUnreachableException("cannot send snapshot" + LogText.ofGroup(group()) + " to peer "
+                        + peer.id() + ": its Raft node restarted while the snapshot was queued"));
+            } else if (peer.dialect() == Dialect.PUSH) {
                 run(this::newUpload);
             } else if (inline) {
                 withdraw();

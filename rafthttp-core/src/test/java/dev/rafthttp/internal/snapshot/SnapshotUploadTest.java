@@ -15,6 +15,7 @@ import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.peer.Incarnation;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
 import dev.rafthttp.internal.snapshot.UploadRequest.Complete;
@@ -272,6 +273,27 @@ class SnapshotUploadTest {
         receiver.pass(ofSeconds(70));
 
         assertThat(outcomes).allSatisfy(outcome -> assertThat(outcome).isCompleted());
+    }
+
+    @Test
+    void shouldNotSendQueuedSnapshotToLaterNode() {
+        CompletableFuture<Void> accepted = new CompletableFuture<>();
+        receiver.accepted = accepted;
+        peer.incarnationAnnounced(new Incarnation("process", 0));
+        CompletableFuture<Void> running = send(1, data(1, 100));
+        CompletableFuture<Void> queued = send(2, data(2, 100));
+        receiver.pass(ofSeconds(1));
+
+        peer.incarnationAnnounced(new Incarnation("process", 1));
+        CompletableFuture<Void> later = send(3, data(3, 100));
+        accepted.complete(null);
+        receiver.pass(ofSeconds(1));
+
+        assertThat(receiver.received).containsExactly(data(1, 100), data(3, 100));
+        assertThat(running).isCompleted();
+        assertFailed(queued, "restarted while the snapshot was queued");
+        assertThat(later).isCompleted();
+        assertReported(FINISH, FAILURE, FINISH);
     }
 
     @Test
