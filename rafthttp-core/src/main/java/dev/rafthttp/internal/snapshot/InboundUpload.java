@@ -433,7 +433,7 @@ final class InboundUpload {
      * resume.
      */
     void abortIfNodeDetached() {
-        if (phase != Phase.COMPLETING && !recipient.isAttached()) {
+        if (isActive() && phase != Phase.COMPLETING && !recipient.isAttached()) {
             end(rejectionFor(new NodeDetachedException()), false);
         }
     }
