@@ -39,13 +39,16 @@ func (t *Transport) newCall(request header) *call {
 	c := &call{t: t, request: request, session: t.session, done: make(chan struct{})}
 	t.pending[callKey{request.to, request.call}] = c
 	if c.session == nil || c.session.Err() != nil {
-		c.complete(nil, t.disconnected())
+		c.complete(nil, c.disconnected())
 	}
 	return c
 }
 
-func (t *Transport) disconnected() error {
-	if err := t.Err(); err != nil {
+func (c *call) disconnected() error {
+	if c.t.closed.Load() {
+		return raft.ErrTransportShutdown
+	}
+	if err := c.t.Err(); err != nil {
 		return fmt.Errorf("%w: %w", raft.ErrTransportShutdown, err)
 	}
 	return sidecar.ErrNotConnected
@@ -90,7 +93,7 @@ func (c *call) wait(resp any) error {
 		select {
 		case <-c.done:
 		case <-c.session.Done():
-			c.fail(c.t.disconnected())
+			c.fail(c.disconnected())
 		case <-probes.C:
 			if time.Since(start) >= c.t.config.Timeout {
 				c.fail(ErrTimeout)

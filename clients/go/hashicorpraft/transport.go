@@ -12,6 +12,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -58,6 +59,7 @@ type Transport struct {
 	client   *sidecar.Client
 	members  *membership
 	consumer chan raft.RPC // unbuffered, so that no request outlives its session
+	closed   atomic.Bool   // set before Close ends the session
 
 	// mu guards the fields below. It is never held while waiting for Raft or the sidecar.
 	mu          sync.Mutex
@@ -154,7 +156,10 @@ func (t *Transport) Done() <-chan struct{} { return t.client.Done() }
 func (t *Transport) Err() error { return t.client.Err() }
 
 // Close disconnects from the sidecar and fails the pending calls. Raft calls it when it shuts down.
-func (t *Transport) Close() error { return t.client.Close() }
+func (t *Transport) Close() error {
+	t.closed.Store(true)
+	return t.client.Close()
+}
 
 // Consumer implements [raft.Transport].
 func (t *Transport) Consumer() <-chan raft.RPC { return t.consumer }
