@@ -195,6 +195,14 @@ func testCalls(t *testing.T, a, b, c *server) {
 		vote(c, true)
 		equal(t, b.violations(t), []string{"single-vote"})
 	})
+	run("GrantedVoteHasCandidatesTerm", func(t *testing.T) {
+		var resp raft.RequestVoteResponse
+		result := async(func() error { return a.RequestVote(b.id, b.address, &raft.RequestVoteRequest{Term: 5}, &resp) })
+		rpc := next(t, b.Consumer())
+		rpc.Respond(&raft.RequestVoteResponse{Term: 4, Granted: true}, nil)
+		is(t, next(t, result), nil)
+		equal(t, resp.Term, 5)
+	})
 	run("LostEntryIsFound", func(t *testing.T) {
 		c.awaitLink(t, b)
 		a.replicate(t, b, batch(1, 2, 1))

@@ -151,6 +151,12 @@ func (t handler) respond(session context.Context, request header, args any, resu
 		if resp, ok := result.Response.(*raft.InstallSnapshotResponse); ok && resp.Success {
 			t.members.observeSnapshot(args)
 		}
+	case *raft.RequestVoteRequest:
+		// If a concurrent heartbeat raises the term, Raft grants the vote under the previous one, in which it may have
+		// voted for another candidate.
+		if resp, ok := result.Response.(*raft.RequestVoteResponse); ok && resp.Granted && resp.Term < args.Term {
+			resp.Term = args.Term
+		}
 	}
 	if session.Err() == nil {
 		t.client.Send(encode(h, result.Response))
