@@ -5,7 +5,6 @@ import dev.rafthttp.internal.client.PeerManager;
 import dev.rafthttp.internal.http.ConnectorFactory;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.net.PeerUrls;
-import dev.rafthttp.internal.peer.Incarnation;
 import dev.rafthttp.internal.server.RaftHttpServer;
 import dev.rafthttp.internal.server.RaftServlets;
 import dev.rafthttp.internal.server.TransportInternals;
@@ -68,11 +67,6 @@ final class ListeningTransport extends PeerManager implements JettyRaftTransport
     @Override
     public TransportRuntime runtime() {
         return runtime;
-    }
-
-    @Override
-    public Incarnation incarnation() {
-        return runtime.environment().node().incarnation();
     }
 
     @Override

@@ -110,11 +110,6 @@ final class HttpBatches implements BatchSender.Transport {
         return () -> request.abort(new PeerUnreachableException("stream closed"));
     }
 
-    @Override
-    public @Nullable Incarnation reader() {
-        return reader;
-    }
-
     private boolean isAccepted(Response response) {
         return ResponseErrors.isSuccess(headers.cluster(), response, HttpStatus.NO_CONTENT_204)
                 || (response.getHeaders().contains(Protocol.ACK)
@@ -138,7 +133,7 @@ final class HttpBatches implements BatchSender.Transport {
                 peer.limitsAnnounced(StreamLimits.parse(response.getHeaders()::get));
                 reader = Incarnation.of(response.getHeaders()::get);
 
-                outcome.negotiated(agreed);
+                outcome.negotiated(agreed, reader);
             }
             try {
                 onAccepted(response, Acknowledgement.decodeGroups(body), outcome);

@@ -64,18 +64,13 @@ public final class BatchSender implements DialedStream, StreamSink {
          * @return a handle that aborts the post
          */
         Cancellable post(Batch batch, Outcome outcome);
-
-        /** Implements {@link StreamSink#reader}. Valid once the first batch has been accepted. */
-        default @Nullable Incarnation reader() {
-            return null;
-        }
     }
 
     /** Receives the outcome of a post. */
     public interface Outcome {
 
-        /** Called with the extensions from the response to the first batch, before {@link #responded}. */
-        void negotiated(Extensions extensions);
+        /** Called with what the response to the first batch states, before {@link #responded}. */
+        void negotiated(Extensions extensions, @Nullable Incarnation reader);
 
         void responded(Batch.Response response);
 
@@ -102,6 +97,7 @@ public final class BatchSender implements DialedStream, StreamSink {
 
     private long pendingBytes;
     private Extensions extensions = Extensions.NONE;
+    private volatile @Nullable Incarnation reader;
     private long offset;
     private int batchBytes = INITIAL_BYTES;
     private int maxBatchBytes;
@@ -153,7 +149,7 @@ public final class BatchSender implements DialedStream, StreamSink {
 
     @Override
     public @Nullable Incarnation reader() {
-        return transport.reader();
+        return reader;
     }
 
     @Override
@@ -260,7 +256,8 @@ public final class BatchSender implements DialedStream, StreamSink {
         }
 
         @Override
-        public void negotiated(Extensions agreed) {
+        public void negotiated(Extensions agreed, @Nullable Incarnation accepting) {
+            reader = accepting;
             mailbox.execute(() -> extensions = agreed);
         }
 

@@ -65,10 +65,6 @@ public final class Inbox {
         return pendingPosts;
     }
 
-    MemberId peer() {
-        return peer;
-    }
-
     /**
      * Delivers a message from a stream. Called by the reading thread.
      *
@@ -80,7 +76,7 @@ public final class Inbox {
         // mailbox processes the close, and a replacement peer may already have delivered newer messages by then.
         DropReason rejected = closed ? DropReason.CLOSED : check(lane, envelope);
         if (rejected != null) {
-            dropped(lane, envelope, rejected);
+            events.droppedReceived(lane, envelope, rejected);
             return null;
         }
         boolean isInGroup = envelope.group() != Envelope.NO_GROUP;
@@ -123,7 +119,7 @@ public final class Inbox {
     private @Nullable RaftCallback nodeOf(Recipient recipient, Lane lane, Envelope envelope) {
         RaftCallback node = recipient.node();
         if (node == null) {
-            dropped(lane, envelope, DropReason.NO_NODE);
+            events.droppedReceived(lane, envelope, DropReason.NO_NODE);
         }
         return node;
     }
@@ -145,10 +141,6 @@ public final class Inbox {
         return envelope.group() == Envelope.NO_GROUP
                 ? rules.checkReceived(envelope.message(), peer, lane)
                 : rules.checkInGroup(envelope.message(), peer, lane);
-    }
-
-    private void dropped(Lane lane, Envelope envelope, DropReason reason) {
-        events.droppedReceived(lane, envelope, reason);
     }
 
     private static CompletionStage<Void> requireStage(CompletionStage<Void> result) {
@@ -231,10 +223,10 @@ public final class Inbox {
         @Override
         public void dropped(Envelope envelope, DropReason reason) {
             if (reason != DropReason.BACKLOG_FULL) {
-                Inbox.this.dropped(laneOf(envelope), envelope, closed ? reason : DropReason.NO_NODE);
+                events.droppedReceived(laneOf(envelope), envelope, closed ? reason : DropReason.NO_NODE);
             } else if (envelope.group() == Envelope.NO_GROUP) {
                 // Do not report the drop to Raft, because the peer is still reachable.
-                Inbox.this.dropped(Lane.MESSAGE, envelope, DropReason.PROPOSALS_FULL);
+                events.droppedReceived(Lane.MESSAGE, envelope, DropReason.PROPOSALS_FULL);
             } else {
                 backlogFull.accept(envelope);
             }
@@ -299,7 +291,7 @@ public final class Inbox {
 
     private Optional<DropReason> countDrop(Envelope posted, @Nullable DropReason reason) {
         if (reason != null) {
-            dropped(Lane.PIPELINE, posted, reason);
+            events.droppedReceived(Lane.PIPELINE, posted, reason);
         }
         return Optional.ofNullable(reason);
     }
@@ -314,10 +306,6 @@ public final class Inbox {
     /** Returns the recipient of a stream or upload that begins now. */
     public Recipient recipient() {
         return environment.node().recipient();
-    }
-
-    public boolean isReceiving() {
-        return recipient().isAttached();
     }
 
     boolean isClosed() {

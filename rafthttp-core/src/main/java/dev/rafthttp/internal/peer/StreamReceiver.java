@@ -278,7 +278,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
 
     @Override
     public boolean message(Message message, int encodedBytes) {
-        return envelope(new Envelope(inbox.peer(), Envelope.NO_GROUP, message), encodedBytes);
+        return envelope(new Envelope(events.peer(), Envelope.NO_GROUP, message), encodedBytes);
     }
 
     @Override

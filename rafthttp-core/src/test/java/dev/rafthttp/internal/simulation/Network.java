@@ -479,11 +479,6 @@ final class Network {
         }
 
         @Override
-        public @Nullable Incarnation reader() {
-            return receiver;
-        }
-
-        @Override
         public Cancellable post(Batch batch, BatchSender.Outcome outcome) {
             if (batch.body().remaining() > 48 << 10) {
                 client.host.execute(() -> outcome.failed(new FrameTooLargeException("413")));
@@ -515,7 +510,7 @@ final class Network {
                         if (batch.position() == Batch.Position.FIRST) {
                             receiver = server.node.incarnation();
                             peer.incarnationAnnounced(receiver);
-                            outcome.negotiated(agreed);
+                            outcome.negotiated(agreed, receiver);
                         }
 
                         outcome.responded(response);

@@ -12,7 +12,6 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.http.ConnectorFactory;
 import dev.rafthttp.internal.jetty.TransportRuntime;
-import dev.rafthttp.internal.peer.Incarnation;
 import dev.rafthttp.internal.protocol.RejectionResponse;
 import java.net.URI;
 import java.util.List;
@@ -144,7 +143,4 @@ public interface TransportInternals extends RaftTransport {
 
     /** Logs a warning at the next dial of a remote peer if such a peer cannot reach the listen URLs. */
     void checkListener(List<URI> listen, List<URI> advertised);
-
-    /** Returns the incarnation that the transport currently states in its requests. */
-    Incarnation incarnation();
 }

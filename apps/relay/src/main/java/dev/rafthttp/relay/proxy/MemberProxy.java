@@ -257,7 +257,7 @@ public final class MemberProxy implements AutoCloseable {
 
     /** Returns the incarnation that the transport sends in its requests. */
     Incarnation incarnation() {
-        return internals.incarnation();
+        return internals.runtime().environment().node().incarnation();
     }
 
     TransportInternals streams() {
