@@ -4,7 +4,6 @@ import java.util.concurrent.RejectedExecutionException;
 
 /** The Raft node to which a message was sent has detached. The message was not delivered. */
 public final class NodeDetachedException extends RejectedExecutionException {
-    private static final long serialVersionUID = 1;
 
     public NodeDetachedException() {
         super("the message was sent to a Raft node that has since detached");

@@ -40,6 +40,7 @@ import java.security.cert.X509Certificate;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -153,25 +154,22 @@ final class ClusterGuard {
      * @param from the sender's ID, taken from the path or a header depending on the dialect
      */
     Peer streamSender(@Nullable String from, Dialect dialect, HttpServletRequest request) throws RejectedException {
-        MemberId id = parse(from)
-                .orElseThrow(
-                        () -> new RejectedException(RejectionReason.INVALID_FROM, "invalid sender ID " + quoted(from)));
+        MemberId id = senderId(from);
         if (removed.test(id)) {
             throw new RejectedException(RejectionReason.REMOVED_MEMBER, "member " + id + " has been removed");
         }
         if (config.memberId().toString().equals(request.getHeader(Protocol.RAFT_TO))) {
             registerRemote(id, Optional.of(dialect), request);
         }
-        Peer peer = registry.find(id).orElseThrow(() -> unknown(id));
-        checkCertificate(id, peer.urls().urls(), request);
-        checkRecipient(request);
+        Peer peer = knownSender(id, request);
+        checkAddressedHere(request);
         if (dialect == Dialect.PUSH && peer.dialect() == Dialect.PUSH) {
             registry.advertised(peer, advertisedUrls(id, request));
         }
         return peer;
     }
 
-    private void checkRecipient(HttpServletRequest request) throws RejectedException {
+    private void checkAddressedHere(HttpServletRequest request) throws RejectedException {
         String to = request.getHeader(Protocol.RAFT_TO);
         if (!config.memberId().toString().equals(to)) {
             throw new RejectedException(
@@ -184,12 +182,21 @@ final class ClusterGuard {
     Peer uploadSender(HttpServletRequest request) throws RejectedException {
         Peer peer = postSender(request)
                 .orElseThrow(() -> new RejectedException(RejectionReason.INVALID_FROM, "missing sender ID"));
-        checkRecipient(request);
+        checkAddressedHere(request);
         return peer;
     }
 
-    private static RejectedException unknown(MemberId id) {
-        return new RejectedException(RejectionReason.SENDER_NOT_FOUND, "unknown peer " + id);
+    private static MemberId senderId(@Nullable String hex) throws RejectedException {
+        return parse(hex)
+                .orElseThrow(
+                        () -> new RejectedException(RejectionReason.INVALID_FROM, "invalid sender ID " + quoted(hex)));
+    }
+
+    private Peer knownSender(MemberId id, HttpServletRequest request) throws RejectedException {
+        Peer peer = registry.find(id)
+                .orElseThrow(() -> new RejectedException(RejectionReason.SENDER_NOT_FOUND, "unknown peer " + id));
+        checkCertificate(id, peer.urls().urls(), request);
+        return peer;
     }
 
     /** Rejects a sender that is untrusted, or that claims a peer's ID without that peer's certificate. */
@@ -334,7 +341,7 @@ final class ClusterGuard {
         return new StreamOrigin(
                 request.getRemoteAddr(),
                 request.getRemotePort(),
-                truncate(request.getHeader(Protocol.PEER_URLS)),
+                LogText.shortened(Objects.toString(request.getHeader(Protocol.PEER_URLS), ""), MAX_LOGGED_CHARS),
                 Incarnation.of(request::getHeader));
     }
 
@@ -364,10 +371,7 @@ final class ClusterGuard {
         }
         // If certificates are bound to members, require the sender ID now, to avoid reading a body from an
         // unauthenticated client.
-        MemberId id = parse(header)
-                .orElseThrow(() ->
-                        new RejectedException(RejectionReason.INVALID_FROM, "invalid sender ID " + quoted(header)));
-        return Optional.of(resolveSender(id, request));
+        return Optional.of(resolveSender(senderId(header), request));
     }
 
     /**
@@ -417,8 +421,7 @@ final class ClusterGuard {
     private Peer resolveSender(MemberId id, HttpServletRequest request) throws RejectedException {
         checkNotRemoved(id);
         registerRemote(id, Optional.empty(), request);
-        Peer peer = registry.find(id).orElseThrow(() -> unknown(id));
-        checkCertificate(id, peer.urls().urls(), request);
+        Peer peer = knownSender(id, request);
         StreamOrigin origin = origin(request);
         rejectIfDuplicate(peer, origin, peer.duplicates().checkPost(origin));
         return peer;
@@ -458,9 +461,7 @@ final class ClusterGuard {
             MemberId id = headerSender.get().id();
             checkTrusted(request);
             checkNotRemoved(id);
-            Peer peer = registry.find(id).orElseThrow(() -> unknown(id));
-            checkCertificate(id, peer.urls().urls(), request);
-            return peer;
+            return knownSender(id, request);
         }
         if (m.getFrom() == 0) {
             throw new RejectedException(
@@ -595,10 +596,5 @@ final class ClusterGuard {
             Exchanges.abort(exchange);
             throw e;
         }
-    }
-
-    /** Truncates a header value to one short line. Returns an empty string for a missing header. */
-    private static String truncate(@Nullable String header) {
-        return header == null ? "" : LogText.shortened(header, MAX_LOGGED_CHARS);
     }
 }

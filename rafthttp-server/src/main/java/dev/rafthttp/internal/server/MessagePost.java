@@ -127,8 +127,6 @@ final class MessagePost implements ContentReader.Sink {
             });
         } catch (RejectedException e) {
             reject(e);
-        } catch (NodeDetachedException e) {
-            reject(new RejectedException(RejectionReason.NODE_DETACHED, String.valueOf(e.getMessage()), e));
         } catch (RuntimeException | Error e) {
             reject(new RejectedException(
                     RejectionReason.POST_NOT_PROCESSED, "failed to process message: " + Failures.brief(e), e));
@@ -196,19 +194,18 @@ final class MessagePost implements ContentReader.Sink {
             throw outOfMemory(e);
         }
         try {
-            return deliver(peer, envelope).whenComplete((done, failure) -> finished.run());
+            return deliver(peer, message).whenComplete((done, failure) -> finished.run());
         } catch (RejectedException | RuntimeException | Error e) {
             finished.run();
             throw e;
         }
     }
 
-    private CompletionStage<Void> deliver(Peer peer, Envelope envelope) throws RejectedException {
-        Message message = envelope.message();
+    private CompletionStage<Void> deliver(Peer peer, Message message) throws RejectedException {
         try {
             return peer.inbox().deliverPost(recipient, message);
         } catch (NodeDetachedException e) {
-            throw e;
+            throw new RejectedException(RejectionReason.NODE_DETACHED, String.valueOf(e.getMessage()), e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw rejection(message, e);
