@@ -137,6 +137,15 @@ final class ClusterGuard {
         }
     }
 
+    static void checkMethod(HttpServletRequest request, HttpServletResponse response, List<String> allowed)
+            throws RejectedException {
+        if (!allowed.contains(request.getMethod())) {
+            String methods = String.join(", ", allowed);
+            response.setHeader("Allow", methods);
+            throw new RejectedException(RejectionReason.METHOD_NOT_ALLOWED, "allowed methods: " + methods);
+        }
+    }
+
     /** Rejects a request with a Content-Encoding other than identity. */
     static void checkNotEncoded(HttpServletRequest request) throws RejectedException {
         for (String encoding : Collections.list(request.getHeaders("Content-Encoding"))) {
@@ -381,10 +390,7 @@ final class ClusterGuard {
      */
     Optional<Peer> checkPost(Recipient recipient, HttpServletRequest request, HttpServletResponse response)
             throws RejectedException {
-        if (!request.getMethod().equals("POST")) {
-            response.setHeader("Allow", "POST");
-            throw new RejectedException(RejectionReason.METHOD_NOT_ALLOWED, "allowed method: POST");
-        }
+        checkMethod(request, response, List.of("POST"));
         response.setHeader(Protocol.CLUSTER_ID, config.clusterId().toString());
         // These checks come first, because any other rejection tells the sender that no copy is ever delivered.
         checkIncarnation(recipient, request);

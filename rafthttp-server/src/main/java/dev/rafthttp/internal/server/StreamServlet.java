@@ -19,6 +19,7 @@ import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -61,7 +62,10 @@ final class StreamServlet extends HttpServlet {
         try {
             Recipient recipient = guard.bind(request, response);
             String path = request.getRequestURI();
-            checkMethod(request.getMethod(), path, response);
+            if (!request.getMethod().equals("GET")) {
+                String allowed = PULL_PATH.matcher(path).matches() ? "GET" : "POST";
+                ClusterGuard.checkMethod(request, response, List.of(allowed));
+            }
             ServerVersion version = guard.checkCluster(request);
             StreamSpec spec = request.getMethod().equals("POST") ? push(path, request) : pull(path);
             Peer peer = guard.streamSender(spec.from, spec.dialect(), request);
@@ -124,15 +128,6 @@ final class StreamServlet extends HttpServlet {
         } catch (RuntimeException | Error e) {
             LOG.error("failed to open {} stream for peer {}", spec.type.label(), peer.id(), e);
             request.reject(CustomResponse.abort(e));
-        }
-    }
-
-    private static void checkMethod(String method, String path, HttpServletResponse response) throws RejectedException {
-        boolean isPull = PULL_PATH.matcher(path).matches();
-        String allowed = isPull ? "GET" : "POST";
-        if (!method.equals(allowed) && (isPull || !method.equals("GET"))) {
-            response.setHeader("Allow", allowed);
-            throw new RejectedException(RejectionReason.METHOD_NOT_ALLOWED, "allowed method: " + allowed);
         }
     }
 

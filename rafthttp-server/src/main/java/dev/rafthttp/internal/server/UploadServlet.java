@@ -66,7 +66,7 @@ final class UploadServlet extends HttpServlet {
             Uploads uploads = configured.orElseThrow(
                     () -> new RejectedException(RejectionReason.NOT_FOUND, "no snapshot receiver is configured"));
             String id = Objects.requireNonNullElse(request.getPathInfo(), "/").substring(1);
-            checkMethod(request.getMethod(), id.isEmpty() ? List.of("POST") : List.of("PATCH", "DELETE"), response);
+            ClusterGuard.checkMethod(request, response, id.isEmpty() ? List.of("POST") : List.of("PATCH", "DELETE"));
             guard.checkCluster(request);
             Peer sender = guard.uploadSender(request);
             guard.checkConnectionLimit(sender, request);
@@ -80,15 +80,6 @@ final class UploadServlet extends HttpServlet {
             handle(uploads, sender, id, request);
         } catch (RejectedException e) {
             new RejectedBody(environment, guard).rejectPost(request, e);
-        }
-    }
-
-    private static void checkMethod(String method, List<String> allowed, HttpServletResponse response)
-            throws RejectedException {
-        if (!allowed.contains(method)) {
-            response.setHeader("Allow", String.join(", ", allowed));
-            throw new RejectedException(
-                    RejectionReason.METHOD_NOT_ALLOWED, "allowed methods: " + String.join(", ", allowed));
         }
     }
 
