@@ -7,7 +7,9 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.error.FrameTooLargeException;
+import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.internal.memory.MessageSize;
+import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.raftpb.Message;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -36,12 +38,16 @@ public final class Messages {
     }
 
     /**
-     * Estimates the heap that {@link #parse} will need, including {@code encoded}.
+     * Parses a message like {@link #parse(ByteString)}, after reserving the heap for it and for {@code encoded}.
      *
      * @throws FrameTooLargeException if the message's {@linkplain MessageSize size} would exceed {@code maxSize}
+     * @throws MemoryLimitException if the quota is exhausted
      */
-    public static long heapBytesToParse(ByteString encoded, int maxSize) {
-        return MessageSize.heapBytesToParse(Message.getDescriptor(), encoded, 0, MessageSize.maxHeapBytes(maxSize));
+    public static Message parse(ByteString encoded, int maxSize, Quota.Charge charge)
+            throws InvalidProtocolBufferException {
+        long limit = MessageSize.maxHeapBytes(maxSize);
+        charge.reserve(MessageSize.heapBytesToParse(Message.getDescriptor(), encoded, 0, limit));
+        return parse(encoded);
     }
 
     /**

@@ -18,6 +18,7 @@ import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.LocalNode.Recipient;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.protocol.Messages;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.snapshot.UploadRequest.Complete;
 import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
@@ -404,7 +405,7 @@ final class InboundUpload {
     private Message parse(ByteString encoded, Quota.Charge charge) throws SnapshotRejectedException {
         Message message;
         try {
-            message = SnapshotMessages.parse(encoded, environment.config().maxMessageBytes(), charge);
+            message = Messages.parse(encoded, environment.config().maxMessageBytes(), charge);
         } catch (IOException | FrameTooLargeException e) {
             throw new SnapshotRejectedException(RejectionReason.SNAPSHOT_NO_MESSAGE, String.valueOf(e.getMessage()));
         }

@@ -169,9 +169,7 @@ final class MessagePost implements ContentReader.Sink {
             // Copy the body into a single array, so that the parsed message can refer to it without further copies.
             charge.reserve(2L * encoded.size());
             encoded = UnsafeByteOperations.unsafeWrap(encoded.toByteArray());
-            charge.reserve(
-                    Messages.heapBytesToParse(encoded, environment.config().maxMessageBytes()));
-            return Messages.parse(encoded);
+            return Messages.parse(encoded, environment.config().maxMessageBytes(), charge);
         } catch (MemoryLimitException e) {
             throw outOfMemory(e);
         } catch (FrameTooLargeException e) {

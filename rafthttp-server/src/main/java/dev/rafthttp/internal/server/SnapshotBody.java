@@ -5,8 +5,8 @@ import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.internal.jetty.MinDataRate;
 import dev.rafthttp.internal.memory.Quota;
+import dev.rafthttp.internal.protocol.Messages;
 import dev.rafthttp.internal.protocol.RejectionReason;
-import dev.rafthttp.internal.snapshot.SnapshotMessages;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.raftpb.Message;
 import java.io.EOFException;
@@ -48,8 +48,7 @@ final class SnapshotBody extends InputStream {
                         + " bytes";
                 throw invalidMessage(detail, "rafthttp: error limit exceeded", new IOException(detail));
             }
-            return SnapshotMessages.parse(
-                    UnsafeByteOperations.unsafeWrap(readGrowing((int) length, charge)), limit, charge);
+            return Messages.parse(UnsafeByteOperations.unsafeWrap(readGrowing((int) length, charge)), limit, charge);
         } catch (MemoryLimitException e) {
             throw new RejectedException(RejectionReason.SNAPSHOT_OUT_OF_MEMORY, e.getMessage(), e);
         } catch (FrameTooLargeException e) {

@@ -164,8 +164,7 @@ public final class Outgoing {
                 return Messages.parse(encoded);
             }
             try (Quota.Charge charge = parsing.open()) {
-                charge.reserve(Messages.heapBytesToParse(encoded, maxMessageBytes));
-                return Messages.parse(encoded);
+                return Messages.parse(encoded, maxMessageBytes, charge);
             }
         } catch (InvalidProtocolBufferException e) {
             throw unparsed(frame, DropReason.MALFORMED, e);
