@@ -10,7 +10,7 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestCa;
-import dev.rafthttp.internal.tls.TlsContexts;
+import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.TunnelProxy;
@@ -71,7 +71,7 @@ class DialingIT {
 
     private UnaryOperator<JettyRaftTransport.Builder> tls(String kind) throws IOException {
         Path trusted = caFile();
-        SSLContext context = TlsContexts.load(PeerTls.trustOnly(trusted));
+        SSLContext context = TlsMaterial.load(PeerTls.trustOnly(trusted)).newContext();
         PeerTls own = ca.mutual(directory, "a", "127.0.0.1");
         return builder -> switch (kind) {
             case "ca" -> builder.dialTls(PeerTls.trustOnly(trusted));

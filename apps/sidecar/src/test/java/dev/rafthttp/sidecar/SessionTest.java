@@ -10,7 +10,7 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.TokenFile;
 import dev.rafthttp.fixture.TestCa;
-import dev.rafthttp.internal.tls.TlsContexts;
+import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.session.FromNode;
@@ -77,7 +77,7 @@ class SessionTest extends SidecarPair {
         if (scheme.equals("https")) {
             PeerTls files = new TestCa("ca").mutual(directory, "a", "127.0.0.1");
             tls = Optional.of(PeerTls.of(files.certFile(), files.keyFile()));
-            context = Optional.of(TlsContexts.load(files));
+            context = Optional.of(TlsMaterial.load(files).newContext());
         }
         TokenFile token = TokenFile.read(Files.writeString(directory.resolve("token"), "secret"));
         SidecarOptions plain = optionsOfA();

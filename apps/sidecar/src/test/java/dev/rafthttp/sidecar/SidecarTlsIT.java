@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import dev.rafthttp.fixture.TestCa;
-import dev.rafthttp.internal.tls.TlsContexts;
+import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.session.Member;
 import dev.rafthttp.sidecar.fixture.SidecarPair;
 import dev.rafthttp.sidecar.fixture.Sidecars;
@@ -126,15 +126,15 @@ class SidecarTlsIT extends SidecarPair {
         // The client trusts the sidecar's CA, so a handshake failure can only mean that the sidecar rejected the
         // client's certificate.
         PeerTls untrusted = new TestCa("other").mutual(directory, "untrusted", "127.0.0.1");
-        SSLContext context = TlsContexts.load(PeerTls.mutual(
+        SSLContext context = TlsMaterial.load(PeerTls.mutual(
                 untrusted.certFile(),
                 untrusted.keyFile(),
-                filesA.trustedCaFile().orElseThrow()));
+                filesA.trustedCaFile().orElseThrow())).newContext();
         HttpRequest request =
                 HttpRequest.newBuilder(secureA.resolve("/raft/probing")).build();
 
         assertThat(statusOf(context, request)).isEmpty();
-        assertThat(statusOf(TlsContexts.load(filesA), request)).contains(200);
+        assertThat(statusOf(TlsMaterial.load(filesA).newContext(), request)).contains(200);
 
         await().untilAsserted(() -> assertThat(handshakes.warnings())
                 .anySatisfy(line -> assertThat(line).contains("was issued by CA \"CN=other\", which is not trusted")));
@@ -143,7 +143,7 @@ class SidecarTlsIT extends SidecarPair {
     @Test
     void shouldCountImpersonationAttempts() throws Exception {
         startA();
-        SSLContext other = TlsContexts.load(ca.mutual(directory, "other", "192.0.2.9"));
+        SSLContext other = TlsMaterial.load(ca.mutual(directory, "other", "192.0.2.9")).newContext();
         HttpRequest request = HttpRequest.newBuilder(secureA.resolve("/raft"))
                 .header("X-Server-From", "b")
                 .header("X-Etcd-Cluster-ID", "cafe")
@@ -212,7 +212,7 @@ class SidecarTlsIT extends SidecarPair {
 
     private X509Certificate certificateOfA() throws Exception {
         try (SSLSocket socket =
-                (SSLSocket) TlsContexts.load(filesA).getSocketFactory().createSocket("127.0.0.1", secureA.getPort())) {
+                (SSLSocket) TlsMaterial.load(filesA).newContext().getSocketFactory().createSocket("127.0.0.1", secureA.getPort())) {
             return (X509Certificate) socket.getSession().getPeerCertificates()[0];
         }
     }

@@ -96,11 +96,6 @@ public final class MessageRules {
         return removed.test(sender) ? DropReason.FROM_REMOVED : checkFrom(m, sender);
     }
 
-    /** Validates an outbound group message. Returns the reason for rejection, or null if it is valid. */
-    public @Nullable DropReason checkSentInGroup(Message m) {
-        return checkType(m);
-    }
-
     /**
      * Validates an outbound message. The caller checks that {@code to} is a peer.
      *
@@ -127,7 +122,8 @@ public final class MessageRules {
         return type == MessageType.MsgProp || type == MessageType.MsgReadIndex || type == MessageType.MsgTransferLeader;
     }
 
-    private @Nullable DropReason checkType(Message m) {
+    /** Validates the type, which is the only rule for an outbound group message. Returns null if it is valid. */
+    public @Nullable DropReason checkType(Message m) {
         // No default case, so that a new type in raft.proto causes a compile error here.
         return switch (m.getType()) {
             case MsgProp,

@@ -1,6 +1,6 @@
 package dev.rafthttp.admin.client;
 
-import dev.rafthttp.internal.tls.TlsContexts;
+import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.tls.PeerTls;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -23,7 +23,7 @@ public final class TrustedCa {
      * @throws IOException if the file cannot be read or is invalid
      */
     public static TrustedCa read(Path file) throws IOException {
-        return new TrustedCa(file, TlsContexts.load(PeerTls.trustOnly(file)));
+        return new TrustedCa(file, TlsMaterial.load(PeerTls.trustOnly(file)).newContext());
     }
 
     /** Rereads the file, and returns a client context that trusts only its CAs. */

@@ -4,7 +4,7 @@ import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.admin.config.SidecarAddress;
 import dev.rafthttp.cli.attach.SessionSocket;
-import dev.rafthttp.internal.tls.TlsContexts;
+import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.session.FromNode;
 import dev.rafthttp.session.Goodbye;
@@ -166,7 +166,7 @@ final class SimulatedSidecar implements AutoCloseable {
                     ? new SessionSocket(channel)
                     : new SessionSocket(
                             channel,
-                            TlsContexts.load(api.tls().get())
+                            TlsMaterial.load(api.tls().get()).newContext()
                                     .getSocketFactory()
                                     .createSocket(channel.socket(), null, true));
             String request = socket.readHeaders();

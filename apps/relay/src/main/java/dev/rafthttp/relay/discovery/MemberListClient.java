@@ -207,7 +207,14 @@ public final class MemberListClient implements AutoCloseable {
 
     private Request request(URI url, String path, Optional<MemberId> member, boolean isProxied) {
         ClientKey key = new ClientKey(member.isPresent() && tls.isPresent(), forwardProxy.filter(proxy -> isProxied));
-        return AnyHostClient.closingOnRefusal(client(key).newRequest(url.resolve(path)))
+        return client(key)
+                .newRequest(url.resolve(path))
+                .onResponseHeaders(response -> {
+                    // The name may have resolved to the wrong server, and only a new connection resolves it again.
+                    if (response.getStatus() >= HttpStatus.MULTIPLE_CHOICES_300) {
+                        AnyHostClient.closeAfter(response);
+                    }
+                })
                 .tag(member.orElse(UNKNOWN_MEMBER))
                 .timeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     }

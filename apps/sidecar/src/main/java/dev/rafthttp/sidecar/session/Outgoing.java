@@ -17,6 +17,7 @@ import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.memory.Quota;
+import dev.rafthttp.internal.protocol.MessageRules;
 import dev.rafthttp.internal.protocol.Messages;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.internal.util.LogText;
@@ -40,6 +41,7 @@ public final class Outgoing {
 
     private final MemberId member;
     private final Peers peers;
+    private final MessageRules rules;
     private final TransportInternals transport;
     private final Tap tap;
     private final RaftObserver raft;
@@ -80,6 +82,7 @@ public final class Outgoing {
             DropListener drops) {
         this.member = member;
         this.peers = peers;
+        this.rules = new MessageRules(member, peers::isRemoved, true);
         this.transport = transport;
         this.tap = instruments.tap();
         this.raft = instruments.raft();
@@ -137,7 +140,7 @@ public final class Outgoing {
         RoutedMessage routed = routed(frame, message);
         DropReason reason = frame.getRaftpb().isEmpty()
                 ? DropReason.EMPTY
-                : Messages.validate(message, routed.group(), member, peers::isRemoved);
+                : routed.isInGroup() ? rules.checkType(message) : rules.checkSent(message);
         if (reason == null && (message.getType() == MessageType.MsgSnap) != isTransfer) {
             reason = DropReason.WRONG_LANE;
         } else if (reason == null && !routed.isInGroup() && message.getTo() != routed.to()) {

@@ -15,7 +15,6 @@ import org.eclipse.jetty.client.Request;
 import org.eclipse.jetty.client.Response;
 import org.eclipse.jetty.client.transport.HttpClientTransportOverHTTP;
 import org.eclipse.jetty.http.HttpCookieStore;
-import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.util.Promise;
 import org.eclipse.jetty.util.SocketAddressResolver;
 import org.eclipse.jetty.util.component.LifeCycle;
@@ -90,18 +89,6 @@ public class AnyHostClient extends HttpClient {
                 + text.substring(start + url.getRawAuthority().length()));
         Request request = super.newRequest(placeholderUrl).host(host.name());
         return request.port(host.port() < 0 ? request.getPort() : host.port());
-    }
-
-    /**
-     * Closes the request's connection after an unsuccessful response. The host name may have resolved to the wrong
-     * server, and only a new connection resolves it again.
-     */
-    public static Request closingOnRefusal(Request request) {
-        return request.onResponseHeaders(response -> {
-            if (response.getStatus() >= HttpStatus.MULTIPLE_CHOICES_300) {
-                closeAfter(response);
-            }
-        });
     }
 
     /**

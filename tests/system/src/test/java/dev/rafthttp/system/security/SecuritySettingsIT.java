@@ -14,7 +14,6 @@ import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestCa;
-import dev.rafthttp.internal.tls.TlsContexts;
 import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -145,7 +144,7 @@ class SecuritySettingsIT {
                 .withMinVersion(TlsVersion.TLS_1_3);
         lax = context(own, both);
         contexts.put(Client.VALID, context(valid, both));
-        contexts.put(Client.NO_CERTIFICATE, TlsContexts.load(PeerTls.trustOnly(both)));
+        contexts.put(Client.NO_CERTIFICATE, TlsMaterial.load(PeerTls.trustOnly(both)).newContext());
         contexts.put(Client.OTHER_CA, context(other.mutual(directory, "foreign", "127.0.0.1"), both));
         contexts.put(Client.REVOKED, context(revoked, both));
         contexts.put(Client.NAME_NOT_ALLOWED, context(ca.mutual(directory, "service", "127.0.0.1"), both));
@@ -154,7 +153,7 @@ class SecuritySettingsIT {
     }
 
     private static SSLContext context(PeerTls files, Path trusted) throws IOException {
-        return TlsContexts.load(files.withTrustedCa(trusted));
+        return TlsMaterial.load(files.withTrustedCa(trusted)).newContext();
     }
 
     @AfterAll
@@ -292,7 +291,7 @@ class SecuritySettingsIT {
     }
 
     private URI start(Host host) throws Exception {
-        SSLContext context = TlsContexts.load(own);
+        SSLContext context = TlsMaterial.load(own).newContext();
         return switch (host) {
             case OWN_SERVER -> listen(member().tls(strict));
             case MOUNTED_ON_LAX_SERVER -> mount(member().tls(strict), Optional.of(lax));
