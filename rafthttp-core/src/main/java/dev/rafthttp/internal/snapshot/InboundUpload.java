@@ -147,10 +147,6 @@ final class InboundUpload {
         return id;
     }
 
-    long group() {
-        return group;
-    }
-
     Peer sender() {
         return sender;
     }
@@ -162,11 +158,6 @@ final class InboundUpload {
 
     boolean uses(Path other) {
         return isActive() && path.equals(other);
-    }
-
-    /** Returns the number of bytes stored by this upload. */
-    long received() {
-        return received;
     }
 
     /**

@@ -41,20 +41,6 @@ import org.slf4j.event.Level;
 public final class Uploads {
     private static final Logger LOG = LoggerFactory.getLogger(Uploads.class);
 
-    /**
-     * Uploads below this size are considered small. The number of small uploads is limited per sender and group,
-     * because each one may leave a file behind.
-     */
-    private static final int SMALL_BYTES = 256 << 10;
-
-    private static final int MAX_SMALL = 64;
-
-    /**
-     * The maximum number of small uploads per sender across all groups. The limit is high, because a rejoining member
-     * receives a snapshot for each group.
-     */
-    private static final int MAX_SMALL_OF_GROUPS = 2 * SnapshotDelivery.MAX_PER_PEER;
-
     private static final long EXPIRY_PERIOD_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final PeerEnvironment environment;
@@ -185,17 +171,6 @@ public final class Uploads {
         List<InboundUpload> own = uploads.stream()
                 .filter(upload -> upload.sender().id().equals(sender.id()))
                 .toList();
-        List<InboundUpload> small =
-                own.stream().filter(upload -> upload.received() < SMALL_BYTES).toList();
-        long smallOfGroup =
-                small.stream().filter(upload -> upload.group() == offer.group()).count();
-        if (smallOfGroup >= MAX_SMALL || small.size() >= MAX_SMALL_OF_GROUPS) {
-            throw new SnapshotRejectedException(
-                    RejectionReason.SNAPSHOTS_TOO_MANY,
-                    "too many small uploads from peer " + sender.id() + " (limit "
-                            + (smallOfGroup >= MAX_SMALL ? MAX_SMALL : MAX_SMALL_OF_GROUPS) + " per "
-                            + TimeUnit.NANOSECONDS.toMillis(timeoutNanos()) + " ms)");
-        }
         // Limit each peer's remembered uploads to a quarter of the tracked group limit, because a remembered upload
         // needs several times as much memory as other per-group state.
         long maxUploads = environment.memory().maxTrackedGroups() / 4;
