@@ -245,24 +245,13 @@ final class StreamWriter {
         queue.clear(closeCause == null ? DropReason.STREAM_LOST : DropReason.CLOSED);
     }
 
-    /**
-     * Attaches a new stream, closing the current one first.
-     *
-     * @param encoder an unused encoder
-     * @param acknowledged whether the peer sends acknowledgements. If so, the stream fails when they stop arriving
-     */
-    OutboundStream attach(StreamSink sink, FrameEncoder encoder, boolean acknowledged) {
-        OutboundStream stream = newStream(sink, encoder, acknowledged, Extensions.NONE, StreamLimits.UNSTATED);
-        attach(stream);
-        return stream;
-    }
-
     OutboundStream newStream(
             StreamSink sink, FrameEncoder encoder, boolean acknowledged, Extensions extensions, StreamLimits limits) {
         return new OutboundStream(
                 new Events(), mailbox, type, events, config, clock, sink, encoder, acknowledged, extensions, limits);
     }
 
+    /** Attaches a new stream, closing the current one first. */
     void attach(OutboundStream stream) {
         mailbox.execute(() -> adopt(stream));
     }

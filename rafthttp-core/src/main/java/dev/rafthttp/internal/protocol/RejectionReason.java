@@ -41,7 +41,6 @@ public enum RejectionReason {
     NOT_FOUND(404, "404 page not found"),
     /** The client sent a sidecar or relay API request to the peer port. */
     NOT_THE_API(404, "this port is for Raft peers; use the --listen-node address for the sidecar or relay API"),
-    AMBIGUOUS_HEADER(400, "ambiguous header"),
     INVALID_PATH(404, "invalid path"),
     INVALID_FROM(404, "invalid from"),
     REMOVED_MEMBER(410, "removed member", Meaning.REMOVED),

@@ -147,14 +147,9 @@ public final class FairQueue {
         }
     }
 
-    /** Removes the next message. Returns null if no flow is ready. */
-    public @Nullable QueuedMessage poll() {
-        return poll(Integer.MAX_VALUE, true);
-    }
-
     /**
-     * Removes and returns the next message. Returns null if that message exceeds {@code maxSize}, or if it is a bulk
-     * message and {@code bulk} is false.
+     * Removes and returns the next message. Returns null if no flow is ready, if that message exceeds {@code maxSize},
+     * or if it is a bulk message and {@code bulk} is false.
      */
     @Nullable QueuedMessage poll(int maxSize, boolean bulk) {
         RoundRobin round = nextRound();

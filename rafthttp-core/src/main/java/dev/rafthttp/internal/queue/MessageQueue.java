@@ -373,14 +373,6 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
         return flow.isReady();
     }
 
-    /**
-     * Returns whether the queue is empty. Unlike {@link #messages}, this method acquires the lock, so a consumer that
-     * is about to go idle cannot miss a message.
-     */
-    public synchronized boolean isEmpty() {
-        return queue.messages() == 0;
-    }
-
     /** Returns the number of queued messages, excluding dequeued ones. */
     public int messages() {
         return messages.get();

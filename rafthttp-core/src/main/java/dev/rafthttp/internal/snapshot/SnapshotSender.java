@@ -203,11 +203,8 @@ public final class SnapshotSender {
                 run(this::newUpload);
             } else if (inline) {
                 withdraw();
-            } else if (group() == Envelope.NO_GROUP) {
-                post();
             } else {
-                fail(new PeerUnreachableException("cannot send snapshot" + LogText.ofGroup(group()) + " to peer "
-                        + peer.id() + ": etcd's dialect does not support groups"));
+                post();
             }
         }
 

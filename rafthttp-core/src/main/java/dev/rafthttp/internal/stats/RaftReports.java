@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reports events to the Raft node. Its {@code report} callbacks run on the executor, because the thread that emitted
- * the event may be inside {@code send}; only a {@link NonBlockingCallback} is invoked directly. Exceptions from Raft are
+ * the event may be inside {@code send}; see {@link TransportHooks#reportExecutor}. Exceptions from Raft are
  * logged, and JVM errors are also passed to the uncaught exception handler ({@link FatalErrors}). Thread-safe.
  *
  * <p>On the executor, callbacks about a peer's state run one at a time. This preserves their order, and prevents

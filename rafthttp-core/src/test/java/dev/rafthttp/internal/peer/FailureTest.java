@@ -116,7 +116,7 @@ class FailureTest {
     }
 
     private void attach(Peer peer, StreamSink to, FrameEncoder encoder) {
-        peer.writer(StreamType.MESSAGE).attach(to, encoder, true);
+        WriterBench.attach(peer.writer(StreamType.MESSAGE), to, encoder, true);
         rest();
     }
 
@@ -337,7 +337,7 @@ class FailureTest {
                 FailureTest.<RuntimeException>sneakyThrow(failure);
             }
         };
-        peer.writer(StreamType.MSGAPP).attach(broken, new MessageEncoder(), true);
+        WriterBench.attach(peer.writer(StreamType.MSGAPP), broken, new MessageEncoder(), true);
         attach(peer, sink, new MessageEncoder());
 
         fixture.scheduler.advance(Duration.ofMillis(1400));

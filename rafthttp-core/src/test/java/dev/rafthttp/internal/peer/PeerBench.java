@@ -67,7 +67,7 @@ final class PeerBench {
         FrameEncoder encoder = type == StreamType.MSGAPP
                 ? new MsgAppV2Encoder(TestMessages.LOCAL, TestMessages.REMOTE, FrameLimits.DEFAULT)
                 : new MessageEncoder();
-        OutboundStream stream = peer.writer(type).attach(sink, encoder, true);
+        OutboundStream stream = WriterBench.attach(peer.writer(type), sink, encoder, true);
         rest();
         return stream;
     }

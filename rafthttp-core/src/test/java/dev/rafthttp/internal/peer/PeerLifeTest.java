@@ -161,7 +161,7 @@ class PeerLifeTest {
                 throw new IllegalStateException("cannot be closed");
             }
         };
-        bench.peer.writer(StreamType.MSGAPP).attach(broken, new MessageEncoder(), true);
+        WriterBench.attach(bench.peer.writer(StreamType.MSGAPP), broken, new MessageEncoder(), true);
         bench.attach(StreamType.MESSAGE, message);
 
         bench.fixture.scheduler.advance(Duration.ofMillis(1600));

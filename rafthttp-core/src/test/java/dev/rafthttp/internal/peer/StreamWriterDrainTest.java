@@ -108,7 +108,7 @@ class StreamWriterDrainTest {
     void shouldWriteAtMostFourBatchesOnSenderThread() {
         List<Message> backlog = backlogOfBatches(10);
 
-        bench.writer.attach(sink, new MessageEncoder(), true);
+        WriterBench.attach(bench.writer, sink, new MessageEncoder(), true);
 
         assertThat(sink.writes()).hasSize(4);
         assertWritten(sink, backlog.subList(0, 4));
@@ -118,7 +118,7 @@ class StreamWriterDrainTest {
     @Test
     void shouldWriteRemainingBacklogOnExecutor() {
         List<Message> backlog = backlogOfBatches(10);
-        bench.writer.attach(sink, new MessageEncoder(), true);
+        WriterBench.attach(bench.writer, sink, new MessageEncoder(), true);
 
         bench.fixture.executor.runAll();
 
@@ -134,7 +134,7 @@ class StreamWriterDrainTest {
         List<Message> backlog = backlogOfBatches(10);
         ScriptedSink newer = new ScriptedSink();
 
-        bench.writer.attach(newer, new MessageEncoder(), true);
+        WriterBench.attach(bench.writer, newer, new MessageEncoder(), true);
 
         assertWritten(newer, backlog.subList(0, 4));
         assertThat(bench.fixture.executor.pending()).isEqualTo(1);

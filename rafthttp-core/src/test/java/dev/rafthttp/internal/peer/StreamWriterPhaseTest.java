@@ -145,10 +145,10 @@ class StreamWriterPhaseTest {
     @Test
     void shouldClosePendingStreamWhenReplaced() {
         scheduleDrainOnExecutor();
-        bench.writer.attach(newer, new MessageEncoder(), true);
+        WriterBench.attach(bench.writer, newer, new MessageEncoder(), true);
         ScriptedSink newest = new ScriptedSink();
 
-        bench.writer.attach(newest, new MessageEncoder(), true);
+        WriterBench.attach(bench.writer, newest, new MessageEncoder(), true);
         bench.fixture.executor.runAll();
 
         assertThat(newer.closeCause()).hasMessage("replaced by a newer stream");
@@ -161,10 +161,10 @@ class StreamWriterPhaseTest {
     void shouldKeepNewestStreamWhenDrainRunsDuringAttach() {
         scheduleDrainOnExecutor();
         newer.onClose(bench.fixture.executor::runAll);
-        bench.writer.attach(newer, new MessageEncoder(), true);
+        WriterBench.attach(bench.writer, newer, new MessageEncoder(), true);
         ScriptedSink newest = new ScriptedSink();
 
-        bench.writer.attach(newest, new MessageEncoder(), true);
+        WriterBench.attach(bench.writer, newest, new MessageEncoder(), true);
 
         assertThat(bench.writer.isAttached()).isTrue();
         assertThat(newest.closeCause()).isNull();
@@ -173,7 +173,7 @@ class StreamWriterPhaseTest {
     @Test
     void shouldNotWriteWhenStreamClosesBeforeAttach() {
         scheduleDrainOnExecutor();
-        OutboundStream closedEarly = bench.writer.attach(newer, new MessageEncoder(), true);
+        OutboundStream closedEarly = WriterBench.attach(bench.writer, newer, new MessageEncoder(), true);
         closedEarly.close(RESET);
 
         bench.fixture.executor.runAll();
@@ -236,7 +236,7 @@ class StreamWriterPhaseTest {
     @Test
     void shouldClosePendingStreamWhenClosed() {
         scheduleDrainOnExecutor();
-        bench.writer.attach(newer, new MessageEncoder(), true);
+        WriterBench.attach(bench.writer, newer, new MessageEncoder(), true);
 
         bench.writer.close(REMOVED);
         bench.fixture.executor.runAll();
@@ -310,7 +310,7 @@ class StreamWriterPhaseTest {
             @Override
             public void encodeLinkHeartbeat(FrameBuffer out) {}
         };
-        bench.writer.attach(sink, failing, true);
+        WriterBench.attach(bench.writer, sink, failing, true);
         bench.rest();
 
         bench.send(heartbeat(1));

@@ -61,8 +61,8 @@ class StreamWriterRaceIT {
             ScriptedSink one = new ScriptedSink();
             ScriptedSink two = new ScriptedSink();
             race(
-                    () -> writer.attach(one, new MessageEncoder(), true),
-                    () -> writer.attach(two, new MessageEncoder(), true));
+                    () -> WriterBench.attach(writer, one, new MessageEncoder(), true),
+                    () -> WriterBench.attach(writer, two, new MessageEncoder(), true));
             writer.offer(new QueuedMessage(Envelope.of(message)));
             writer.flush();
 
@@ -80,7 +80,7 @@ class StreamWriterRaceIT {
             StreamWriter writer = writer();
             ScriptedSink sink = new ScriptedSink();
             race(
-                    () -> writer.attach(sink, new MessageEncoder(), true),
+                    () -> WriterBench.attach(writer, sink, new MessageEncoder(), true),
                     () -> writer.close(new PeerUnreachableException("removed")));
 
             assertThat(sink.closeCause()).as("round %d", i).hasMessage("removed");

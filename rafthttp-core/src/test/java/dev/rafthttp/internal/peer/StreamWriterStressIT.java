@@ -200,7 +200,7 @@ class StreamWriterStressIT {
 
     private void attach(RandomSink sink) {
         stats.lastSink = sink;
-        sink.stream = writer.attach(sink, new MessageEncoder(), true);
+        sink.stream = WriterBench.attach(writer, sink, new MessageEncoder(), true);
     }
 
     private boolean isSettled() {

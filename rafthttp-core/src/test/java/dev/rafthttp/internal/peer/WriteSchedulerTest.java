@@ -81,7 +81,7 @@ class WriteSchedulerTest {
                     false,
                     new ScriptedPoster());
             ScriptedSink sink = new ScriptedSink();
-            peer.writer(StreamType.MESSAGE).attach(sink, new MessageEncoder(), true);
+            WriterBench.attach(peer.writer(StreamType.MESSAGE), sink, new MessageEncoder(), true);
             fixture.scheduler.advance(Duration.ofMillis(1));
             peers.add(peer);
             sinks.add(sink);

@@ -12,6 +12,7 @@ import dev.rafthttp.fixture.RecordingStats.Drop;
 import dev.rafthttp.fixture.ScriptedSink;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.fixture.TestMessages;
+import dev.rafthttp.internal.codec.FrameEncoder;
 import dev.rafthttp.internal.codec.FrameLimits;
 import dev.rafthttp.internal.codec.MessageDecoder;
 import dev.rafthttp.internal.codec.MessageEncoder;
@@ -73,8 +74,15 @@ public final class WriterBench {
     }
 
     public OutboundStream attach(ScriptedSink sink, boolean acknowledged) {
-        OutboundStream stream = writer.attach(sink, new MessageEncoder(), acknowledged);
+        OutboundStream stream = attach(writer, sink, new MessageEncoder(), acknowledged);
         rest();
+        return stream;
+    }
+
+    /** Attaches a stream without extensions or limits. */
+    static OutboundStream attach(StreamWriter writer, StreamSink sink, FrameEncoder encoder, boolean acknowledged) {
+        OutboundStream stream = writer.newStream(sink, encoder, acknowledged, Extensions.NONE, StreamLimits.UNSTATED);
+        writer.attach(stream);
         return stream;
     }
 

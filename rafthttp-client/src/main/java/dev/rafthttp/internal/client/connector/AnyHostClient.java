@@ -36,9 +36,6 @@ public class AnyHostClient extends HttpClient {
     private final AddressOrder order = new AddressOrder();
     private volatile Consumer<List<InetSocketAddress>> dialListener = addresses -> {};
 
-    /** Creates a client with Jetty's default transport, which supports both HTTP and HTTPS. */
-    public AnyHostClient() {}
-
     /** Creates a client with the given transport. */
     public AnyHostClient(HttpClientTransport transport) {
         super(transport);

@@ -107,7 +107,7 @@ class AnyHostClientTest {
     @ParameterizedTest
     @ValueSource(strings = {"galera_etcd", "node.1", "_", "member-1"})
     void shouldSupportAllHostNamesAcceptedByEtcd(String host) throws Exception {
-        int port = start(HttpServer.create(free(), 0), new AnyHostClient());
+        int port = start(HttpServer.create(free(), 0), new AnyHostClient(new HttpClientTransportOverHTTP()));
 
         int status = http.newRequest(URI.create("http://" + host + ":" + port + "/at?first=1"))
                 .path("/raft/probing")
@@ -158,7 +158,7 @@ class AnyHostClientTest {
 
     @Test
     void shouldNotStoreCookies() throws Exception {
-        int port = start(HttpServer.create(free(), 0), new AnyHostClient());
+        int port = start(HttpServer.create(free(), 0), new AnyHostClient(new HttpClientTransportOverHTTP()));
         server.createContext("/cookie", exchange -> {
             exchange.getResponseHeaders().add("Set-Cookie", "name=value");
             exchange.sendResponseHeaders(204, -1);
