@@ -81,12 +81,12 @@ final class ListeningTransport extends PeerManager implements JettyRaftTransport
 
     @Override
     public SortedMap<String, Long> rejectedConnections() {
-        return server.rejectedConnections();
+        return server.connectors().rejectedConnections();
     }
 
     @Override
     public SortedMap<Integer, Long> rejectedRequests() {
-        return server.rejectedRequests();
+        return server.connectors().rejectedRequests();
     }
 
     @Override

@@ -16,7 +16,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.SortedMap;
 import java.util.concurrent.Executor;
 import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
 import org.eclipse.jetty.server.Connector;
@@ -176,28 +175,14 @@ public final class RaftHttpServer implements AutoCloseable {
         return bound;
     }
 
-    /**
-     * Returns the number of connections that were closed to enforce the {@link TransportConfig#access} limits, keyed by
-     * reason.
-     */
-    public SortedMap<String, Long> rejectedConnections() {
-        return connectors.rejectedConnections();
-    }
-
-    /** Returns the number of responses with a status of 400 or above, by status. */
-    public SortedMap<Integer, Long> rejectedRequests() {
-        return connectors.rejectedRequests();
+    public PeerConnectors connectors() {
+        return connectors;
     }
 
     /** Returns the selectors by name, or an empty map if the server is not running. */
     public Map<String, Executor> selectors() {
         Server server = jetty;
         return server == null ? Map.of() : Selectors.of("server", server);
-    }
-
-    /** Returns the number of open connections. */
-    int connections() {
-        return connectors.connections();
     }
 
     /** Closes all connections within the close timeout. Idempotent. */

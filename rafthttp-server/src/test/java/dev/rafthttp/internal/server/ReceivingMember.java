@@ -166,16 +166,16 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
     }
 
     int connections() {
-        return server.connections();
+        return server.connectors().connections();
     }
 
     /** Returns the number of closed connections, by reason. */
     Map<String, Long> rejectedConnections() {
-        return server.rejectedConnections();
+        return server.connectors().rejectedConnections();
     }
 
     Map<Integer, Long> rejectedRequests() {
-        return server.rejectedRequests();
+        return server.connectors().rejectedRequests();
     }
 
     QueuedThreadPool threads() {
