@@ -471,11 +471,7 @@ final class InboundUpload {
         } catch (IOException | RuntimeException e) {
             LOG.warn("cannot clean up snapshot upload files: {}", Failures.brief(e));
         }
-        if (outcome == Status.DONE) {
-            meter.end(true, received);
-        } else {
-            meter.end(false, received);
-        }
+        meter.end(outcome == Status.DONE, received);
         closePart();
         if (phase == Phase.LOADING) {
             respondToHeld(outcome);

@@ -41,7 +41,7 @@ final class SnapshotBody extends InputStream {
      */
     Message readMessage(int limit, Quota.Charge charge) throws RejectedException {
         try {
-            byte[] prefix = readFully(Long.BYTES);
+            byte[] prefix = readGrowing(Long.BYTES, charge);
             long length = ByteBuffer.wrap(prefix).getLong();
             if (length < 0 || length > limit) {
                 String detail = "message of " + Long.toUnsignedString(length) + " bytes exceeds the limit of " + limit
@@ -62,14 +62,6 @@ final class SnapshotBody extends InputStream {
         return new RejectedException(RejectionReason.SNAPSHOT_NO_MESSAGE, detail, reason, cause);
     }
 
-    private byte[] readFully(int length) throws IOException {
-        byte[] read = readNBytes(length);
-        if (read.length < length) {
-            throw unexpectedEof();
-        }
-        return read;
-    }
-
     /** Grows the array as bytes arrive instead of trusting the declared length. */
     private byte[] readGrowing(int length, Quota.Charge charge) throws IOException {
         byte[] read = {};
@@ -83,16 +75,12 @@ final class SnapshotBody extends InputStream {
             }
             int n = read(read, count, read.length - count);
             if (n < 0) {
-                throw unexpectedEof();
+                // WIRE: these messages match Go's error strings.
+                throw new EOFException(bytes == 0 ? "EOF" : "unexpected EOF");
             }
             count += n;
         }
         return read;
-    }
-
-    private EOFException unexpectedEof() {
-        // WIRE: these messages match Go's error strings.
-        return new EOFException(bytes == 0 ? "EOF" : "unexpected EOF");
     }
 
     /**

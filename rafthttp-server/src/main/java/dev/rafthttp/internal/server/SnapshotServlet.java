@@ -132,12 +132,10 @@ final class SnapshotServlet extends HttpServlet {
             throw e;
         }
         return delivery.whenComplete((done, failure) -> {
-            if (failure == null) {
-                meter.end(true, body.bytes());
-            } else {
+            if (failure != null) {
                 FatalErrors.report(Failures.cause(failure));
-                meter.end(false, body.bytes());
             }
+            meter.end(failure == null, body.bytes());
         });
     }
 
@@ -151,12 +149,15 @@ final class SnapshotServlet extends HttpServlet {
             throws RejectedException {
         StagedSnapshot staged = uploads.orElseThrow().stage();
         try {
-            write(body, staged);
+            staged.write(body);
             // Validate the sender again, because it may have been removed or updated while the data was being read.
             guard.checkSnapshot(snapshot.message(), sender, request);
             peer.inbox().acceptPost(snapshot.message());
             return staged.deliver(peer.inbox(), recipient, snapshot, false)
                     .whenComplete((done, failure) -> staged.discard());
+        } catch (IOException e) {
+            staged.discard();
+            throw notSaved(e);
         } catch (RejectedException | RuntimeException | Error e) {
             staged.discard();
             throw e;
@@ -171,14 +172,6 @@ final class SnapshotServlet extends HttpServlet {
                 Long.toHexString(message.getFrom()));
         SnapshotMetadata metadata = message.getSnapshot().getMetadata();
         return peer.newSnapshotMeter(Direction.INBOUND, Envelope.NO_GROUP, metadata.getTerm(), metadata.getIndex());
-    }
-
-    private static void write(SnapshotBody body, StagedSnapshot staged) throws RejectedException {
-        try {
-            staged.write(body);
-        } catch (IOException e) {
-            throw notSaved(e);
-        }
     }
 
     private static RejectedException notSaved(Throwable cause) {
@@ -196,17 +189,10 @@ final class SnapshotServlet extends HttpServlet {
         }
         RejectionReason reason = RejectionReason.ofSnapshot(cause);
         return switch (reason) {
-            case SNAPSHOT_NOT_PROCESSED -> notProcessed(cause);
+            case SNAPSHOT_NOT_PROCESSED ->
+                new RejectedException(reason, "failed to process snapshot: " + Failures.brief(cause), message, cause);
             case SNAPSHOT_CLOSING -> new RejectedException(reason, "Raft is closing: " + message, cause);
             default -> new RejectedException(reason, message, cause);
         };
-    }
-
-    private static RejectedException notProcessed(Throwable cause) {
-        return new RejectedException(
-                RejectionReason.SNAPSHOT_NOT_PROCESSED,
-                "failed to process snapshot: " + Failures.brief(cause),
-                String.valueOf(cause.getMessage()),
-                cause);
     }
 }
