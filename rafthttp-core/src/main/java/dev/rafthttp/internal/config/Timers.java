@@ -78,11 +78,11 @@ public record Timers(
             Duration closeTimeout,
             Duration slowDelay) {
         // Cap the interval at its default value, because the peer may be using the default timeouts.
-        Duration signOfLife = min(min(unreachableTimeout, streamTimeout), DEFAULT_UNREACHABLE_TIMEOUT)
+        Duration heartbeatInterval = min(min(unreachableTimeout, streamTimeout), DEFAULT_UNREACHABLE_TIMEOUT)
                 .dividedBy(3);
         Duration dialTimeout =
                 atLeastDefault(unreachableTimeout).multipliedBy(2).dividedBy(3);
-        Duration ackInterval = signOfLife.dividedBy(5);
+        Duration ackInterval = heartbeatInterval.dividedBy(5);
         return new Timers(
                 unreachableTimeout,
                 streamTimeout,
@@ -92,9 +92,9 @@ public record Timers(
                 slowDelay,
                 dialTimeout,
                 READ_TIMEOUT,
-                signOfLife,
+                heartbeatInterval,
                 ackInterval,
-                signOfLife,
+                heartbeatInterval,
                 PROBE_INTERVAL,
                 Redial.DEFAULT);
     }

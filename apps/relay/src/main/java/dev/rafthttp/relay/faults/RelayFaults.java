@@ -29,23 +29,23 @@ public final class RelayFaults {
     private final FaultInjector faults;
     private final MemberId receiver;
     private final BiFunction<Message, MemberId, CompletionStage<Void>> onward;
-    private final Function<MemberId, Optional<TransportInternals>> streams;
+    private final Function<MemberId, Optional<TransportInternals>> transports;
     private final Traffic traffic;
 
     /**
      * @param onward sends a message through its sender's proxy
-     * @param streams returns the streams of a member's proxy, or empty if the member has no proxy
+     * @param transports returns the transport of a member's proxy, or empty if the member has no proxy
      */
     public RelayFaults(
             FaultInjector faults,
             MemberId receiver,
             BiFunction<Message, MemberId, CompletionStage<Void>> onward,
-            Function<MemberId, Optional<TransportInternals>> streams,
+            Function<MemberId, Optional<TransportInternals>> transports,
             Traffic traffic) {
         this.faults = faults;
         this.receiver = receiver;
         this.onward = onward;
-        this.streams = streams;
+        this.transports = transports;
         this.traffic = traffic;
     }
 
@@ -78,7 +78,7 @@ public final class RelayFaults {
 
         FromSender(MemberId sender, Message message) {
             this.sender = sender;
-            this.isSendable = streams.apply(sender)
+            this.isSendable = transports.apply(sender)
                     .map(transport -> transport.watchQueue(Envelope.of(message)))
                     .orElse(() -> false);
         }
@@ -95,8 +95,8 @@ public final class RelayFaults {
         @Override
         public void cut(Message message) {
             StreamType type = Lane.of(message.getType()) == Lane.MSGAPP ? StreamType.MSGAPP : StreamType.MESSAGE;
-            streams.apply(sender)
-                    .ifPresent(control -> control.closeStream(
+            transports.apply(sender)
+                    .ifPresent(proxy -> proxy.closeStream(
                             receiver,
                             type,
                             Direction.OUTBOUND,

@@ -57,7 +57,7 @@ final class Couplings {
     private static final Duration OUTAGE_TOLERANCE = Duration.ofSeconds(1);
 
     private final Topology topology;
-    private final Function<MemberId, Optional<TransportInternals>> streams;
+    private final Function<MemberId, Optional<TransportInternals>> transports;
     private final Scheduler scheduler;
     private final RelayEvents events;
     private final TargetListener targets;
@@ -94,15 +94,15 @@ final class Couplings {
         default void suspected(MemberId member) {}
     }
 
-    /** @param streams returns the streams of a member's proxy, or empty if the member has no proxy */
+    /** @param transports returns the transport of a member's proxy, or empty if the member has no proxy */
     Couplings(
             Topology topology,
-            Function<MemberId, Optional<TransportInternals>> streams,
+            Function<MemberId, Optional<TransportInternals>> transports,
             Scheduler scheduler,
             RelayEvents events,
             TargetListener targets) {
         this.topology = topology;
-        this.streams = streams;
+        this.transports = transports;
         this.scheduler = scheduler;
         this.events = events;
         this.targets = targets;
@@ -188,7 +188,7 @@ final class Couplings {
 
     /** Dials from a member's proxy, or calls {@code notDialed} if either member has been removed. */
     private void dial(MemberId proxied, MemberId peer, StreamType type, Consumer<RaftTransportException> notDialed) {
-        Optional<TransportInternals> transport = streams.apply(proxied);
+        Optional<TransportInternals> transport = transports.apply(proxied);
         if (transport.isEmpty() || !transport.get().dial(peer, type)) {
             notDialed.accept(new PeerUnreachableException("no route from member " + proxied + " to member " + peer));
         }
@@ -205,7 +205,7 @@ final class Couplings {
      */
     private void onNoResponse(MemberId member) {
         if (running.contains(member) && !isAttachedFrom(member) && running.remove(member)) {
-            streams.apply(member)
+            transports.apply(member)
                     .ifPresent(proxy ->
                             proxy.replaceNode(proxy.runtime().environment().callback()));
         }
@@ -444,14 +444,14 @@ final class Couplings {
 
         @Override
         public void closeSource(Throwable cause) {
-            streams.apply(link.to())
-                    .ifPresent(control -> control.closeStream(link.from(), link.type(), Direction.INBOUND, cause));
+            transports.apply(link.to())
+                    .ifPresent(proxy -> proxy.closeStream(link.from(), link.type(), Direction.INBOUND, cause));
         }
 
         @Override
         public void closeSink(Throwable cause) {
-            streams.apply(link.from())
-                    .ifPresent(control -> control.closeStream(link.to(), link.type(), Direction.OUTBOUND, cause));
+            transports.apply(link.from())
+                    .ifPresent(proxy -> proxy.closeStream(link.to(), link.type(), Direction.OUTBOUND, cause));
         }
     }
 }

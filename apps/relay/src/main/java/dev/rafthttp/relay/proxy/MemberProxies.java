@@ -98,7 +98,7 @@ public final class MemberProxies implements AutoCloseable {
 
         this.events = new RelayEvents(
                 log, topology, (task, millis) -> timer.schedule(task, TimeUnit.MILLISECONDS.toNanos(millis)));
-        this.couplings = new Couplings(topology, this::streams, timer, events, new Targets());
+        this.couplings = new Couplings(topology, this::internals, timer, events, new Targets());
     }
 
     private final class Targets implements Couplings.TargetListener {
@@ -174,9 +174,9 @@ public final class MemberProxies implements AutoCloseable {
         }
     }
 
-    /** Returns the stream control of a member's proxy, or empty if the member has no proxy. */
-    private Optional<TransportInternals> streams(MemberId id) {
-        return Optional.ofNullable(proxies.get(id)).map(MemberProxy::streams);
+    /** Returns the transport of a member's proxy, or empty if the member has no proxy. */
+    private Optional<TransportInternals> internals(MemberId id) {
+        return Optional.ofNullable(proxies.get(id)).map(MemberProxy::internals);
     }
 
     /**

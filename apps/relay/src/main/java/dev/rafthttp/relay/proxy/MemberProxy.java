@@ -260,7 +260,7 @@ public final class MemberProxy implements AutoCloseable {
         return internals.runtime().environment().node().incarnation();
     }
 
-    TransportInternals streams() {
+    TransportInternals internals() {
         return internals;
     }
 

@@ -79,7 +79,7 @@ final class MessageForwarder implements RaftCallback {
                         rules,
                         proxied,
                         this::send,
-                        id -> Optional.ofNullable(proxies.apply(id)).map(MemberProxy::streams),
+                        id -> Optional.ofNullable(proxies.apply(id)).map(MemberProxy::internals),
                         traffic))
                 .orElse(null);
     }
@@ -149,7 +149,7 @@ final class MessageForwarder implements RaftCallback {
         AtomicBoolean isWritten = new AtomicBoolean();
         return verification
                 .get()
-                .thenCompose(verified -> proxy.streams().post(Envelope.of(message), () -> isWritten.set(true)))
+                .thenCompose(verified -> proxy.internals().post(Envelope.of(message), () -> isWritten.set(true)))
                 .whenComplete((done, failure) -> countPost(envelope, isWritten.get(), failure))
                 .exceptionallyCompose(
                         failure -> CompletableFuture.failedStage(ErrorResponses.forPost(Failures.cause(failure))));
