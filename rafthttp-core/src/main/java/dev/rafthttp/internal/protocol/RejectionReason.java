@@ -167,14 +167,6 @@ public enum RejectionReason {
         return clusterId.toString().equals(header.apply(Protocol.CLUSTER_ID));
     }
 
-    /**
-     * WIRE: returns whether an etcd member that receives this status may conclude that it has been removed, regardless
-     * of who sent the response.
-     */
-    public static boolean mayMeanRemoval(int status) {
-        return status == REMOVED_MEMBER.status || status == POST_FROM_REMOVED_MEMBER.status;
-    }
-
     /** Returns whether a status from a member or proxy means that the member is temporarily unavailable. */
     public static boolean meansUnavailable(int status) {
         return status >= 502 && status <= 504;

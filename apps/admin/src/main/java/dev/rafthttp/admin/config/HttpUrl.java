@@ -19,15 +19,6 @@ public final class HttpUrl {
     private HttpUrl() {}
 
     /**
-     * Parses an {@code http} URL.
-     *
-     * @throws IllegalArgumentException if the URL is invalid
-     */
-    public static URI parse(String text) {
-        return parse(text, "http");
-    }
-
-    /**
      * Parses a URL that must have the given scheme, {@code http} or {@code https}.
      *
      * @throws IllegalArgumentException if the URL is invalid

@@ -14,7 +14,7 @@ class JsonFieldsTest {
         JsonFields fields =
                 new JsonFields(JsonParser.parseString("{urls: " + urls + "}").getAsJsonObject());
 
-        fields.oneOrList("urls", HttpUrl.EXPECTED, HttpUrl::parse);
+        fields.oneOrList("urls", HttpUrl.EXPECTED, text -> HttpUrl.parse(text, "http"));
 
         assertThatThrownBy(fields::validate)
                 .hasMessageContaining("http://xxxxx@a:1")

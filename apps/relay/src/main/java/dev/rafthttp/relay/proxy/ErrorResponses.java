@@ -57,8 +57,9 @@ final class ErrorResponses {
     private static CustomResponse repeat(RequestKind kind, RejectionResponse response, Throwable cause) {
         // WIRE: etcd interprets any 403 or 410 to mean that it has been removed from the cluster, and any 2xx to mean
         // that the peer accepted the request.
-        if (HttpStatus.isSuccess(response.status())
-                || (RejectionReason.mayMeanRemoval(response.status()) && !(cause instanceof RemovedMemberException))) {
+        boolean meansRemoval =
+                response.status() == HttpStatus.FORBIDDEN_403 || response.status() == HttpStatus.GONE_410;
+        if (HttpStatus.isSuccess(response.status()) || (meansRemoval && !(cause instanceof RemovedMemberException))) {
             String text = response.body().strip();
             return of(
                     RejectionReason.NOT_A_MEMBER,
