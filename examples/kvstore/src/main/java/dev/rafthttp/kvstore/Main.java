@@ -16,7 +16,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ScopeType;
+import picocli.CommandLine.UnmatchedArgumentException;
 
 /** The command-line entry point for {@code kvstore demo} and {@code kvstore node}. */
 @Command(
@@ -59,6 +61,8 @@ public final class Main {
     /** Runs a command to completion and returns its exit status. */
     static int run(String[] args, Map<String, String> environment, PrintStream out, PrintStream err, StopSignal stop) {
         return new CommandLine(new Main())
+                // A wrapper script sets its own name, so that help and errors show the command that the user typed.
+                .setCommandName(environment.getOrDefault("KVSTORE_COMMAND_NAME", "kvstore"))
                 .addSubcommand(new DemoCommand(out, stop))
                 .addSubcommand(new NodeCommand(stop))
                 .setOut(new PrintWriter(out, true, Charset.defaultCharset()))
@@ -67,7 +71,7 @@ public final class Main {
                         argument -> argument instanceof OptionSpec option ? environment.get(variable(option)) : null)
                 .setParameterExceptionHandler((invalid, ignored) -> {
                     String command = invalid.getCommandLine().getCommandSpec().qualifiedName();
-                    err.println(command + ": " + invalid.getMessage() + " (see " + command + " --help)");
+                    err.println(command + ": " + describe(invalid) + " (see " + command + " --help)");
                     return ExitCode.USAGE;
                 })
                 .setExecutionExceptionHandler((failure, command, ignored) -> {
@@ -78,6 +82,14 @@ public final class Main {
                     return fatal.exitStatus();
                 })
                 .execute(args);
+    }
+
+    private static String describe(ParameterException invalid) {
+        if (invalid instanceof UnmatchedArgumentException e && !e.isUnknownOption()) {
+            String kind = e.getCommandLine().getParent() == null ? "unknown command" : "unexpected argument";
+            return kind + " \"" + e.getUnmatched().get(0) + "\"";
+        }
+        return String.valueOf(invalid.getMessage());
     }
 
     private static String variable(OptionSpec option) {

@@ -48,6 +48,15 @@ class MainTest {
     }
 
     @Test
+    void shouldNameWrapperScriptWhenArgumentIsUnexpected() {
+        int status = run(Map.of("KVSTORE_COMMAND_NAME", "rafthttp"), "now");
+
+        assertThat(status).isEqualTo(2);
+        assertThat(text(err).strip())
+                .isEqualTo("rafthttp demo: unexpected argument \"now\" (see rafthttp demo --help)");
+    }
+
+    @Test
     void shouldUseEnvironmentWhenOptionIsOmitted() {
         int status = run(Map.of("RAFTHTTP_MEMBERS", "99"));
 

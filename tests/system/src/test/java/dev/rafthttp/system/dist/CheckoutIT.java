@@ -77,11 +77,11 @@ class CheckoutIT {
     void shouldBuildAndRunKvstoreForDemoCommand() throws IOException {
         maven("""
                 mkdir -p examples/kvstore/bin examples/kvstore/target
-                printf '#!/bin/sh\\necho kvstore "$@"\\n' >examples/kvstore/bin/kvstore
+                printf '#!/bin/sh\\necho kvstore as $KVSTORE_COMMAND_NAME "$@"\\n' >examples/kvstore/bin/kvstore
                 chmod +x examples/kvstore/bin/kvstore
                 """);
 
-        assertThat(rafthttp("demo").stdout()).isEqualTo("kvstore demo\n");
+        assertThat(rafthttp("demo").stdout()).isEqualTo("kvstore as rafthttp demo\n");
     }
 
     @Test
