@@ -213,7 +213,8 @@ public final class Diagnosis {
                 .max(Comparator.comparingDouble(RaftStatus.Lag::lagSeconds))
                 .ifPresent(lag -> add(
                         Kind.LAG,
-                        "Member " + name(lag.member()) + " is behind by " + lag.lagEntries() + " entries ("
+                        "Member " + name(lag.member()) + " is behind by " + lag.lagEntries()
+                                + (lag.lagEntries() == 1 ? " entry (" : " entries (")
                                 + seconds(lag.lagSeconds()) + ")"
                                 + (lag.group().equals("0") ? "" : " in group " + lag.group())));
     }

@@ -96,6 +96,16 @@ class DiagnosisTest extends ObserverFixture {
     }
 
     @Test
+    void shouldUseSingularWhenFollowerLacksOneEntry() {
+        commit(0, A, 2, 5, B, C);
+        commit(0, A, 2, 6, B);
+        pass(6_000);
+        commit(0, A, 2, 6, B);
+
+        assertThat(problems()).contains("Member c is behind by 1 entry (6.0 s)");
+    }
+
+    @Test
     void shouldWarnWhenMessageSizeLimitsDifferSignificantly() {
         commit(0, A, 2, 5, B, C);
         PeerStatus.LaneStatus lane = new PeerStatus.LaneStatus(

@@ -165,7 +165,8 @@ final class StatusReport {
     }
 
     private static String lag(Follower follower) {
-        return follower.lagEntries() == 0 ? "0" : follower.lagEntries() + " entries, " + seconds(follower.lagSeconds());
+        long entries = follower.lagEntries();
+        return entries == 0 ? "0" : entries + (entries == 1 ? " entry, " : " entries, ") + seconds(follower.lagSeconds());
     }
 
     private static String seconds(double seconds) {

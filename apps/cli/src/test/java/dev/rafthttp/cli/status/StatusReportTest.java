@@ -19,6 +19,16 @@ class StatusReportTest {
     }
 
     @Test
+    void shouldUseSingularWhenFollowerLacksOneEntry() {
+        StatusReport report = report("", """
+                state: led, leader: '1', term: 6, commit: 900, commitsPerSecond: 0, unreachable: [], elections: [],
+                followers: [{member: '2', responding: true, match: 899, lagEntries: 1, lagSeconds: 12}]
+                """);
+
+        assertThat(report.text()).contains("1 entry, 12 s");
+    }
+
+    @Test
     void shouldShowLeaderAndLagWhenFollowerIsPaused() {
         StatusReport report = report(
                 "{message: 'Member c is not responding'}, {message: 'Member c is behind by 360 entries (12 s)'}", """
