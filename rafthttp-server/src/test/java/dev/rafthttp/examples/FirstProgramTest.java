@@ -7,7 +7,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import org.junit.jupiter.api.Test;
 
-/** Runs the example program from the README and the tutorial. */
+/** Runs the example program from the library tutorial. */
 class FirstProgramTest {
 
     @Test

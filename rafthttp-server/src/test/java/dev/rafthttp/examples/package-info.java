@@ -1,4 +1,4 @@
-/** The examples shown in README.md and docs/guides/library.md. */
+/** The examples shown in the library tutorial and guides. */
 @NullMarked
 package dev.rafthttp.examples;
 
