@@ -40,7 +40,9 @@ func (s *server) awaitLink(t *testing.T, to *server) {
 	to.SetHeartbeatHandler(accept)
 	successes := 0
 	await(t, func() bool { // Loss reports of the old streams can follow the first success.
-		if successes++; next(t, s.heartbeat(to)) != nil {
+		// Appends have their own stream. A probe tests it without involving Raft.
+		err := s.send(header{kind: msgApp, to: to.member, probe: true}, nil).wait(nil)
+		if successes++; !strings.Contains(err.Error(), "is not serving") || next(t, s.heartbeat(to)) != nil {
 			successes = 0
 		}
 		return successes == 3
@@ -169,6 +171,7 @@ func testCalls(t *testing.T, a, b, c *server) {
 		equal(t, next(t, result), errors.New("disk full"))
 	})
 	run("DeposedLeaderRaisesNoAlarm", func(t *testing.T) {
+		b.awaitLink(t, a)
 		a.replicate(t, b, batch(1, 1, 1))
 		b.replicate(t, a, batch(2, 2, 1))
 		is(t, next(t, a.append(b, batch(1, 2))), raft.ErrNotLeader)
