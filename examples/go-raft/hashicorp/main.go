@@ -4,7 +4,9 @@ package main
 
 import (
 	"context"
+	"errors"
 	"flag"
+	"fmt"
 	"log"
 	"maps"
 	"net"
@@ -89,8 +91,21 @@ func (l tcpLayer) Addr() net.Addr  { return l }
 func (l tcpLayer) Network() string { return "tcp" }
 func (l tcpLayer) String() string  { return string(l.advertised) }
 
+// Dial resolves the name again once it has connected. A new container can take over a dead member's IP address during
+// the dial, and NetworkTransport would then replicate to the wrong server for as long as the connection lasts.
 func (tcpLayer) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
-	return net.DialTimeout("tcp", string(to), timeout)
+	host, _, err := net.SplitHostPort(string(to))
+	if err != nil {
+		return nil, err
+	}
+	conn, err := net.DialTimeout("tcp", string(to), timeout)
+	if err != nil {
+		return nil, err
+	}
+	if ips, err := net.LookupIP(host); !slices.ContainsFunc(ips, conn.RemoteAddr().(*net.TCPAddr).IP.Equal) {
+		return nil, errors.Join(fmt.Errorf("%s no longer resolves to %s", to, conn.RemoteAddr()), err, conn.Close())
+	}
+	return conn, nil
 }
 
 func serverID(member uint64) raft.ServerID { return raft.ServerID(strconv.FormatUint(member, 16)) }
