@@ -55,7 +55,10 @@ class OptionsPageTest {
     private void addCommand(CommandSpec command) {
         String name = command.name();
         text.append("\n## " + name + "\n\n" + markdown(command.usageMessage().description()) + "\n");
-        Help.sections(command).forEach((heading, arguments) -> addTable(name, heading, arguments));
+        Map<String, List<String>> shared = new LinkedHashMap<>();
+        Help.sections(command).forEach((heading, arguments) -> addTable(name, heading, arguments, shared));
+        shared.forEach((first, names) ->
+                text.append("\nAs for [" + first + "](#" + first + "): " + String.join(", ", names) + ".\n"));
         Map<String, String> statuses = command.usageMessage().exitCodeList();
         if (!statuses.isEmpty()) {
             text.append(statuses.entrySet().stream()
@@ -64,9 +67,9 @@ class OptionsPageTest {
         }
     }
 
-    private void addTable(String command, String heading, List<? extends ArgSpec> arguments) {
+    private void addTable(
+            String command, String heading, List<? extends ArgSpec> arguments, Map<String, List<String>> shared) {
         StringBuilder rows = new StringBuilder();
-        Map<String, List<String>> shared = new LinkedHashMap<>();
         for (ArgSpec argument : arguments) {
             String name = argument instanceof OptionSpec option ? option.longestName() : argument.paramLabel();
             if (COMMON.contains(name)) {
@@ -83,8 +86,6 @@ class OptionsPageTest {
         if (!rows.isEmpty()) {
             text.append("\n| " + heading + " | Description |\n|---|---|\n").append(rows);
         }
-        shared.forEach((first, names) ->
-                text.append("\nAs for [" + first + "](#" + first + "): " + String.join(", ", names) + ".\n"));
     }
 
     /** Converts help text to Markdown, formatting options and URLs as code. */
