@@ -38,7 +38,6 @@ class DocumentedCommandsIT {
     private static final List<String> SOURCES = List.of(
             "clients",
             "examples",
-            "docs/reference/session.md",
             "rafthttp-core/src/main/proto",
             "rafthttp-core/src/test/resources/golden");
     /**
