@@ -5,10 +5,10 @@ import com.google.gson.JsonObject;
 import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.admin.json.MessageJson;
 import dev.rafthttp.admin.json.StrictJson;
+import dev.rafthttp.internal.jetty.ContentReader;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
-import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.BufferUtil;
@@ -16,8 +16,8 @@ import org.eclipse.jetty.util.Callback;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Reads a small JSON object from a request body without blocking. Confined to the reading thread. */
-public final class JsonBody {
+/** Reads a small JSON object from a request body without blocking. Used by one thread at a time. */
+public final class JsonBody implements ContentReader.Sink {
     private static final Logger LOG = LoggerFactory.getLogger(JsonBody.class);
 
     private static final int MAX_BYTES = 64 << 10;
@@ -52,48 +52,43 @@ public final class JsonBody {
             Rejections.reject(request, response, callback, Json.statusOf(e), String.valueOf(e.getMessage()));
             return;
         }
-        new JsonBody(request, response, callback, expected, handler).readAvailable();
+        JsonBody body = new JsonBody(request, response, callback, expected, handler);
+        new ContentReader(request, request.getComponents().getExecutor(), body)
+                .start();
     }
 
-    private void readAvailable() {
-        try {
-            for (Content.Chunk chunk = request.read(); chunk != null; chunk = request.read()) {
-                if (!consume(chunk)) {
-                    return;
-                }
-            }
-            request.demand(this::readAvailable);
-        } catch (RuntimeException | Error e) {
-            // Jetty would only log the exception and leave the request open.
-            callback.failed(e);
-            LOG.error("failed to handle {} {}", request.getMethod(), request.getHttpURI(), e);
+    @Override
+    public boolean bytes(ByteBuffer buffer) {
+        if (body.size() + buffer.remaining() > MAX_BYTES) {
+            throw RejectedRequestException.tooLarge("request body exceeds the limit of " + MAX_BYTES + " bytes");
+        }
+        body.writeBytes(BufferUtil.toArray(buffer));
+        return true;
+    }
+
+    @Override
+    public void failed(Throwable cause) {
+        if (cause instanceof RejectedRequestException rejection) {
+            reject(rejection);
+        } else {
+            Rejections.unreadable(request, response, callback, cause, body.size());
         }
     }
 
-    /** Releases the chunk, and returns whether to continue reading. */
-    private boolean consume(Content.Chunk chunk) {
-        if (Content.Chunk.isFailure(chunk, true)) {
-            Rejections.unreadable(request, response, callback, chunk.getFailure(), body.size());
-            return false;
-        }
-        // A transient failure, which is an idle timeout, counts as an empty chunk.
-        body.writeBytes(BufferUtil.toArray(chunk.getByteBuffer()));
-        chunk.release();
-        if (body.size() > MAX_BYTES) {
-            reject(RejectedRequestException.tooLarge("request body exceeds the limit of " + MAX_BYTES + " bytes"));
-            return false;
-        }
-        if (chunk.isLast()) {
-            end();
-        }
-        return !chunk.isLast();
+    @Override
+    public void end() {
+        // Leave the selector thread, because a handler may write to disk.
+        request.getComponents().getExecutor().execute(this::handle);
     }
 
-    private void end() {
+    private void handle() {
         try {
             handler.accept(object());
         } catch (IllegalArgumentException | CannotRunException e) {
             reject(e);
+        } catch (RuntimeException | Error e) {
+            callback.failed(e);
+            LOG.error("failed to handle {} {}", request.getMethod(), request.getHttpURI(), e);
         }
     }
 
