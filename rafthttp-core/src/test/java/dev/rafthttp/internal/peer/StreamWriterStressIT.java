@@ -84,6 +84,7 @@ class StreamWriterStressIT {
     @ValueSource(longs = {11, 12, 13, 14})
     void shouldAccountForEveryMessageWhenStreamsFailRandomly(long seed) throws Exception {
         SplittableRandom seeds = new SplittableRandom(seed);
+        attach(new RandomSink(seeds.split(), 0));
         AtomicInteger senders = new AtomicInteger(SENDERS);
         List<Future<?>> tasks = new ArrayList<>();
         for (int sender = 0; sender < SENDERS; sender++) {
@@ -96,6 +97,8 @@ class StreamWriterStressIT {
                 senders.decrementAndGet();
             }));
         }
+        // On a busy machine, the faults could otherwise replace every stream before its first write.
+        await().atMost(TIMEOUT).pollInterval(Duration.ofNanos(50_000)).until(() -> stats.count(Outcome.WRITTEN) > 0);
         for (int i = 0; i < 2; i++) {
             SplittableRandom random = seeds.split();
             tasks.add(threads.submit(() -> {
@@ -114,7 +117,6 @@ class StreamWriterStressIT {
         await().atMost(TIMEOUT).until(() -> !writer.isUsable() && isSettled());
 
         stats.assertEveryMessageAccountedFor(SENDERS * MESSAGES_PER_SENDER);
-        assertThat(stats.count(Outcome.WRITTEN)).as("messages written").isPositive();
         assertThat(writer.status().queuedBytes()).as("bytes queued").isZero();
     }
 
