@@ -142,6 +142,15 @@ final class Couplings {
         });
     }
 
+    /** Rejects the stream requests that are waiting at a member's proxy. */
+    void rejectReadersOf(MemberId proxied, RaftTransportException cause) {
+        couplings.forEach((link, coupling) -> {
+            if (link.from().equals(proxied)) {
+                coupling.rejectReader(cause);
+            }
+        });
+    }
+
     /** Returns the etcd version that a member announced, or empty before its first stream. */
     Optional<ServerVersion> versionOf(MemberId member) {
         return Optional.ofNullable(versions.get(member));

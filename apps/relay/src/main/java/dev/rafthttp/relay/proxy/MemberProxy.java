@@ -294,13 +294,15 @@ public final class MemberProxy implements AutoCloseable {
     public void close() {
         // Abort the streams. After a graceful close, the other relay would keep the coupled streams open while it waits
         // for a replacement.
-        Throwable cause = new PeerUnreachableException("the proxy for member " + member.id() + " is closing");
+        PeerUnreachableException cause = new PeerUnreachableException("the proxy for member " + member.id() + " is closing");
         for (MemberId peer : peers) {
             for (StreamType type : StreamType.values()) {
                 internals.closeStream(peer, type, Direction.OUTBOUND, cause);
             }
         }
         transport.close();
+        // A reader that redialed at once may be waiting for a proxy that has closed too.
+        couplings.rejectReadersOf(member.id(), cause);
         frontend.close();
     }
 }
