@@ -290,6 +290,8 @@ public final class Peer {
      * @param acknowledged whether the peer sends acknowledgements. If so, the stream fails when they stop arriving
      */
     public OutboundStream attach(StreamType type, StreamSink sink, boolean acknowledged) {
+        // A restarted peer may request its streams before it has responded to anything.
+        incarnationAnnounced(sink.reader());
         return attach(type, sink, acknowledged, Extensions.NONE, null);
     }
 
@@ -503,7 +505,7 @@ public final class Peer {
         return pipeline.addressee();
     }
 
-    /** Records the incarnation that a response stated, or null if the peer states none or is not running. */
+    /** Records the incarnation that the peer stated, or null if the peer states none or is not running. */
     public void incarnationAnnounced(@Nullable Incarnation incarnation) {
         pipeline.address(incarnation);
     }

@@ -77,6 +77,16 @@ class RestartedPeerTest {
     }
 
     @Test
+    void shouldAddressPostsToRestartedPeerWhenItRequestsStream() {
+        PeerBench bench = new PeerBench(builder -> builder, Dialect.ETCD, false);
+        bench.peer.incarnationAnnounced(incarnation("a"));
+
+        bench.peer.attach(StreamType.MESSAGE, sink("b"), false);
+
+        assertThat(bench.peer.incarnation()).hasToString("b");
+    }
+
+    @Test
     void shouldIgnoreLateResponseFromEarlierNode() {
         PeerBench bench = new PeerBench();
 
