@@ -44,18 +44,18 @@ final class GroupChecker {
     boolean check(Message message, int[] checksums, Seen seen) {
         switch (message.getType()) {
             case MsgApp, MsgHeartbeat -> {
-                TermCommit term = leader(seen).commit();
+                TermCommit term = leader(message, seen);
                 term.recordCommit(message.getCommit());
                 checkEntries(message, checksums, seen, term);
             }
-            case MsgTimeoutNow -> leader(seen);
+            case MsgTimeoutNow -> leader(message, seen);
             case MsgVote -> candidate(message, seen);
             case MsgVoteResp -> {
-                if (!message.getReject()) {
+                if (!message.getReject() && !hasSharedTerm(message)) {
                     terms.of(seen.term()).recordVote(seen.to(), seen.from(), seen, violations);
                 }
             }
-            case MsgSnap -> snapshot(message.getSnapshot().getMetadata(), seen);
+            case MsgSnap -> snapshot(message.getSnapshot().getMetadata(), seen, commit(message, seen));
             default -> {
                 // Other message types cannot reveal a safety violation.
                 return false;
@@ -64,17 +64,33 @@ final class GroupChecker {
         return true;
     }
 
-    private Term leader(Seen seen) {
+    /**
+     * WIRE: {@code vote} is set if a member may vote again in the same term for a greater candidate, as openraft does
+     * by default. A term can then have several leaders. etcd uses the field only in local messages.
+     */
+    private static boolean hasSharedTerm(Message message) {
+        return message.getVote() != 0;
+    }
+
+    private TermCommit leader(Message message, Seen seen) {
+        if (!hasSharedTerm(message)) {
+            terms.of(seen.term()).recordLeader(seen, violations);
+        }
+        return commit(message, seen);
+    }
+
+    private TermCommit commit(Message message, Seen seen) {
         Term term = terms.of(seen.term());
-        term.recordLeader(seen, violations);
-        return term;
+        return hasSharedTerm(message) ? term.commitOf(seen.from()) : term.commit();
     }
 
     private void candidate(Message vote, Seen seen) {
         if (vote.getLogTerm() >= seen.term()) {
             reportTermRegression(vote.getIndex(), vote.getLogTerm(), seen);
         }
-        terms.of(seen.term()).recordVote(seen.from(), seen.from(), seen, violations);
+        if (!hasSharedTerm(vote)) {
+            terms.of(seen.term()).recordVote(seen.from(), seen.from(), seen, violations);
+        }
     }
 
     /**
@@ -131,9 +147,8 @@ final class GroupChecker {
      * Records a snapshot's last entry as committed. Does not treat the sender as the leader, because MicroRaft
      * followers also send snapshots.
      */
-    private void snapshot(SnapshotMetadata metadata, Seen seen) {
+    private void snapshot(SnapshotMetadata metadata, Seen seen, TermCommit term) {
         if (metadata.getIndex() > 0 && metadata.getTerm() > 0) {
-            TermCommit term = terms.of(seen.term()).commit();
             term.recordCommit(metadata.getIndex());
             log.record(new SharedLog.ObservedEntry(
                     term, seen, metadata.getIndex(), metadata.getTerm(), EntryChecksum.UNKNOWN, SharedLog.UNKNOWN));

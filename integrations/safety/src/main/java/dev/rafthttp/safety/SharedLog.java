@@ -127,6 +127,8 @@ final class SharedLog {
         Origin known = segment.origins[at];
         if (known == null) {
             store(segment, at, entry);
+        } else if (entry.leader().isShared() && entry.leader() != known.leader) {
+            checkSharedTerm(segment, at, known, entry);
         } else if (known.term == entry.term()) {
             checkSameTerm(segment, at, known, entry);
         } else {
@@ -271,6 +273,27 @@ final class SharedLog {
             store(segment, at, entry);
         } else if (entry.index() <= entry.leader().commit()) {
             reportLostEntry(knownMillis, known, entry, entry.term(), leaderTerm);
+        }
+    }
+
+    /**
+     * Checks an entry from another leader if a term can have several. An index and a term then do not identify an
+     * entry, and the order of a term's leaders is unknown.
+     */
+    private void checkSharedTerm(Segment segment, int at, Origin known, ObservedEntry entry) {
+        int checksum = segment.checksums[at];
+        boolean hasChecksums = checksum != EntryChecksum.UNKNOWN && entry.checksum() != EntryChecksum.UNKNOWN;
+        boolean conflicts = known.term != entry.term() || (hasChecksums && checksum != entry.checksum());
+        boolean isCommitted = entry.index() <= entry.leader().commit();
+        long leaderTerm = entry.leader().number();
+        if (known.isCommitted(entry.index())) {
+            if (conflicts && (isCommitted || leaderTerm > known.leader.number())) {
+                reportLostEntry(segment.timesMillis[at], known, entry, known.term, known.leader.number());
+            }
+        } else if (leaderTerm >= known.leader.number()) {
+            store(segment, at, entry);
+        } else if (conflicts && isCommitted) {
+            reportLostEntry(segment.timesMillis[at], known, entry, entry.term(), leaderTerm);
         }
     }
 

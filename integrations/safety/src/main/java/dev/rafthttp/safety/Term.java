@@ -13,12 +13,13 @@ final class Term {
 
     private final long number;
     private final Map<Long, Vote> votes = new HashMap<>();
+    private final Map<Long, TermCommit> sharedCommits = new HashMap<>();
     private final TermCommit commit;
     private @Nullable Seen leader;
 
     Term(long number) {
         this.number = number;
-        commit = new TermCommit(number);
+        commit = new TermCommit(number, false);
     }
 
     long number() {
@@ -69,10 +70,18 @@ final class Term {
 
     /** Returns the estimated heap size. */
     int heapBytes() {
-        return 320 + (140 * votes.size());
+        return 320 + (140 * (votes.size() + sharedCommits.size()));
     }
 
     TermCommit commit() {
         return commit;
+    }
+
+    /** Returns the commit index of one of the term's several leaders. */
+    TermCommit commitOf(long member) {
+        if (sharedCommits.size() == MAX_VOTERS) {
+            sharedCommits.clear();
+        }
+        return sharedCommits.computeIfAbsent(member, any -> new TermCommit(number, true));
     }
 }

@@ -6,10 +6,17 @@ package dev.rafthttp.safety;
  */
 final class TermCommit {
     private final long number;
+    private final boolean isShared;
     private long commit;
 
-    TermCommit(long number) {
+    TermCommit(long number, boolean isShared) {
         this.number = number;
+        this.isShared = isShared;
+    }
+
+    /** Returns whether the term can have other leaders, each with a commit index of its own. */
+    boolean isShared() {
+        return isShared;
     }
 
     /** Returns the term number. */

@@ -398,6 +398,37 @@ class SafetyCheckerTest {
         assertThatThrownBy(() -> new SafetyChecker(0, violations::add)).hasMessage("entries must be positive: 0");
     }
 
+    @Test
+    void shouldAcceptSeveralVotesAndLeadersWhenTermIsShared() {
+        saw(vote(A, C, 2).setVote(A));
+        saw(grant(C, A, 2).setVote(A));
+        saw(grant(C, B, 2).setVote(B));
+        saw(grant(A, B, 2).setVote(B));
+        saw(append(A, C, 2, 1, 1, entry(2, 2, "a")).setVote(A));
+        saw(append(B, C, 2, 1, 1, entry(2, 2, "b")).setVote(B).setCommit(2));
+        saw(append(A, C, 2, 1, 1, entry(2, 2, "a")).setVote(A));
+        saw(append(C, A, 3, 1, 1, entry(2, 2, "b")).setVote(C));
+
+        assertThat(violations).isEmpty();
+    }
+
+    @Test
+    void shouldAcceptEntryOfUnobservedLeaderWhenTermIsShared() {
+        saw(append(A, C, 2, 1, 1, entry(2, 2, "a")).setVote(A));
+        saw(append(C, A, 3, 2, 2).setVote(C).setCommit(2));
+        saw(append(C, A, 3, 1, 1, entry(2, 2, "b")).setVote(C));
+
+        assertThat(violations).isEmpty();
+    }
+
+    @Test
+    void shouldReportLostEntryWhenLeadersOfSharedTermCommitDifferentEntries() {
+        saw(append(A, C, 2, 1, 1, entry(2, 2, "a")).setVote(A).setCommit(2));
+        saw(append(B, C, 2, 1, 1, entry(2, 2, "b")).setVote(B).setCommit(2));
+
+        assertThat(violations).extracting(SafetyViolation::property).containsExactly(SafetyProperty.LEADER_COMPLETENESS);
+    }
+
     private void leadsGroup(long group, long replica) {
         checker.saw(
                 group,
