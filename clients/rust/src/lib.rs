@@ -8,6 +8,8 @@ mod config;
 mod connection;
 mod error;
 mod event;
+#[cfg(feature = "openraft")]
+pub mod openraft;
 mod peer;
 #[allow(unreachable_pub, clippy::enum_variant_names, dead_code)]
 #[rustfmt::skip]

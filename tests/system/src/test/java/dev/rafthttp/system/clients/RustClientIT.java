@@ -11,18 +11,22 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the Rust crate's tests, including those that need real sidecars. */
 @Tag("rust")
+@Timeout(value = 15, unit = TimeUnit.MINUTES)
 class RustClientIT {
     private static final String CRATE = "clients/rust";
-    private static final String FEATURES = "--features=protobuf-codec,tls";
+    private static final String FEATURES = "--features=openraft,protobuf-codec,tls";
 
     private final List<String> peers = List.of("--peer=1=" + FreeUrls.next(), "--peer=2=" + FreeUrls.next());
 
@@ -66,6 +70,17 @@ class RustClientIT {
                     .check();
             assertThat(first.isAlive()).isTrue();
         }
+    }
+
+    @Test
+    void shouldPassOpenraftTestsWhenSidecarsAreReal() throws Exception {
+        Command rafthttp = Jvm.rafthttp(List.of("-Xmx128m"), List.of());
+        cargo("test", FEATURES, "--test=openraft", "--no-run").check();
+
+        cargo("test", FEATURES, "--test=openraft", "--", "--ignored", "--test-threads=1")
+                .env("SIDECAR_COMMAND", String.join("\n", rafthttp.words()))
+                .timeout(Duration.ofMinutes(12))
+                .check();
     }
 
     private Command cargo(Object... arguments) {
