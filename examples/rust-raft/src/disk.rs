@@ -6,7 +6,7 @@ use protobuf::Message as _;
 use raft::eraftpb::{Entry, HardState, Message, Snapshot};
 use raft::{Error, GetEntriesContext as Context, RaftState, Storage, StorageError};
 
-use crate::Result;
+use crate::{Result, record};
 
 /// Persists the Raft state in one file. Each record consists of a length, a checksum, and a
 /// `Message`. The message stores the new entries in `entries` and the hard state in `context`. The
@@ -30,12 +30,7 @@ impl Disk {
         let mut disk = Disk { path, file, state, snapshot, entries };
         let all = fs::read(&disk.path)?;
         let mut rest = &all[..];
-        while let Some((header, record)) = rest.split_at_checked(8) {
-            let length = u32::from_be_bytes(header[..4].try_into()?) as usize;
-            let Some((bytes, next)) = record.split_at_checked(length) else { break };
-            if crc32fast::hash(bytes).to_be_bytes() != header[4..] {
-                break;
-            }
+        while let Some((bytes, next)) = record::decode(rest) {
             let mut record = Message::parse_from_bytes(bytes)?;
             disk.state = HardState::parse_from_bytes(&record.context)?;
             if !record.get_snapshot().is_empty() {
@@ -87,9 +82,7 @@ fn record(state: &HardState, entries: &[Entry], snapshot: Snapshot) -> Result<Ve
     let mut record = Message { context: state.write_to_bytes()?.into(), ..Message::default() };
     record.set_entries(entries.to_vec().into());
     record.set_snapshot(snapshot);
-    let bytes = record.write_to_bytes()?;
-    let header = [(bytes.len() as u32).to_be_bytes(), crc32fast::hash(&bytes).to_be_bytes()].concat();
-    Ok([header, bytes].concat())
+    Ok(record::encode(&record.write_to_bytes()?))
 }
 
 impl Storage for Disk {

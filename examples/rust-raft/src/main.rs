@@ -3,70 +3,49 @@
 
 mod disk;
 mod http;
+mod process;
+mod record;
 mod store;
 
-use std::collections::{BTreeMap, HashMap};
-use std::sync::mpsc::channel;
-use std::{env, process, thread};
+use std::sync::mpsc::{Sender, channel};
+use std::thread;
 
 use disk::Disk;
+use process::{Options, Result, Stderr, parse_id};
 use rafthttp_sidecar::raft_rs::Transport;
-use rafthttp_sidecar::{Config, Error};
 use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::iterator::Signals;
 use slog::{Drain, Level, Logger, Never, OwnedKVList, Record, o};
-use store::{Event, Store};
-
-type Result<T> = std::result::Result<T, Box<dyn std::error::Error + Send + Sync>>;
+use store::{Event, Store, TIMEOUT};
+use tokio::net::TcpListener;
+use tokio::{runtime, task};
 
 fn main() {
-    let Err(reason) = run(&env::args().collect::<Vec<_>>()) else { return };
-    eprintln!("{reason}");
-    // Exit status 3 signals that a restart will not help, for example because the member was
-    // removed from the cluster.
-    process::exit(if matches!(reason.downcast_ref(), Some(Error::Removed(_) | Error::WrongMember(_))) { 3 } else { 1 });
+    process::main(run)
 }
 
-/// Runs the store. Accepts the same options as examples/go-raft, in the form `--name=value`.
-fn run(arguments: &[String]) -> Result<()> {
-    let options: HashMap<_, _> = arguments.iter().map(|entry| entry.split_once('=').unwrap_or((entry, ""))).collect();
-    let option = |name, default| *options.get(name).unwrap_or(&default);
-    let (member, cluster) = (parse_id(option("--id", "1"))?, parse_id(option("--cluster", "1"))?);
-    let mut urls = BTreeMap::new();
-    for entry in option("--members", "").split(',') {
-        let (id, url) = entry.split_once('=').ok_or("invalid --members: expected ID=URL,ID=URL,...")?;
-        urls.insert(parse_id(id)?, url.to_string());
-    }
-    log::set_logger(&Stderr).map_err(|error| error.to_string())?;
-    log::set_max_level(log::LevelFilter::Info);
+fn run(options: Options) -> Result<()> {
     let log = Logger::root(Stderr, o!());
     let (events, inbox) = channel();
-    let (wake, config) = (events.clone(), Config::new(option("--node", "http://127.0.0.1:2381"), member, cluster));
-    let transport = Transport::start(config, move || drop(wake.send(Event::Arrived)))?;
+    let wake = events.clone();
+    let transport = Transport::start(options.sidecar, move || drop(wake.send(Event::Arrived)))?;
     let (to_store, mut signals) = (events.clone(), Signals::new([SIGINT, SIGTERM])?);
     thread::spawn(move || signals.forever().try_for_each(|_| to_store.send(Event::Signal)));
-    http::serve(option("--listen", "127.0.0.1:8080"), events)?;
-    let disk = Disk::open(option("--data", "data"))?;
-    Store::open(member, urls, disk, !options.contains_key("--join"), transport, &log)?.run(&inbox)
+    let runtime = runtime::Builder::new_current_thread().enable_all().build()?;
+    let listener = runtime.block_on(TcpListener::bind(&options.listen))?;
+    thread::spawn(move || {
+        runtime.block_on(http::serve(listener, move |route, body| request(events.clone(), route, body)))
+    });
+    let disk = Disk::open(&options.data)?;
+    Store::open(options.member, options.urls, disk, !options.joins, transport, &log)?.run(&inbox)
 }
 
-fn parse_id(hex: &str) -> Result<u64> {
-    Ok(u64::from_str_radix(hex, 16).map_err(|_| format!("invalid ID {hex:?}: expected 1 to 16 hexadecimal digits"))?)
-}
-
-/// Writes the log records of the transport (`log`) and of Raft (`slog`) to stderr.
-struct Stderr;
-
-impl log::Log for Stderr {
-    fn enabled(&self, _: &log::Metadata) -> bool {
-        true
-    }
-
-    fn log(&self, record: &log::Record) {
-        eprintln!("{}", record.args());
-    }
-
-    fn flush(&self) {}
+/// Passes an HTTP request to the store's thread.
+async fn request(events: Sender<Event>, route: String, body: String) -> Result<String> {
+    let (result, applied) = channel();
+    drop(events.send(Event::Request(route, body, result)));
+    let outcome = task::spawn_blocking(move || applied.recv_timeout(TIMEOUT)).await?;
+    outcome.unwrap_or_else(|_| Err("proposal outcome unknown: no commit was observed".into()))
 }
 
 impl Drain for Stderr {
