@@ -49,6 +49,11 @@ abstract class RaftStoreChecks {
         return ", 0 failed,";
     }
 
+    /** Waits until the removal of the fourth member has taken effect. */
+    void awaitRemoval(RaftMember removed, RaftMember remaining) throws InterruptedException {
+        assertThat(removed.awaitNodeExit()).isEqualTo(EXIT_REMOVED);
+    }
+
     @BeforeAll
     void buildOnce(@TempDir Path programs) throws Exception {
         program = build(programs.toAbsolutePath());
@@ -240,7 +245,7 @@ abstract class RaftStoreChecks {
 
         members.get(0).requestUntilOk("DELETE", "/members/4", "");
 
-        assertThat(added.awaitNodeExit()).isEqualTo(EXIT_REMOVED);
+        awaitRemoval(added, members.get(0));
         assertThat(members.get(0).requestUntilOk("GET", "/kv/without", "")).isEqualTo("the old leader");
     }
 

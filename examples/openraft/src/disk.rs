@@ -1,0 +1,175 @@
+use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::io::{BufWriter, Error, Result, Write};
+use std::ops::RangeBounds;
+use std::path::Path;
+use std::sync::mpsc::{Receiver, Sender, channel};
+use std::sync::{Arc, Mutex};
+use std::{iter, process, thread};
+
+use openraft::LogIdOptionExt;
+use openraft::storage::{IOFlushed, LogState, RaftLogReader, RaftLogStorage};
+use openraft::type_config::TypeConfigExt;
+use openraft::type_config::alias::{EntryOf, LogIdOf, VoteOf};
+use serde::{Deserialize, Serialize};
+
+use crate::{Types, record};
+
+#[derive(Clone, Serialize, Deserialize)]
+enum Change {
+    Vote(VoteOf<Types>),
+    Append(EntryOf<Types>),
+    TruncateAfter(Option<LogIdOf<Types>>),
+    Purge(LogIdOf<Types>),
+}
+
+#[derive(Default)]
+struct Log {
+    vote: Option<VoteOf<Types>>,
+    purged: Option<LogIdOf<Types>>,
+    entries: BTreeMap<u64, EntryOf<Types>>,
+}
+
+impl Log {
+    fn apply(&mut self, change: Change) {
+        match change {
+            Change::Vote(vote) => self.vote = Some(vote),
+            Change::Append(entry) => drop(self.entries.insert(entry.log_id.index, entry)),
+            Change::TruncateAfter(last) => drop(self.entries.split_off(&last.next_index())),
+            Change::Purge(last) => {
+                (self.purged, self.entries) = (Some(last), self.entries.split_off(&(last.index + 1)))
+            }
+        }
+    }
+}
+
+enum Job {
+    Append(Vec<Change>, IOFlushed<Types>),
+    Replace(Vec<Change>),
+}
+
+/// Keeps the vote and the log in memory, and their changes in one file. A thread writes the file, because openraft
+/// processes no heartbeats while it waits for one of these methods.
+#[derive(Clone)]
+pub struct Disk {
+    log: Arc<Mutex<Log>>,
+    jobs: Sender<Job>,
+}
+
+impl Disk {
+    /// Loads the log file, truncating an incomplete last record left by a crash.
+    pub fn open(directory: &Path) -> Result<Disk> {
+        let (path, mut log) = (directory.join("log"), Log::default());
+        let file = File::options().create(true).append(true).open(&path)?;
+        let all = fs::read(&path)?;
+        let mut rest = &all[..];
+        while let Some((data, next)) = record::decode(rest) {
+            log.apply(rmp_serde::from_slice(data).map_err(Error::other)?);
+            rest = next;
+        }
+        file.set_len((all.len() - rest.len()) as u64)?;
+        file.sync_all()?;
+        File::open(directory)?.sync_all()?;
+        let (jobs, queue) = channel();
+        thread::spawn(move || {
+            if let Err(error) = run_jobs(&path, file, &queue) {
+                eprintln!("failed to write {}: {error}", path.display());
+                process::exit(1);
+            }
+        });
+        Ok(Disk { log: Arc::new(Mutex::new(log)), jobs })
+    }
+
+    fn change(&self, changes: Vec<Change>, flushed: IOFlushed<Types>) -> Result<()> {
+        let mut log = self.log.lock().unwrap();
+        changes.iter().for_each(|change| log.apply(change.clone()));
+        self.jobs.send(Job::Append(changes, flushed)).map_err(Error::other)
+    }
+}
+
+fn run_jobs(path: &Path, mut file: File, jobs: &Receiver<Job>) -> Result<()> {
+    for first in jobs {
+        let mut callbacks = Vec::new();
+        // The waiting jobs share one sync.
+        for job in iter::once(first).chain(jobs.try_iter()).collect::<Vec<_>>() {
+            match job {
+                Job::Append(changes, flushed) => {
+                    write(&mut file, &changes)?;
+                    callbacks.push(flushed);
+                }
+                Job::Replace(changes) => file = replace(path, |file| write(file, &changes))?,
+            }
+        }
+        file.sync_data()?;
+        callbacks.into_iter().for_each(|flushed| flushed.io_completed(Ok(())));
+    }
+    Ok(())
+}
+
+fn write(file: &mut impl Write, changes: &[Change]) -> Result<()> {
+    for change in changes {
+        file.write_all(&record::encode(&rmp_serde::to_vec(change).map_err(Error::other)?))?;
+    }
+    Ok(())
+}
+
+/// Replaces a file atomically and durably, and returns it for appending.
+pub fn replace(path: &Path, write: impl FnOnce(&mut BufWriter<File>) -> Result<()>) -> Result<File> {
+    let new = path.with_extension("new");
+    let mut writer = BufWriter::new(File::create(&new)?);
+    write(&mut writer)?;
+    let file = writer.into_inner()?;
+    file.sync_all()?;
+    fs::rename(new, path)?;
+    File::open(path.with_file_name("."))?.sync_all()?;
+    Ok(file)
+}
+
+impl RaftLogReader<Types> for Disk {
+    async fn try_get_log_entries<R: RangeBounds<u64>>(&mut self, range: R) -> Result<Vec<EntryOf<Types>>> {
+        Ok(self.log.lock().unwrap().entries.range(range).map(|(_, entry)| entry.clone()).collect())
+    }
+
+    async fn read_vote(&mut self) -> Result<Option<VoteOf<Types>>> {
+        Ok(self.log.lock().unwrap().vote)
+    }
+}
+
+impl RaftLogStorage<Types> for Disk {
+    type LogReader = Disk;
+
+    async fn get_log_state(&mut self) -> Result<LogState<Types>> {
+        let log = self.log.lock().unwrap();
+        let last_log_id = log.entries.values().next_back().map(|entry| entry.log_id).or(log.purged);
+        Ok(LogState { last_purged_log_id: log.purged, last_log_id })
+    }
+
+    async fn get_log_reader(&mut self) -> Disk {
+        self.clone()
+    }
+
+    async fn save_vote(&mut self, vote: &VoteOf<Types>) -> Result<()> {
+        let (sender, flushed) = Types::oneshot();
+        self.change(vec![Change::Vote(*vote)], IOFlushed::signal(sender))?;
+        flushed.await.map_err(Error::other)?
+    }
+
+    async fn append<I>(&mut self, entries: I, flushed: IOFlushed<Types>) -> Result<()>
+    where
+        I: IntoIterator<Item = EntryOf<Types>>,
+    {
+        self.change(entries.into_iter().map(Change::Append).collect(), flushed)
+    }
+
+    async fn truncate_after(&mut self, last: Option<LogIdOf<Types>>) -> Result<()> {
+        self.change(vec![Change::TruncateAfter(last)], IOFlushed::noop())
+    }
+
+    async fn purge(&mut self, last: LogIdOf<Types>) -> Result<()> {
+        let mut log = self.log.lock().unwrap();
+        log.apply(Change::Purge(last));
+        let entries = log.entries.values().cloned().map(Change::Append);
+        let all = iter::once(Change::Purge(last)).chain(log.vote.map(Change::Vote)).chain(entries);
+        self.jobs.send(Job::Replace(all.collect())).map_err(Error::other)
+    }
+}

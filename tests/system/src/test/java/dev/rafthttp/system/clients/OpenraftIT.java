@@ -1,0 +1,29 @@
+package dev.rafthttp.system.clients;
+
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.testkit.Toolchains;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
+
+/** Tests examples/openraft. */
+@Tag("rust")
+class OpenraftIT extends RaftStoreChecks {
+    @Override
+    Path build(Path programs) throws Exception {
+        Toolchains.cargo("examples/openraft", programs, "build").check();
+        return programs.resolve("debug/openraft-store");
+    }
+
+    /** A removed node keeps running, because it may return under the same ID. */
+    @Override
+    void awaitRemoval(RaftMember removed, RaftMember remaining) {
+        await("removal of " + removed)
+                .atMost(RaftMember.TIMEOUT)
+                .until(() -> remaining.status().get("members").getAsInt() == 3);
+    }
+
+    /** Not a test here: the peers that {@code verify-node} simulates cannot make openraft's calls. */
+    @Override
+    void shouldPassNodeConformanceChecks() {}
+}
