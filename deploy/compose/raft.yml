@@ -5,7 +5,7 @@
 #   curl http://127.0.0.1:8183/kv/greeting
 #
 # RAFT_NODE selects the store: go (examples/go-raft), sharded (examples/go-raft/sharded, 64 groups), hashicorp
-# (examples/go-raft/hashicorp) or rust (examples/rust-raft).
+# (examples/go-raft/hashicorp), rust (examples/rust-raft) or openraft (examples/openraft).
 # PORT_PREFIX replaces the 818 in the published ports, and SIDECAR_JAVA_OPTS sets JVM options.
 #
 # Nodes connect to their sidecars over Unix sockets. The fault tests in docs/design/cluster-tests.md use this file.

@@ -52,7 +52,7 @@ final class ClusterCommand implements Callable<Integer> {
             names = "--node",
             paramLabel = "TYPE",
             description = "node type for the kv cluster: microraft (rafthttp node), go (examples/go-raft),"
-                    + " sharded (go-raft's sharded store), rust (examples/rust-raft),"
+                    + " sharded (go-raft's sharded store), rust (examples/rust-raft), openraft (examples/openraft),"
                     + " hashicorp (examples/go-raft/hashicorp), control-hashicorp (on NetworkTransport) or control"
                     + " (go-raft on etcd's transport); repeatable;"
                     + " implies --cluster=kv unless --cluster is set (default: microraft)")
@@ -197,12 +197,15 @@ final class ClusterCommand implements Callable<Integer> {
             case "go" -> Kind.KV_GO;
             case "sharded" -> Kind.KV_SHARDED;
             case "rust" -> Kind.KV_RUST;
+            case "openraft" -> Kind.KV_OPENRAFT;
             case "hashicorp" -> Kind.KV_HASHICORP;
             case "control-hashicorp" -> Kind.CONTROL_HASHICORP;
             case "control" -> Kind.CONTROL;
             default ->
                 throw invalidValue(
-                        "--node", node, "microraft, go, sharded, rust, hashicorp, control-hashicorp or control");
+                        "--node",
+                        node,
+                        "microraft, go, sharded, rust, openraft, hashicorp, control-hashicorp or control");
         };
     }
 

@@ -30,6 +30,7 @@ final class Differential {
             Kind.KV_GO,
             Kind.KV_SHARDED,
             Kind.KV_RUST,
+            Kind.KV_OPENRAFT,
             Kind.KV,
             Kind.CONTROL_HASHICORP,
             Kind.KV_HASHICORP);

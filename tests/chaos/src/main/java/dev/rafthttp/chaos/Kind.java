@@ -38,6 +38,14 @@ enum Kind {
         }
     },
 
+    /** Nodes from {@code examples/openraft}, each with a sidecar. */
+    KV_OPENRAFT("deploy/compose/raft.yml", "node", "sidecar", "RAFT_NODE=openraft", "PORT_PREFIX=858") {
+        @Override
+        Store store(Http http, int member) {
+            return raftStore(http, 8_581 + member);
+        }
+    },
+
     /**
      * Nodes from {@code examples/go-raft} that use etcd's transport. They have no sidecar, so sidecar faults are
      * applied to the node instead.

@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A client for the stores in {@code examples/}. Reads go through the Raft log, so they reflect all earlier writes. Only
+ * A client for the stores in {@code examples/}. Reads are linearizable, so they reflect all earlier writes. Only
  * a full dump of the sharded store may be stale.
  */
 record RaftStore(Http http, URI url) implements Store {

@@ -1,0 +1,18 @@
+# The examples/openraft key-value store, for deploy/compose/raft.yml.
+# BUILD_IMAGE must contain either Rust or a prebuilt store, which .ci/cluster-tests uses for offline builds.
+ARG BUILD_IMAGE=rust:1-bookworm
+ARG BASE_IMAGE=debian:bookworm-slim
+
+FROM ${BUILD_IMAGE} AS build
+WORKDIR /sources
+COPY clients/rust clients/rust
+COPY examples/rust-raft examples/rust-raft
+COPY examples/openraft examples/openraft
+RUN [ -x /usr/local/bin/raft-node ] \
+    || { cargo build --release --manifest-path examples/openraft/Cargo.toml \
+        && cp examples/openraft/target/release/openraft-store /usr/local/bin/raft-node; }
+
+FROM ${BASE_IMAGE}
+COPY --from=build /usr/local/bin/raft-node /usr/local/bin/raft-node
+RUN mkdir -p /var/lib/raft /run/rafthttp && chown 65532:65532 /var/lib/raft /run/rafthttp
+USER 65532:65532
