@@ -86,7 +86,7 @@ func (s *store) execute(_ context.Context, request, body string) (string, error)
 	operation, name, _ := strings.Cut(request, ":")
 	switch operation {
 	case "write":
-		return "", s.apply(command{Key: name, Value: body})
+		return body, s.apply(command{Key: name, Value: body})
 	case "read-index":
 		return s.readIndex()
 	}

@@ -55,7 +55,7 @@ class HashicorpRaftIT {
             leader.requestUntilOk("PUT", "/leader/" + leader.id(), "");
             return leader.leader().equals(leader.id());
         });
-        members.get(1).requestUntilOk("PUT", "/kv/1", "sidecars");
+        assertThat(members.get(1).requestUntilOk("PUT", "/kv/1", "sidecars")).isEqualTo("sidecars");
         assertThat(leader.terminate()).containsExactly(0, 0);
         assertThat(members.get(2).requestUntilOk("GET", "/kv/1", "")).isEqualTo("sidecars");
     }
