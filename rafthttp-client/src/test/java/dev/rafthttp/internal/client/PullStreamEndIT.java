@@ -29,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -342,6 +343,7 @@ class PullStreamEndIT {
     }
 
     @Test
+    @Tag("stress")
     void shouldNotLeakResourcesAcrossRedials() throws IOException {
         start(pullConfig().pullStreams(Duration.ofSeconds(20), Duration.ofMillis(1)));
         peer.awaitResponse(Lane.MSGAPP);

@@ -51,6 +51,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -482,6 +483,7 @@ class SnapshotSenderIT {
     /** Races the peer's removal against the completion of the snapshot. */
     @ParameterizedTest
     @EnumSource
+    @Tag("stress")
     void shouldReportEachSnapshotOnceWhenRacingPeerRemoval(Dialect dialect) throws Exception {
         respond(NO_CONTENT);
         start(pullConfig().peerDialect(dialect));
