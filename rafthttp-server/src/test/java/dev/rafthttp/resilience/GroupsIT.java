@@ -338,8 +338,7 @@ class GroupsIT {
         // Send enough snapshots to exceed the per-group limits on queued and small snapshots.
         List<CompletableFuture<Void>> sent = LongStream.rangeClosed(1, 70)
                 .mapToObj(group -> sender.sendSnapshot(
-                                snapshot(group),
-                                SnapshotSource.of(ByteString.copyFrom(new byte[] {(byte) group})))
+                                snapshot(group), SnapshotSource.of(ByteString.copyFrom(new byte[] {(byte) group})))
                         .toCompletableFuture())
                 .toList();
 
@@ -382,8 +381,7 @@ class GroupsIT {
 
         sendRound(0, 1, ofNoGroup);
         sender.send(new Envelope(new MemberId(0xc), 2, ofNoGroup));
-        CompletionStage<Void> upload =
-                sender.sendSnapshot(snapshot(3), SnapshotSource.of(ByteString.EMPTY));
+        CompletionStage<Void> upload = sender.sendSnapshot(snapshot(3), SnapshotSource.of(ByteString.EMPTY));
 
         assertThat(upload)
                 .failsWithin(TIMEOUT)

@@ -61,8 +61,8 @@ class PeerStateIT {
     @EnumSource
     void shouldFreeAllStateWhenRemotesExpire(Dialect dialect) throws Exception {
         // A remote expires after six stream timeouts.
-        try (TestMember staying = new TestMember(1, (lane, message) -> {}, builder -> withStore(builder, 1)
-                .streamTimeout(Duration.ofSeconds(1)))) {
+        try (TestMember staying = new TestMember(
+                1, (lane, message) -> {}, builder -> withStore(builder, 1).streamTimeout(Duration.ofSeconds(1)))) {
             long before = liveMemberIds();
             for (int id = 2; id < 2 + MEMBERS; id++) {
                 try (TestMember remote = member(id, false)) {
@@ -96,7 +96,9 @@ class PeerStateIT {
 
     private void sendSnapshot(TestMember from, TestMember to, long index) throws IOException {
         Message.Builder message =
-                TestMember.message(MessageType.MsgSnap, from.id().value(), to.id().value(), index).toBuilder();
+                TestMember.message(
+                        MessageType.MsgSnap, from.id().value(), to.id().value(), index)
+                        .toBuilder();
         message.getSnapshotBuilder().getMetadataBuilder().setTerm(1).setIndex(index);
         Path data = Files.write(directory.resolve("data"), new byte[100_000]);
         assertThat(from.transport().sendSnapshot(Envelope.of(message.build()), SnapshotSource.of(data)))
@@ -131,7 +133,8 @@ class PeerStateIT {
     }
 
     private static long instances(String histogram, String type) {
-        Matcher row = Pattern.compile("(\\d+) +\\d+ +" + Pattern.quote(type) + "\\s").matcher(histogram);
+        Matcher row =
+                Pattern.compile("(\\d+) +\\d+ +" + Pattern.quote(type) + "\\s").matcher(histogram);
         return row.find() ? Long.parseLong(row.group(1)) : 0;
     }
 }

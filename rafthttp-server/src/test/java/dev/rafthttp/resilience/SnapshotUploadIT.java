@@ -307,7 +307,8 @@ class SnapshotUploadIT {
             assertThat(retries).containsOnlyOnce("INBOUND DAMAGED", "OUTBOUND DAMAGED");
             assertThat(encoding(follower).checksumMismatches()).isOne();
             assertThat(log.warnings())
-                    .anyMatch(line -> line.contains("(damaged)") && line.contains("checksum mismatch (part at offset 0"));
+                    .anyMatch(
+                            line -> line.contains("(damaged)") && line.contains("checksum mismatch (part at offset 0"));
         }
     }
 

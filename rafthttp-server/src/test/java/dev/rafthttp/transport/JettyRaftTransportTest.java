@@ -162,8 +162,8 @@ class JettyRaftTransportTest {
                 });
 
                 await().during(Duration.ofMillis(200))
-                        .untilAsserted(
-                                () -> assertThat(waiting).isNotEmpty().allMatch(name -> name.equals("server selector 0")));
+                        .untilAsserted(() ->
+                                assertThat(waiting).isNotEmpty().allMatch(name -> name.equals("server selector 0")));
             } finally {
                 released.countDown();
             }

@@ -106,7 +106,11 @@ class RelayOutageIT {
             startAndAwaitC().close();
             awaitLine(log, "peer c has shut down", a, b);
 
-            assertThat(relayLines(log, Level.WARN)).singleElement().asString().startsWith("peer c ").endsWith("; retrying");
+            assertThat(relayLines(log, Level.WARN))
+                    .singleElement()
+                    .asString()
+                    .startsWith("peer c ")
+                    .endsWith("; retrying");
             assertThat(relayLines(log, Level.INFO))
                     .filteredOn(line -> line.startsWith("connected to peer c after"))
                     .hasSize(1);

@@ -153,16 +153,18 @@ class UplinkEncodingIT {
         otherRelay.start();
         JettyRaftTransport b = member(B, A, frontendOfA, new RecordingCallback());
         relay(B, uplinkOfB, otherRelay.urls().get(0), b.urls().get(0), PeerEncoding.DEFAULT);
-        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(events)
-                .filteredOn(PeerEvent.StreamOpened.class::isInstance)
-                .hasSizeGreaterThanOrEqualTo(2));
+        await().atMost(TIMEOUT)
+                .untilAsserted(() -> assertThat(events)
+                        .filteredOn(PeerEvent.StreamOpened.class::isInstance)
+                        .hasSizeGreaterThanOrEqualTo(2));
 
         ((Relay) running.remove(0)).close();
 
-        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(events)
-                .filteredOn(PeerEvent.StreamClosed.class::isInstance)
-                .hasSizeGreaterThanOrEqualTo(2)
-                .noneMatch(event -> ((PeerEvent.StreamClosed) event).cause() instanceof GracefulClose));
+        await().atMost(TIMEOUT)
+                .untilAsserted(() -> assertThat(events)
+                        .filteredOn(PeerEvent.StreamClosed.class::isInstance)
+                        .hasSizeGreaterThanOrEqualTo(2)
+                        .noneMatch(event -> ((PeerEvent.StreamClosed) event).cause() instanceof GracefulClose));
     }
 
     private <T extends AutoCloseable> T closeLater(T opened) {

@@ -344,8 +344,7 @@ class UploadIT {
                         .build())
                 .build();
 
-        assertThat(evil.sendSnapshot(
-                        Envelope.of(termAsBytes), SnapshotSource.of(ByteString.copyFrom(new byte[1]))))
+        assertThat(evil.sendSnapshot(Envelope.of(termAsBytes), SnapshotSource.of(ByteString.copyFrom(new byte[1]))))
                 .failsWithin(Duration.ofMinutes(1))
                 .withThrowableThat()
                 .withMessageContaining("wrong wire type");

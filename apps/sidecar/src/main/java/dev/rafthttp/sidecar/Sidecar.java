@@ -108,9 +108,7 @@ public final class Sidecar implements Service {
             Incoming incoming = new Incoming(member, instruments, internals, peers);
             Attachment attachment = new Attachment(internals, peers, outgoing, incoming, sessionThreads, clock);
             node = new NodeCallback.Node(
-                    peers,
-                    attachment,
-                    new OutgoingSnapshots(internals, outgoing, store, progress, sessionThreads));
+                    peers, attachment, new OutgoingSnapshots(internals, outgoing, store, progress, sessionThreads));
         } catch (RuntimeException e) {
             directories.close();
             throw e instanceof UncheckedIOException ? new CannotRunException(String.valueOf(e.getMessage()), e) : e;

@@ -127,9 +127,10 @@ class SidecarTlsIT extends SidecarPair {
         // client's certificate.
         PeerTls untrusted = new TestCa("other").mutual(directory, "untrusted", "127.0.0.1");
         SSLContext context = TlsMaterial.load(PeerTls.mutual(
-                untrusted.certFile(),
-                untrusted.keyFile(),
-                filesA.trustedCaFile().orElseThrow())).newContext();
+                        untrusted.certFile(),
+                        untrusted.keyFile(),
+                        filesA.trustedCaFile().orElseThrow()))
+                .newContext();
         HttpRequest request =
                 HttpRequest.newBuilder(secureA.resolve("/raft/probing")).build();
 
@@ -143,7 +144,8 @@ class SidecarTlsIT extends SidecarPair {
     @Test
     void shouldCountImpersonationAttempts() throws Exception {
         startA();
-        SSLContext other = TlsMaterial.load(ca.mutual(directory, "other", "192.0.2.9")).newContext();
+        SSLContext other =
+                TlsMaterial.load(ca.mutual(directory, "other", "192.0.2.9")).newContext();
         HttpRequest request = HttpRequest.newBuilder(secureA.resolve("/raft"))
                 .header("X-Server-From", "b")
                 .header("X-Etcd-Cluster-ID", "cafe")
@@ -211,8 +213,8 @@ class SidecarTlsIT extends SidecarPair {
     }
 
     private X509Certificate certificateOfA() throws Exception {
-        try (SSLSocket socket =
-                (SSLSocket) TlsMaterial.load(filesA).newContext().getSocketFactory().createSocket("127.0.0.1", secureA.getPort())) {
+        try (SSLSocket socket = (SSLSocket)
+                TlsMaterial.load(filesA).newContext().getSocketFactory().createSocket("127.0.0.1", secureA.getPort())) {
             return (X509Certificate) socket.getSession().getPeerCertificates()[0];
         }
     }

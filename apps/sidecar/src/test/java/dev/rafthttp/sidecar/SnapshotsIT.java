@@ -215,8 +215,7 @@ class SnapshotsIT extends SidecarPair {
         library.send(toA(SMALL));
         sender().fetch(sender().nextOffer(), OutputStream.nullOutputStream(), "too old");
         assertThat(libraryReports.take()).isEqualTo(SnapshotStatus.FAILURE);
-        CompletionStage<Void> sent =
-                library.sendSnapshot(Envelope.of(toA(BARE)), SnapshotSource.of(DATA));
+        CompletionStage<Void> sent = library.sendSnapshot(Envelope.of(toA(BARE)), SnapshotSource.of(DATA));
 
         assertThat(fetch(sender(), sender().nextOffer())).isEqualTo(DATA);
         assertThat(sent).succeedsWithin(AWAIT_TIMEOUT);

@@ -337,8 +337,7 @@ class SidecarClientTest {
     void shouldCloseDataAndReportOnceWhenSnapshotEndsEarly(String how) throws Exception {
         Wire sidecar = connect();
         GeneratedData endless = new GeneratedData(1, Long.MAX_VALUE);
-        CompletableFuture<Void> sent = client.sendSnapshot(
-                Envelope.of(message(MsgSnap, 1)), endless, -1);
+        CompletableFuture<Void> sent = client.sendSnapshot(Envelope.of(message(MsgSnap, 1)), endless, -1);
         Wire transfer = new Wire();
 
         switch (how) {
@@ -360,8 +359,7 @@ class SidecarClientTest {
         InputStream unreadable = InputStream.nullInputStream();
         unreadable.close();
 
-        CompletableFuture<Void> sent =
-                client.sendSnapshot(Envelope.of(message(MsgSnap, 1)), unreadable, 1);
+        CompletableFuture<Void> sent = client.sendSnapshot(Envelope.of(message(MsgSnap, 1)), unreadable, 1);
 
         assertThat(new Wire().in.read()).as("end of stream").isEqualTo(-1);
         assertThatThrownBy(sent::join).hasRootCauseMessage("Stream closed");

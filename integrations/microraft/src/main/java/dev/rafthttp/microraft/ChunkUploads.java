@@ -114,13 +114,12 @@ final class ChunkUploads {
 
     private void start(RaftEndpoint to, Upload upload) {
         // Failures are logged by the transport.
-        uploader.apply(upload.message, SnapshotSource.of(upload.data))
-                .whenComplete((done, failure) -> {
-                    Upload waiting = pollNext(to);
-                    if (waiting != null) {
-                        start(to, waiting);
-                    }
-                });
+        uploader.apply(upload.message, SnapshotSource.of(upload.data)).whenComplete((done, failure) -> {
+            Upload waiting = pollNext(to);
+            if (waiting != null) {
+                start(to, waiting);
+            }
+        });
     }
 
     private static Upload split(Key key, Message whole) throws IOException {

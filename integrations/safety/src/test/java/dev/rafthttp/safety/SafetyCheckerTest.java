@@ -426,7 +426,9 @@ class SafetyCheckerTest {
         saw(append(A, C, 2, 1, 1, entry(2, 2, "a")).setVote(A).setCommit(2));
         saw(append(B, C, 2, 1, 1, entry(2, 2, "b")).setVote(B).setCommit(2));
 
-        assertThat(violations).extracting(SafetyViolation::property).containsExactly(SafetyProperty.LEADER_COMPLETENESS);
+        assertThat(violations)
+                .extracting(SafetyViolation::property)
+                .containsExactly(SafetyProperty.LEADER_COMPLETENESS);
     }
 
     private void leadsGroup(long group, long replica) {

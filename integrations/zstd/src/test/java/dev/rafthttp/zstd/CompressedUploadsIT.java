@@ -118,8 +118,7 @@ class CompressedUploadsIT {
             }
         };
         InputStream half = new SequenceInputStream(new ByteArrayInputStream(text, 0, BYTES / 2), failing);
-        assertThat(send(TestSnapshots.readOnce(half, BYTES)))
-                .failsWithin(TIMEOUT);
+        assertThat(send(TestSnapshots.readOnce(half, BYTES))).failsWithin(TIMEOUT);
         long first = encoding().bytesBefore();
 
         assertThat(deliver(text).bytesBefore() - first).isPositive().isLessThanOrEqualTo(CONTENT_BYTES - BYTES / 3);

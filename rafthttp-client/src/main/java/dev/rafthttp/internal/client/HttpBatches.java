@@ -129,7 +129,9 @@ final class HttpBatches implements BatchSender.Transport {
                     outcome.rejected(checksumError.get());
                     return;
                 }
-                ResponseErrors.announcedVersion(response).map(PeerEvent.VersionAnnounced::new).ifPresent(peer.events()::emit);
+                ResponseErrors.announcedVersion(response)
+                        .map(PeerEvent.VersionAnnounced::new)
+                        .ifPresent(peer.events()::emit);
                 peer.limitsAnnounced(StreamLimits.parse(response.getHeaders()::get));
                 reader = Incarnation.of(response.getHeaders()::get);
 

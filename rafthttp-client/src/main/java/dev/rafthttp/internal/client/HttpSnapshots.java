@@ -140,9 +140,12 @@ final class HttpSnapshots implements SnapshotClient {
             return;
         }
         if (status < HttpStatus.OK_200 || isSuccess(uploadRequest, response)) {
-            outcome.failed(0, new PeerUnreachableException(
-                    "peer " + peerId + " cannot be reached at " + url + ": " + Failures.brief(result.getFailure()),
-                    result.getFailure()));
+            outcome.failed(
+                    0,
+                    new PeerUnreachableException(
+                            "peer " + peerId + " cannot be reached at " + url + ": "
+                                    + Failures.brief(result.getFailure()),
+                            result.getFailure()));
             return;
         }
         RaftTransportException cause = ResponseErrors.ofPost(headers.cluster(), peerId, url, response, text.toString());
@@ -171,8 +174,10 @@ final class HttpSnapshots implements SnapshotClient {
                         default -> Status.DONE;
                     });
         } catch (IllegalArgumentException e) {
-            outcome.failed(0, new PeerUnreachableException(
-                    "invalid upload response from peer " + peerId + " at " + url + ": " + e.getMessage(), e));
+            outcome.failed(
+                    0,
+                    new PeerUnreachableException(
+                            "invalid upload response from peer " + peerId + " at " + url + ": " + e.getMessage(), e));
         }
     }
 }

@@ -95,8 +95,7 @@ final class PushStream implements DialedStream, StreamSink {
         Request prepared = offer.isStandby()
                 ? http.newRequest(url).tag(peer.id()).headers(headers)
                 : headers.prepare(http.newRequest(url), peer);
-        request = new AbortableRequest(prepared
-                .method(HttpMethod.POST)
+        request = new AbortableRequest(prepared.method(HttpMethod.POST)
                 .path(Protocol.pushPath(type))
                 .headers(headers::addSequence)
                 .headers(fields -> fields.put(Protocol.RAFT_TO, peer.id().toString())
@@ -137,8 +136,8 @@ final class PushStream implements DialedStream, StreamSink {
     @Override
     public void dialTimedOut(long timeoutMillis) {
         if (attached == null && !ended.get()) {
-            close(new PeerUnreachableException("peer " + peer.id() + " at " + url + " did not accept the stream within "
-                    + timeoutMillis + " ms"));
+            close(new PeerUnreachableException(
+                    "peer " + peer.id() + " at " + url + " did not accept the stream within " + timeoutMillis + " ms"));
         }
     }
 
@@ -171,7 +170,9 @@ final class PushStream implements DialedStream, StreamSink {
             close(ResponseErrors.ofStream(cluster, peer.id(), url, response, ""));
             return;
         }
-        ResponseErrors.announcedVersion(response).map(PeerEvent.VersionAnnounced::new).ifPresent(peer.events()::emit);
+        ResponseErrors.announcedVersion(response)
+                .map(PeerEvent.VersionAnnounced::new)
+                .ifPresent(peer.events()::emit);
 
         isProxied = response.getHeaders().contains(Protocol.PROXIED, "true");
         InterimResponses.proceed(response.getRequest());

@@ -35,7 +35,8 @@ class CoupledDialTest {
     private final RecordingCoupler coupler = new RecordingCoupler();
     private final RecordingCallback raft = new RecordingCallback();
     private final ScriptedPeer peer;
-    private final TransportRuntime runtime = new TransportRuntime(pullConfig().build(), raft, List.of(coupler), coupler);
+    private final TransportRuntime runtime =
+            new TransportRuntime(pullConfig().build(), raft, List.of(coupler), coupler);
     private final PeerManager manager = new PeerManager(runtime);
 
     CoupledDialTest() throws IOException {

@@ -129,8 +129,8 @@ class ForeignServerTest extends DialFixture {
         start(config(), peer.url());
 
         manager.send(snapshot(1));
-        CompletionStage<Void> sent = manager.sendSnapshot(
-                Envelope.of(snapshot(2)), SnapshotSource.of(ByteString.copyFrom(new byte[10])));
+        CompletionStage<Void> sent =
+                manager.sendSnapshot(Envelope.of(snapshot(2)), SnapshotSource.of(ByteString.copyFrom(new byte[10])));
 
         assertThat(sent)
                 .failsWithin(Duration.ofSeconds(30))
@@ -178,8 +178,7 @@ class ForeignServerTest extends DialFixture {
             if (request.equals(POST)) {
                 manager.send(snapshot(1));
             } else if (request.equals(SNAPSHOT)) {
-                manager.sendSnapshot(
-                                Envelope.of(snapshot(1)), SnapshotSource.of(ByteString.copyFrom(new byte[1])))
+                manager.sendSnapshot(Envelope.of(snapshot(1)), SnapshotSource.of(ByteString.copyFrom(new byte[1])))
                         .exceptionally(failure -> null)
                         .toCompletableFuture()
                         .join();

@@ -620,8 +620,8 @@ class PeerManagerTest {
         configure(Transports.pullConfig().peerDialect(dialect));
         manager.addPeer(REMOTE, List.of(peer.url()));
         manager.start();
-        CompletionStage<Void> snapshot = manager.sendSnapshot(
-                Envelope.of(snapshot(1)), SnapshotSource.of(ByteString.copyFrom(new byte[10])));
+        CompletionStage<Void> snapshot =
+                manager.sendSnapshot(Envelope.of(snapshot(1)), SnapshotSource.of(ByteString.copyFrom(new byte[10])));
         String stream = dialect == Dialect.PUSH ? ScriptedPeer.STREAM_MESSAGE : ScriptedPeer.PULL_MESSAGE;
         await().until(() -> !peer.requests(stream).isEmpty()
                 && !peer.requests(ScriptedPeer.SNAPSHOT).isEmpty());

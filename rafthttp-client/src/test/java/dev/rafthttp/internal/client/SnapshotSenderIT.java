@@ -375,9 +375,7 @@ class SnapshotSenderIT {
                         100_001,
                         "snapshot data is truncated: expected 100001 bytes, read 100000"),
                 Arguments.of(
-                        TestSnapshotData.of(100_000),
-                        65_536,
-                        "snapshot data exceeds its declared size of 65536 bytes"),
+                        TestSnapshotData.of(100_000), 65_536, "snapshot data exceeds its declared size of 65536 bytes"),
                 Arguments.of(TestSnapshotData.of(1), 0, "snapshot data exceeds its declared size of 0 bytes"),
                 Arguments.of(TestSnapshotData.failing(100_000, new IOException("disk error")), 100_000, "disk error"),
                 Arguments.of(

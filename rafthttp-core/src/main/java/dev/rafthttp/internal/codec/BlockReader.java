@@ -6,7 +6,6 @@ import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.spi.Compression;
-import dev.rafthttp.spi.Compression.Decompressor;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Objects;

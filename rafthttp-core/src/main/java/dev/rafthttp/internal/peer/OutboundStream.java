@@ -537,7 +537,9 @@ public final class OutboundStream {
         while (!snapshots.isEmpty() && snapshots.element().number <= ack.delivered() + ack.rejected()) {
             events.emit(new PeerEvent.SnapshotReported(
                     snapshots.remove().envelope,
-                    hasRejections ? Optional.of("the peer rejected one or more messages on the stream") : Optional.empty()));
+                    hasRejections
+                            ? Optional.of("the peer rejected one or more messages on the stream")
+                            : Optional.empty()));
         }
     }
 

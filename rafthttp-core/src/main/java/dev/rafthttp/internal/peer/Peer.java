@@ -107,7 +107,8 @@ public final class Peer {
         this.remote = remote;
         this.urls = new UrlPicker(urls);
         this.requests = environment.memory().requests().newShare(id);
-        this.unauthenticatedRequests = environment.memory().unauthenticatedRequests().newShare(id);
+        this.unauthenticatedRequests =
+                environment.memory().unauthenticatedRequests().newShare(id);
         this.events = new PeerEvents(
                 config,
                 id,
@@ -321,9 +322,9 @@ public final class Peer {
         Runnable attach = () -> {
             stats().batched(type, sink instanceof BatchSender);
             stats().negotiated(
-                    type.lane(),
-                    extensions.hasChecksums(),
-                    extensions.compression().map(Compression::name));
+                            type.lane(),
+                            extensions.hasChecksums(),
+                            extensions.compression().map(Compression::name));
             writer(type).attach(stream);
         };
         if (dial == null || Stages.isDone(dial.turn())) {

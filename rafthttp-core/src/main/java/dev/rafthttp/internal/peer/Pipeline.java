@@ -61,9 +61,7 @@ final class Pipeline {
                 config.capacities().pipelineQueue(),
                 clock::nanoTime,
                 (envelope, reason) -> events.dropped(
-                        Lane.PIPELINE,
-                        envelope,
-                        reason == DropReason.QUEUE_FULL ? DropReason.NO_ROUTE : reason));
+                        Lane.PIPELINE, envelope, reason == DropReason.QUEUE_FULL ? DropReason.NO_ROUTE : reason));
         this.maxInFlight = config.capacities().pipelineInFlight();
         this.poster = poster;
         this.urls = urls;
@@ -125,7 +123,8 @@ final class Pipeline {
             // Count the message as in flight before dequeuing it, so that a concurrent status query cannot miss it.
             inFlight.incrementAndGet();
             CompletableFuture<Throwable> aborted = new CompletableFuture<>();
-            MessageQueue.Dequeued dequeued = queue.poll(0, bulkInFlight < Math.max(1, maxInFlight - 1), aborted::complete);
+            MessageQueue.Dequeued dequeued =
+                    queue.poll(0, bulkInFlight < Math.max(1, maxInFlight - 1), aborted::complete);
             if (dequeued == null) {
                 inFlight.decrementAndGet();
                 break;

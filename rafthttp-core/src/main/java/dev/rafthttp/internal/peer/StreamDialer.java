@@ -121,7 +121,8 @@ final class StreamDialer {
         if (current != null) {
             mode = mode == Mode.ON_REQUEST ? Mode.REQUESTED : mode;
         } else if (mode != Mode.CLOSED
-                && (peer.dialect() == Dialect.PUSH || environment.node().recipient().isAttached())) {
+                && (peer.dialect() == Dialect.PUSH
+                        || environment.node().recipient().isAttached())) {
             redialTimer.cancel();
             try {
                 dialCurrent(policy.initial(), null);

@@ -360,7 +360,8 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         long silence = silenceNanos(nowNanos);
         if (mayClose && silence >= events.health().detector().closeNanos(timeoutNanos)) {
             close(new PeerUnreachableException("no data for " + TimeUnit.NANOSECONDS.toMillis(silence) + " ms"));
-        } else if (mayClose && nowNanos - inputMark.nanos >= events.health().detector().closeNanos(SECOND_NANOS)) {
+        } else if (mayClose
+                && nowNanos - inputMark.nanos >= events.health().detector().closeNanos(SECOND_NANOS)) {
             close(new MemoryLimitException("large message arrived too slowly: the transfer rate fell below "
                     + LogText.size(minRate) + "/s while other streams were waiting for memory"));
         }

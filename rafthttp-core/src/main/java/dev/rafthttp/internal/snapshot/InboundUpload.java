@@ -337,8 +337,7 @@ final class InboundUpload {
     private void handOver() {
         // Charge the memory to the quota for unauthenticated clients, because without TLS any client can impersonate
         // the sender.
-        Quota.Charge charge =
-                environment.memory().unauthenticatedRequests().open();
+        Quota.Charge charge = environment.memory().unauthenticatedRequests().open();
         StagedSnapshot staged = staging.get();
         CompletionStage<Void> outcome;
         try {

@@ -15,7 +15,8 @@ record SnapshotContent(ByteString prefix, SourceReader data, ByteString suffix) 
 
     /** An upload ends with the message, so that it can resume even if Raft resends the data with another message. */
     static SnapshotContent ofUpload(Message message, SourceReader data) {
-        return new SnapshotContent(ByteString.EMPTY, data, message.toByteString().concat(lengthOf(message)));
+        return new SnapshotContent(
+                ByteString.EMPTY, data, message.toByteString().concat(lengthOf(message)));
     }
 
     private static ByteString lengthOf(Message message) {

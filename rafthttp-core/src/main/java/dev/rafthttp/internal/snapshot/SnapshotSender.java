@@ -106,7 +106,8 @@ public final class SnapshotSender {
 
     /** Returns the number of slots, which is reduced if all peers together could use over a third of the budget. */
     private long slots() {
-        long affordable = environment.memory().maxBytes() / 3 / environment.memory().peers() / TRANSFER_BYTES;
+        long affordable =
+                environment.memory().maxBytes() / 3 / environment.memory().peers() / TRANSFER_BYTES;
         return Math.max(1, Math.min(environment.config().capacities().concurrentSnapshots(), affordable));
     }
 
@@ -228,8 +229,7 @@ public final class SnapshotSender {
                 return;
             }
             fallbackLog.warn(
-                    "{}; falling back to a single request without checksums, compression or resume support",
-                    problem);
+                    "{}; falling back to a single request without checksums, compression or resume support", problem);
             post();
         }
 

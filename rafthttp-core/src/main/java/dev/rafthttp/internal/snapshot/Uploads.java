@@ -148,8 +148,7 @@ public final class Uploads {
         }
         if (sender.isClosed()) {
             throw new SnapshotRejectedException(
-                    RejectionReason.SNAPSHOT_NOT_PROCESSED,
-                    "peer " + sender.id() + " has been removed");
+                    RejectionReason.SNAPSHOT_NOT_PROCESSED, "peer " + sender.id() + " has been removed");
         }
         Offer offer = (Offer) request;
         if (offer.group() != Envelope.NO_GROUP && !environment.config().groups()) {

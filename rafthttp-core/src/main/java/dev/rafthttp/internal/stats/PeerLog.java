@@ -43,11 +43,15 @@ final class PeerLog {
 
     void onEvent(PeerEvent event) {
         if (event instanceof PeerEvent.StreamFailed stream && stream.direction() == Direction.OUTBOUND) {
-            LOG.error("closing the {} after an unexpected error", name(stream.type(), stream.direction()), stream.cause());
+            LOG.error(
+                    "closing the {} after an unexpected error",
+                    name(stream.type(), stream.direction()),
+                    stream.cause());
         } else if (event instanceof PeerEvent.ProcessFailed failed && failed.lane() != Lane.PIPELINE) {
             // The failure of a posted message is logged with the response.
             String lane = failed.lane().label();
-            messages.warn("Raft failed to process {} from peer {} ({} lane)", failed.type(), peer, lane, failed.cause());
+            messages.warn(
+                    "Raft failed to process {} from peer {} ({} lane)", failed.type(), peer, lane, failed.cause());
         } else if (!health.isClosed()) {
             onLinkEvent(event);
         }
@@ -67,7 +71,10 @@ final class PeerLog {
         } else if (event instanceof PeerEvent.StreamClosed stream) {
             closed(stream);
         } else if (event instanceof PeerEvent.DialFailed dial && !dial.canceled()) {
-            LOG.debug("cannot dial the {} stream: {}", dial.type().label(), dial.cause().getMessage());
+            LOG.debug(
+                    "cannot dial the {} stream: {}",
+                    dial.type().label(),
+                    dial.cause().getMessage());
             outage.dialFailed(dial.type(), dial.cause());
         } else if (event instanceof PeerEvent.PostFailed post) {
             String line = "failed to send POST request to peer " + peer + ": " + Failures.brief(post.cause());

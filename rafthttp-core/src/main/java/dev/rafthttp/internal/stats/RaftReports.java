@@ -198,7 +198,8 @@ public final class RaftReports {
             } else if (event instanceof PeerEvent.SlowChanged changed && !health.isClosed()) {
                 slow(peer, changed.link());
             } else if (event instanceof PeerEvent.SnapshotReported result) {
-                snapshot(result.snapshot(), result.failure().isEmpty() ? SnapshotStatus.FINISH : SnapshotStatus.FAILURE);
+                snapshot(
+                        result.snapshot(), result.failure().isEmpty() ? SnapshotStatus.FINISH : SnapshotStatus.FAILURE);
             }
         }
 

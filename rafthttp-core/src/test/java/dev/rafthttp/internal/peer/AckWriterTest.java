@@ -86,7 +86,9 @@ class AckWriterTest {
     }
 
     private void accept(Consumer<Throwable> closed) {
-        receiver = bench.peer.inbound(StreamType.MESSAGE).accept(bench.peer.inbox().recipient(), new ScriptedInbound(closed), Duration.ofDays(1));
+        receiver = bench.peer
+                .inbound(StreamType.MESSAGE)
+                .accept(bench.peer.inbox().recipient(), new ScriptedInbound(closed), Duration.ofDays(1));
         acks = receiver.acknowledgeTo(out, CONFIG);
     }
 

@@ -18,8 +18,9 @@ class BatchReceiverTest {
     private static final int FRAME = STREAM.remaining() / 3;
 
     private final PeerBench bench = new PeerBench();
-    private final BatchReceiver receiver =
-            bench.peer.inbound(StreamType.MESSAGE).acceptBatches(bench.peer.inbox().recipient(), "one", new RequestId("process", 2), Extensions.NONE);
+    private final BatchReceiver receiver = bench.peer
+            .inbound(StreamType.MESSAGE)
+            .acceptBatches(bench.peer.inbox().recipient(), "one", new RequestId("process", 2), Extensions.NONE);
 
     /**
      * Posts a batch and returns a list that collects its outcomes. Each outcome is either a response with the number of
@@ -167,8 +168,15 @@ class BatchReceiverTest {
 
         bench.peer
                 .inbound(StreamType.MESSAGE)
-                .accept(bench.peer.inbox().recipient(), new ScriptedInbound(closed::add), PeerBench.MAX_SILENCE, earlier, Extensions.NONE);
-        BatchReceiver late = bench.peer.inbound(StreamType.MESSAGE).acceptBatches(bench.peer.inbox().recipient(), "late", earlier, Extensions.NONE);
+                .accept(
+                        bench.peer.inbox().recipient(),
+                        new ScriptedInbound(closed::add),
+                        PeerBench.MAX_SILENCE,
+                        earlier,
+                        Extensions.NONE);
+        BatchReceiver late = bench.peer
+                .inbound(StreamType.MESSAGE)
+                .acceptBatches(bench.peer.inbox().recipient(), "late", earlier, Extensions.NONE);
 
         assertThat(closed).hasSize(1);
         assertThat(late.isClosed()).isTrue();
@@ -178,7 +186,9 @@ class BatchReceiverTest {
 
     @Test
     void shouldReplaceStreamWhenRestartedPeerUsesLowerDialNumber() {
-        bench.peer.inbound(StreamType.MESSAGE).acceptBatches(bench.peer.inbox().recipient(), "new", new RequestId("restarted", 1), Extensions.NONE);
+        bench.peer
+                .inbound(StreamType.MESSAGE)
+                .acceptBatches(bench.peer.inbox().recipient(), "new", new RequestId("restarted", 1), Extensions.NONE);
 
         assertThat(receiver.isClosed()).isTrue();
     }

@@ -103,7 +103,11 @@ class FailureTest {
         Thread self = Thread.currentThread();
         self.setUncaughtExceptionHandler((thread, thrown) -> uncaught.add(thrown));
         try {
-            new RaftReports(throwing(RaftCallback.class, failure), Runnable::run, fixture.scheduler, TransportHooks.NONE)
+            new RaftReports(
+                            throwing(RaftCallback.class, failure),
+                            Runnable::run,
+                            fixture.scheduler,
+                            TransportHooks.NONE)
                     .unreachable(PeerBench.ID);
         } finally {
             self.setUncaughtExceptionHandler(null);
@@ -183,7 +187,8 @@ class FailureTest {
             send(peer, heartbeat(i));
         }
         assertThat(poster.posts()).hasSize(40);
-        StreamReceiver receiver = peer.inbound(StreamType.MESSAGE).accept(peer.inbox().recipient(), new ScriptedInbound(), Duration.ofSeconds(3));
+        StreamReceiver receiver = peer.inbound(StreamType.MESSAGE)
+                .accept(peer.inbox().recipient(), new ScriptedInbound(), Duration.ofSeconds(3));
         receiver.receive(PeerBench.frames(heartbeat(7), heartbeat(8)));
         receiver.close(new IOException("reset"));
         assertThat(fixture.raft.processed()).hasSize(2);

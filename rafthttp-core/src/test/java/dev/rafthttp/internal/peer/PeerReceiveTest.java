@@ -281,7 +281,9 @@ class PeerReceiveTest {
             throw full;
         });
 
-        assertThatThrownBy(() -> bench.peer.inbox().deliverPost(bench.peer.inbox().recipient(), heartbeat(1))).isSameAs(full);
+        assertThatThrownBy(
+                        () -> bench.peer.inbox().deliverPost(bench.peer.inbox().recipient(), heartbeat(1)))
+                .isSameAs(full);
         assertThat(bench.metrics.count("processFailed", Lane.PIPELINE, MessageType.MsgHeartbeat))
                 .isEqualTo(1);
     }
@@ -373,7 +375,8 @@ class PeerReceiveTest {
     void shouldDeliverUnknownMessageTypeOnlyWhenEnabled(boolean enabled) throws Exception {
         PeerBench bench = new PeerBench(config -> config.unknownTypes(enabled), false);
         Peer peer = bench.peer;
-        StreamReceiver receiver = peer.inbound(StreamType.MESSAGE).accept(peer.inbox().recipient(), new ScriptedInbound(), PeerBench.MAX_SILENCE);
+        StreamReceiver receiver = peer.inbound(StreamType.MESSAGE)
+                .accept(peer.inbox().recipient(), new ScriptedInbound(), PeerBench.MAX_SILENCE);
         // Message type 99 is undefined.
         Message unknown = Message.parseFrom(new byte[] {0x08, 99});
 

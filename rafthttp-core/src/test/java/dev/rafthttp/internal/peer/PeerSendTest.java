@@ -223,7 +223,8 @@ class PeerSendTest {
     void shouldDropQueuedMessagesWhenDialFails() {
         bench.send(heartbeat(1), heartbeat(2));
 
-        bench.peer.dialFailed(StreamType.MESSAGE, PeerBench.URL, new PeerUnreachableException("connection refused"), false);
+        bench.peer.dialFailed(
+                StreamType.MESSAGE, PeerBench.URL, new PeerUnreachableException("connection refused"), false);
         bench.settle();
 
         assertThat(bench.status(Lane.MESSAGE).dropped()).containsExactly(entry(DropReason.STREAM_LOST, 2L));
@@ -234,7 +235,8 @@ class PeerSendTest {
     void shouldRecordLastFailurePerLane() {
         assertThat(bench.status(Lane.MESSAGE).lastFailure()).isEmpty();
 
-        bench.peer.dialFailed(StreamType.MESSAGE, PeerBench.URL, new PeerUnreachableException("connection refused"), false);
+        bench.peer.dialFailed(
+                StreamType.MESSAGE, PeerBench.URL, new PeerUnreachableException("connection refused"), false);
         Instant dialFailedAt = bench.fixture.scheduler.now();
         assertThat(bench.status(Lane.MESSAGE).lastFailure())
                 .contains(new LaneFailure(dialFailedAt, "connection refused"));
@@ -304,7 +306,8 @@ class PeerSendTest {
 
     @Test
     void shouldReportUnreachableForEachFailureType() {
-        bench.peer.dialFailed(StreamType.MESSAGE, PeerBench.URL, new PeerUnreachableException("connection refused"), false);
+        bench.peer.dialFailed(
+                StreamType.MESSAGE, PeerBench.URL, new PeerUnreachableException("connection refused"), false);
         bench.settle();
         assertThat(bench.raft.unreachable()).hasSize(1);
 
@@ -315,7 +318,8 @@ class PeerSendTest {
         assertThat(bench.raft.unreachable()).hasSize(2);
 
         bench.fixture.scheduler.advance(Duration.ofSeconds(1));
-        bench.peer.dialFailed(StreamType.MESSAGE, PeerBench.URL, new PeerUnreachableException("connection refused"), false);
+        bench.peer.dialFailed(
+                StreamType.MESSAGE, PeerBench.URL, new PeerUnreachableException("connection refused"), false);
         bench.settle();
         assertThat(bench.raft.unreachable()).hasSize(2);
         bench.send(heartbeat(1));
@@ -442,12 +446,10 @@ class PeerSendTest {
         small.peer.close();
         small.send(app(3), heartbeat(3), snapshot(3));
 
-        Map<DropReason, Long> onStreams =
-                Map.of(DropReason.TOO_LARGE, 1L, DropReason.CLOSED, 1L);
+        Map<DropReason, Long> onStreams = Map.of(DropReason.TOO_LARGE, 1L, DropReason.CLOSED, 1L);
         assertThat(small.status(Lane.MSGAPP).dropped()).isEqualTo(onStreams);
         assertThat(small.status(Lane.MESSAGE).dropped()).isEqualTo(onStreams);
-        assertThat(small.status(Lane.PIPELINE).dropped())
-                .isEqualTo(Map.of(DropReason.CLOSED, 1L));
+        assertThat(small.status(Lane.PIPELINE).dropped()).isEqualTo(Map.of(DropReason.CLOSED, 1L));
     }
 
     @Test

@@ -27,7 +27,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the {@code quiet} extension with default timeouts by looping the peer's output back to its input. */
 class QuietStreamTest {
-    private static final Extensions QUIET = new Extensions(true, true, false, false, Optional.empty(), Optional.empty());
+    private static final Extensions QUIET =
+            new Extensions(true, true, false, false, Optional.empty(), Optional.empty());
 
     private TransportConfig config = PeerFixture.config(QuietStreamTest::defaults);
     private PeerBench bench = new PeerBench(QuietStreamTest::defaults, false);
@@ -184,7 +185,12 @@ class QuietStreamTest {
             bench.peer.writer(type).attach(stream);
             receiver = bench.peer
                     .inbound(type)
-                    .accept(bench.peer.inbox().recipient(), new ScriptedInbound(), config.timers().streamTimeout(), null, QUIET);
+                    .accept(
+                            bench.peer.inbox().recipient(),
+                            new ScriptedInbound(),
+                            config.timers().streamTimeout(),
+                            null,
+                            QUIET);
             AckWriter.Output output = (bytes, completion) -> {
                 acks++;
                 if (!isSilent) {

@@ -48,9 +48,7 @@ class RequestHistoryTest {
             highest = Math.max(highest, sequence);
             boolean isNew = highest - sequence < RequestHistory.WINDOW && seen.add(sequence);
 
-            assertThat(isNew("a", sequence))
-                    .as("number %d", sequence)
-                    .isEqualTo(isNew);
+            assertThat(isNew("a", sequence)).as("number %d", sequence).isEqualTo(isNew);
         }
     }
 

@@ -27,8 +27,9 @@ class SilentPeerTest {
     /** Opens etcd-dialect streams in both directions. */
     private StreamReceiver pull(PeerBench bench) {
         bench.peer.attach(StreamType.MESSAGE, sink, false);
-        StreamReceiver receiver =
-                bench.peer.inbound(StreamType.MESSAGE).accept(bench.peer.inbox().recipient(), new ScriptedInbound(closed::add), Duration.ofSeconds(5));
+        StreamReceiver receiver = bench.peer
+                .inbound(StreamType.MESSAGE)
+                .accept(bench.peer.inbox().recipient(), new ScriptedInbound(closed::add), Duration.ofSeconds(5));
         receiveHeartbeat(bench, receiver);
         return receiver;
     }

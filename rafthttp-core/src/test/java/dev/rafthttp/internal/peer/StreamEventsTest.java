@@ -61,7 +61,8 @@ class StreamEventsTest {
     }
 
     private StreamReceiver accept() {
-        return peer.inbound(StreamType.MESSAGE).accept(peer.inbox().recipient(), new ScriptedInbound(), Duration.ofSeconds(3));
+        return peer.inbound(StreamType.MESSAGE)
+                .accept(peer.inbox().recipient(), new ScriptedInbound(), Duration.ofSeconds(3));
     }
 
     @Test
@@ -76,7 +77,8 @@ class StreamEventsTest {
             @Override
             public void close(Throwable cause) {}
         };
-        StreamReceiver receiver = peer.inbound(StreamType.MESSAGE).accept(peer.inbox().recipient(), connection, Duration.ofSeconds(3));
+        StreamReceiver receiver =
+                peer.inbound(StreamType.MESSAGE).accept(peer.inbox().recipient(), connection, Duration.ofSeconds(3));
         ByteBuffer frames = PeerBench.frames(heartbeat(1));
 
         assertThat(receiver.receive(frames)).isFalse();

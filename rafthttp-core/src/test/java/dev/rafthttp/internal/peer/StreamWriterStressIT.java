@@ -71,7 +71,11 @@ class StreamWriterStressIT {
     private final CountingStats stats = new CountingStats(scheduler);
     private final PeerEnvironment environment = PeerFixture.environment(scheduler, threads);
     private final StreamWriter writer = new StreamWriter(
-            StreamType.MESSAGE, true, environment, new Mailbox(environment.writeScheduler()::executeUrgent), stats.path);
+            StreamType.MESSAGE,
+            true,
+            environment,
+            new Mailbox(environment.writeScheduler()::executeUrgent),
+            stats.path);
 
     @AfterEach
     void stop() {

@@ -73,7 +73,8 @@ class FairQueueTest {
     private Map<Long, Long> poll(long bytes) {
         Map<Long, Long> byGroup = new HashMap<>();
         for (long left = bytes; left > 0 && queue.messages() > 0; ) {
-            Envelope next = Objects.requireNonNull(queue.poll(Integer.MAX_VALUE, true)).envelope();
+            Envelope next =
+                    Objects.requireNonNull(queue.poll(Integer.MAX_VALUE, true)).envelope();
             byGroup.merge(next.group(), (long) next.message().getSerializedSize(), Long::sum);
             left -= next.message().getSerializedSize();
         }
@@ -254,7 +255,8 @@ class FairQueueTest {
             offer(1 + random.nextInt(random.nextBoolean() ? 5 : 100_000), 1 << random.nextInt(18));
             nanos += random.nextInt(200_000);
             if (random.nextInt(3) == 0) {
-                left.add(Objects.requireNonNull(queue.poll(Integer.MAX_VALUE, true)).envelope());
+                left.add(Objects.requireNonNull(queue.poll(Integer.MAX_VALUE, true))
+                        .envelope());
             }
         }
         while (queue.messages() > 0) {

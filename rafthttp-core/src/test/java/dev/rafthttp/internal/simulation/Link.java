@@ -173,7 +173,12 @@ final class Link implements PeerListener {
         } else if (event instanceof PeerEvent.StreamOpened stream) {
             openStreams += stream.direction() == Direction.OUTBOUND ? 1 : 0;
             checker.saw(
-                    Objects.requireNonNull(peer.status().lanes().get(stream.type().lane())).batched() ? "batches" : "stream");
+                    Objects.requireNonNull(peer.status()
+                                            .lanes()
+                                            .get(stream.type().lane()))
+                                    .batched()
+                            ? "batches"
+                            : "stream");
             owner.interleave();
         } else if (event instanceof PeerEvent.StreamClosed stream) {
             streamClosed(stream.direction(), stream.cause());

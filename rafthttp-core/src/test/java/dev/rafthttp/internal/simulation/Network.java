@@ -404,7 +404,12 @@ final class Network {
                 }
             };
             StreamReceiver receiver = sender.inbound(type)
-                    .accept(sender.inbox().recipient(), connection, far.owner.config.timers().streamTimeout(), dial, agreed);
+                    .accept(
+                            sender.inbox().recipient(),
+                            connection,
+                            far.owner.config.timers().streamTimeout(),
+                            dial,
+                            agreed);
             AckWriter acks = receiver.acknowledgeTo(far::write, far.owner.config);
             far.onClose(receiver::close);
             receive(far, receiver, () -> {
@@ -528,7 +533,8 @@ final class Network {
                     .or(() -> from.filter(known -> batch.position() == Batch.Position.FIRST)
                             .map(known -> {
                                 agreed = negotiate(client, server, isStandby);
-                                return known.inbound(type).acceptBatches(known.inbox().recipient(), id, dial, agreed);
+                                return known.inbound(type)
+                                        .acceptBatches(known.inbox().recipient(), id, dial, agreed);
                             }))
                     .ifPresentOrElse(
                             stream -> stream.receive(maybeCorrupt(batch), responder),
@@ -606,8 +612,11 @@ final class Network {
                 return;
             }
             try {
-                StreamReceiver receiver =
-                        peer.inbound(type).accept(peer.inbox().recipient(), near(), client.config.timers().readTimeout());
+                StreamReceiver receiver = peer.inbound(type)
+                        .accept(
+                                peer.inbox().recipient(),
+                                near(),
+                                client.config.timers().readTimeout());
                 receive(near(), receiver, () -> close(new EOFException("the peer ended the stream")));
                 receiver.begin();
                 opened(receiver::close);

@@ -23,8 +23,7 @@ import java.util.stream.Stream;
 final class Snapshots {
 
     /** Substrings of the error messages that the simulation is expected to trigger. */
-    private static final List<String> ERRORS =
-            List.of("not enough space", "was removed", "single post");
+    private static final List<String> ERRORS = List.of("not enough space", "was removed", "single post");
 
     private final World world;
     private final Checker checker;

@@ -56,7 +56,8 @@ class SnapshotUploadTest {
     private final UploadFixture receiver = new UploadFixture(QUOTA);
 
     private final Peer peer = receiver.newPeer();
-    private final SnapshotRateLimiter pacing = new SnapshotRateLimiter(receiver.environment.config(), receiver.member.scheduler);
+    private final SnapshotRateLimiter pacing =
+            new SnapshotRateLimiter(receiver.environment.config(), receiver.member.scheduler);
     private final SnapshotSender sender = new SnapshotSender(receiver.environment, peer, pacing, new Client());
     private final List<Part> parts = new ArrayList<>();
     private Predicate<UploadRequest> losesResponse = request -> false;
@@ -503,11 +504,8 @@ class SnapshotUploadTest {
     @CsvSource({"0, 1", "7, 0"})
     void shouldLogOnlyUngroupedSnapshotsAtInfoLevel(long group, int lines) {
         try (LogLines log = LogLines.named("dev.rafthttp.internal.snapshot")) {
-            CompletionStage<Boolean> outcome = sender.send(
-                    group,
-                    UploadFixture.message(1),
-                    SnapshotSource.of(data(1, 100)),
-                    false);
+            CompletionStage<Boolean> outcome =
+                    sender.send(group, UploadFixture.message(1), SnapshotSource.of(data(1, 100)), false);
             receiver.pass(ofSeconds(1));
 
             assertThat(outcome).isCompleted();

@@ -113,11 +113,7 @@ public class UploadsFuzzTest {
                     case "r" -> receiver.restart();
                     case "t" -> receiver.pass(Duration.ofSeconds(20));
                     default ->
-                        headers(
-                                        fields,
-                                        "Location",
-                                        UploadHeaders.OFFSET,
-                                        UploadHeaders.STORED_DIGEST)
+                        headers(fields, "Location", UploadHeaders.OFFSET, UploadHeaders.STORED_DIGEST)
                                 .accepted();
                 }
             } catch (IllegalArgumentException invalid) {

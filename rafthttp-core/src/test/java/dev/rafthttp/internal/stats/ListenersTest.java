@@ -40,10 +40,12 @@ class ListenersTest {
             peer.onEvent(new PeerEvent.Unreachable());
             peer.sent(Lane.MSGAPP, MessageType.MsgApp, 2, 10);
             peer.received(Lane.MSGAPP, MessageType.MsgApp, 3, 10);
-            Envelope append = new Envelope(PEER, 0, Message.newBuilder().setType(MessageType.MsgApp).build());
+            Envelope append = new Envelope(
+                    PEER, 0, Message.newBuilder().setType(MessageType.MsgApp).build());
             listeners
                     .forUnknown(PEER)
-                    .onEvent(new PeerEvent.Dropped(Direction.OUTBOUND, Lane.MSGAPP, append, DropReason.UNKNOWN_PEER, ""));
+                    .onEvent(new PeerEvent.Dropped(
+                            Direction.OUTBOUND, Lane.MSGAPP, append, DropReason.UNKNOWN_PEER, ""));
 
             assertThat(log.all()).hasSize(1);
         }

@@ -47,9 +47,7 @@ class OutageLogTest {
         outages.reached();
 
         assertThat(lines())
-                .containsExactly(
-                        "WARN connection refused; retrying",
-                        "INFO connected to peer b after 4000 ms");
+                .containsExactly("WARN connection refused; retrying", "INFO connected to peer b after 4000 ms");
     }
 
     @Test

@@ -24,7 +24,8 @@ class RaftReportsTest {
 
     private final PeerFixture fixture = new PeerFixture();
     private final List<Runnable> tasks = new ArrayList<>();
-    private final RaftReports reports = new RaftReports(fixture.raft, tasks::add, fixture.scheduler, TransportHooks.NONE);
+    private final RaftReports reports =
+            new RaftReports(fixture.raft, tasks::add, fixture.scheduler, TransportHooks.NONE);
 
     @Test
     void shouldReportInOrderOnOneThreadWhenAllPeersFail() {

@@ -196,16 +196,15 @@ public final class ConnectionLimiter implements Connection.Listener {
             if (existing != null) {
                 return existing;
             }
-            tracked = new TrackedConnection(endPoint, addressOf(endPoint.getRemoteSocketAddress()), nanoTime.getAsLong());
+            tracked =
+                    new TrackedConnection(endPoint, addressOf(endPoint.getRemoteSocketAddress()), nanoTime.getAsLong());
             register(tracked);
             unauthenticated.add(tracked);
             Set<TrackedConnection> sameAddress =
                     unauthenticatedByAddress.computeIfAbsent(tracked.address, any -> new LinkedHashSet<>());
             sameAddress.add(tracked);
             boolean isAddressFull = sameAddress.size() > limits.perAddress();
-            if (!isAddressFull
-                    && unauthenticated.size() <= limits.unauthenticated()
-                    && all.size() <= limits.total()) {
+            if (!isAddressFull && unauthenticated.size() <= limits.unauthenticated() && all.size() <= limits.total()) {
                 scheduleTick();
                 return tracked;
             }
@@ -327,9 +326,7 @@ public final class ConnectionLimiter implements Connection.Listener {
                 return true;
             }
             Set<TrackedConnection> connections = byOwner.getOrDefault(owner, Set.of());
-            int limit = isProcessLimitExceeded()
-                    ? AccessLimits.MIN_CONNECTIONS_PER_MEMBER
-                    : limits.perOwner();
+            int limit = isProcessLimitExceeded() ? AccessLimits.MIN_CONNECTIONS_PER_MEMBER : limits.perOwner();
             if (connections.size() >= limit) {
                 unused = connections.stream().filter(each -> !each.isInUse()).findFirst();
                 if (unused.isEmpty()) {

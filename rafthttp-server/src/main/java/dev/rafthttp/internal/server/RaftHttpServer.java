@@ -67,7 +67,10 @@ public final class RaftHttpServer implements AutoCloseable {
      * @param addresses the listen addresses; port 0 selects an ephemeral port
      */
     public RaftHttpServer(
-            TransportRuntime runtime, ConnectorFactory factory, RaftServlets servlets, List<InetSocketAddress> addresses) {
+            TransportRuntime runtime,
+            ConnectorFactory factory,
+            RaftServlets servlets,
+            List<InetSocketAddress> addresses) {
         this.runtime = runtime;
         this.config = runtime.environment().config();
         this.servlets = servlets;
@@ -75,8 +78,8 @@ public final class RaftHttpServer implements AutoCloseable {
         this.addresses = List.copyOf(addresses);
         this.connectors = config.tlsContext()
                 .filter(context -> !config.isListenerPlain())
-                .map(context ->
-                        new PeerConnectors(factory, http(), idleTimeout(config), config.access(), context, clock::nanoTime))
+                .map(context -> new PeerConnectors(
+                        factory, http(), idleTimeout(config), config.access(), context, clock::nanoTime))
                 .orElseGet(() -> new PeerConnectors(
                         factory,
                         http(),

@@ -52,7 +52,9 @@ final class RejectedBody {
             guard.reject(exchange, rejection, () -> Exchanges.complete(exchange));
             return;
         }
-        guard.reject(exchange, rejection,
+        guard.reject(
+                exchange,
+                rejection,
                 () -> read.accept(linger(exchange, environment.scheduler(), () -> Exchanges.complete(exchange))));
     }
 

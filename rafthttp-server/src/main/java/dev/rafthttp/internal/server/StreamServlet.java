@@ -115,7 +115,13 @@ final class StreamServlet extends HttpServlet {
             if (batch.position() == Batch.Position.FIRST) {
                 ServletStreamRequest.announce(peer, stream.get().extensions(), response);
             }
-            BatchPost.read(environment, guard, request, batch, stream.get(), peer.requests().open());
+            BatchPost.read(
+                    environment,
+                    guard,
+                    request,
+                    batch,
+                    stream.get(),
+                    peer.requests().open());
         } else if (batch.position() != Batch.Position.FIRST) {
             throw new RejectedException(RejectionReason.UNKNOWN_STREAM, "unknown or replaced stream " + batch.id());
         }

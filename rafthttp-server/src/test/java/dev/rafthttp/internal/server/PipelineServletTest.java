@@ -484,8 +484,8 @@ class PipelineServletTest {
 
             await().until(() -> member.received.usedBytes() > 0);
             assertThat(member.find(ReceivingMember.PEER)
-                .orElseThrow()
-                .requests()
+                            .orElseThrow()
+                            .requests()
                             .usedBytes())
                     .isZero();
         }
@@ -517,8 +517,7 @@ class PipelineServletTest {
     @Test
     void shouldNotBlockThreadsOnSlowBodies() throws Exception {
         member.close();
-        member = new ReceivingMember(
-                builder -> builder.access(new AccessLimits(4096, 1024, Duration.ofMinutes(1), 0)));
+        member = new ReceivingMember(builder -> builder.access(new AccessLimits(4096, 1024, Duration.ofMinutes(1), 0)));
         List<ScriptedPeer> slow = new ArrayList<>();
         try {
             // Open more posts than the pool has threads.

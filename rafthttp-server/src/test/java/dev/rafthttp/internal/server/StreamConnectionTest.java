@@ -15,11 +15,10 @@ class StreamConnectionTest {
     private final List<String> events = new ArrayList<>();
     private final ReceivingMember member = new ReceivingMember();
     private Runnable whileClosing = () -> {};
-    private final StreamConnection connection = new StreamConnection(
-            () -> {
-                whileClosing.run();
-                events.add("closed");
-            });
+    private final StreamConnection connection = new StreamConnection(() -> {
+        whileClosing.run();
+        events.add("closed");
+    });
 
     @AfterEach
     void close() {

@@ -106,7 +106,9 @@ class StreamRenewalTest {
     @Test
     void shouldOmit100ContinueForHaproxy() throws IOException {
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
-            peer.send(Request.stream(StreamType.MESSAGE).with("x-rafthttp-incarnation", "a").bytes());
+            peer.send(Request.stream(StreamType.MESSAGE)
+                    .with("x-rafthttp-incarnation", "a")
+                    .bytes());
 
             ResponseHeaders first = peer.readHeaders();
             assertThat(first.status()).isEqualTo(200);

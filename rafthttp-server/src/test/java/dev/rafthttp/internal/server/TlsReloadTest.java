@@ -62,10 +62,7 @@ class TlsReloadTest {
                 TestConfig.of(new MemberId(1), new ClusterId(0xcafe)).tls(files));
         runtime = new TransportRuntime(config, new RecordingCallback(), List.of(), TransportHooks.NONE);
         server = new RaftHttpServer(
-                runtime,
-                ConnectorFactory.DEFAULT,
-                member.servlets(),
-                List.of(new InetSocketAddress("127.0.0.1", 0)));
+                runtime, ConnectorFactory.DEFAULT, member.servlets(), List.of(new InetSocketAddress("127.0.0.1", 0)));
         runtime.start();
         server.bind();
         server.start();

@@ -168,7 +168,8 @@ class TrustChangesIT {
 
         apply(Change.MOVED);
 
-        for (Request request : List.of(Request.batch(0, 0), Request.firstBatch(), Request.stream(Protocol.PUSH_MESSAGE_PATH))) {
+        for (Request request :
+                List.of(Request.batch(0, 0), Request.firstBatch(), Request.stream(Protocol.PUSH_MESSAGE_PATH))) {
             try (ScriptedPeer peer = send(old, request)) {
                 assertThat(peer.readResponse().body()).startsWith("certificate belongs to another member");
             }

@@ -56,7 +56,8 @@ final class Paced implements Callable<Integer> {
             received.add();
         })) {
             MsgApps messages = new MsgApps(Link.RECEIVER, 1, load.size());
-            // Warm up at full speed with one message in flight, so that the JIT quickly compiles the path of a single message.
+            // Warm up at full speed with one message in flight, so that the JIT quickly compiles the path of a single
+            // message.
             new WindowedLoad(link, messages::next, received, 1).warmUp(16, load.warmUpSeconds());
             Consumer<Message> sendAndFlush = message -> {
                 link.send(message);

@@ -251,8 +251,7 @@ final class Pair implements AutoCloseable {
     }
 
     CompletionStage<Void> sendSnapshot(int bytes) {
-        return leader.sendSnapshot(
-                Envelope.of(snapshot()), SnapshotSource.of(ByteString.copyFrom(new byte[bytes])));
+        return leader.sendSnapshot(Envelope.of(snapshot()), SnapshotSource.of(ByteString.copyFrom(new byte[bytes])));
     }
 
     /**

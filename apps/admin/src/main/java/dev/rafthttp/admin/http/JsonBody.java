@@ -53,8 +53,7 @@ public final class JsonBody implements ContentReader.Sink {
             return;
         }
         JsonBody body = new JsonBody(request, response, callback, expected, handler);
-        new ContentReader(request, request.getComponents().getExecutor(), body)
-                .start();
+        new ContentReader(request, request.getComponents().getExecutor(), body).start();
     }
 
     @Override

@@ -19,7 +19,8 @@ import org.junit.jupiter.api.Test;
 class OutagesTest extends ObserverFixture {
 
     private void failDial(MemberId from, MemberId to) {
-        links.get(List.of(from, to)).onEvent(new PeerEvent.DialFailed(StreamType.MESSAGE, new PeerUnreachableException("refused"), false));
+        links.get(List.of(from, to))
+                .onEvent(new PeerEvent.DialFailed(StreamType.MESSAGE, new PeerUnreachableException("refused"), false));
     }
 
     @Test
@@ -50,7 +51,9 @@ class OutagesTest extends ObserverFixture {
         failDial(B, C);
         assertThat(observer.status().unreachable()).isEmpty();
 
-        links.get(List.of(B, C)).onEvent(new PeerEvent.StreamClosed(StreamType.MESSAGE, Direction.INBOUND, new EOFException(), StreamEnd.LOST));
+        links.get(List.of(B, C))
+                .onEvent(new PeerEvent.StreamClosed(
+                        StreamType.MESSAGE, Direction.INBOUND, new EOFException(), StreamEnd.LOST));
         assertThat(observer.status().unreachable()).containsExactly(C);
     }
 
@@ -60,7 +63,9 @@ class OutagesTest extends ObserverFixture {
         failDial(A, C);
         failDial(B, C);
 
-        links.get(List.of(B, C)).onEvent(new PeerEvent.StreamClosed(StreamType.MSGAPP, Direction.INBOUND, new EOFException(), StreamEnd.LOST));
+        links.get(List.of(B, C))
+                .onEvent(new PeerEvent.StreamClosed(
+                        StreamType.MSGAPP, Direction.INBOUND, new EOFException(), StreamEnd.LOST));
 
         assertThat(observer.status().unreachable()).isEmpty();
     }

@@ -166,7 +166,9 @@ final class StatusReport {
 
     private static String lag(Follower follower) {
         long entries = follower.lagEntries();
-        return entries == 0 ? "0" : entries + (entries == 1 ? " entry, " : " entries, ") + seconds(follower.lagSeconds());
+        return entries == 0
+                ? "0"
+                : entries + (entries == 1 ? " entry, " : " entries, ") + seconds(follower.lagSeconds());
     }
 
     private static String seconds(double seconds) {

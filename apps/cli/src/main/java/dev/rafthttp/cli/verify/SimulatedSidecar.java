@@ -166,7 +166,8 @@ final class SimulatedSidecar implements AutoCloseable {
                     ? new SessionSocket(channel)
                     : new SessionSocket(
                             channel,
-                            TlsMaterial.load(api.tls().get()).newContext()
+                            TlsMaterial.load(api.tls().get())
+                                    .newContext()
                                     .getSocketFactory()
                                     .createSocket(channel.socket(), null, true));
             String request = socket.readHeaders();

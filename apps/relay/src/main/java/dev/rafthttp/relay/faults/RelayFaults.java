@@ -78,7 +78,8 @@ public final class RelayFaults {
 
         FromSender(MemberId sender, Message message) {
             this.sender = sender;
-            this.isSendable = transports.apply(sender)
+            this.isSendable = transports
+                    .apply(sender)
                     .map(transport -> transport.watchQueue(Envelope.of(message)))
                     .orElse(() -> false);
         }
@@ -95,7 +96,8 @@ public final class RelayFaults {
         @Override
         public void cut(Message message) {
             StreamType type = Lane.of(message.getType()) == Lane.MSGAPP ? StreamType.MSGAPP : StreamType.MESSAGE;
-            transports.apply(sender)
+            transports
+                    .apply(sender)
                     .ifPresent(proxy -> proxy.closeStream(
                             receiver,
                             type,

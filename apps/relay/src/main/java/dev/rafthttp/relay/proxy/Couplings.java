@@ -214,7 +214,8 @@ final class Couplings {
      */
     private void onNoResponse(MemberId member) {
         if (running.contains(member) && !isAttachedFrom(member) && running.remove(member)) {
-            transports.apply(member)
+            transports
+                    .apply(member)
                     .ifPresent(proxy ->
                             proxy.replaceNode(proxy.runtime().environment().callback()));
         }
@@ -453,13 +454,15 @@ final class Couplings {
 
         @Override
         public void closeSource(Throwable cause) {
-            transports.apply(link.to())
+            transports
+                    .apply(link.to())
                     .ifPresent(proxy -> proxy.closeStream(link.from(), link.type(), Direction.INBOUND, cause));
         }
 
         @Override
         public void closeSink(Throwable cause) {
-            transports.apply(link.from())
+            transports
+                    .apply(link.from())
                     .ifPresent(proxy -> proxy.closeStream(link.to(), link.type(), Direction.OUTBOUND, cause));
         }
     }

@@ -1,9 +1,9 @@
 package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.http.ClientTrust;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectionReason;
-import dev.rafthttp.internal.http.ClientTrust;
 import dev.rafthttp.internal.util.CertificateNames;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.relay.forwarding.PeerPaths;

@@ -294,7 +294,8 @@ public final class MemberProxy implements AutoCloseable {
     public void close() {
         // Abort the streams. After a graceful close, the other relay would keep the coupled streams open while it waits
         // for a replacement.
-        PeerUnreachableException cause = new PeerUnreachableException("the proxy for member " + member.id() + " is closing");
+        PeerUnreachableException cause =
+                new PeerUnreachableException("the proxy for member " + member.id() + " is closing");
         for (MemberId peer : peers) {
             for (StreamType type : StreamType.values()) {
                 internals.closeStream(peer, type, Direction.OUTBOUND, cause);

@@ -174,7 +174,8 @@ final class MessageForwarder implements RaftCallback {
     CompletionStage<Void> forwardSnapshot(Envelope snapshot, Path data) {
         if (!validate(snapshot)) {
             RejectionReason reason = RejectionReason.SNAPSHOT_NO_MESSAGE;
-            return rejectSnapshot(reason, ErrorResponses.of(reason, MALFORMED, new IllegalArgumentException(MALFORMED)));
+            return rejectSnapshot(
+                    reason, ErrorResponses.of(reason, MALFORMED, new IllegalArgumentException(MALFORMED)));
         }
         return sendSnapshot(snapshot, SnapshotSource.of(data)).exceptionallyCompose(MessageForwarder::snapshotFailure);
     }

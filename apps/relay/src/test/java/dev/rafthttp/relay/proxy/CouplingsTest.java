@@ -79,14 +79,18 @@ class CouplingsTest {
         CLOSED {
             @Override
             void fire(Couplings.ProxyHooks coupler) {
-                coupler.forPeer(Relays.B).onEvent(new PeerEvent.StreamClosed(StreamType.MESSAGE, Direction.OUTBOUND, REMOVED, StreamEnd.LOST));
+                coupler.forPeer(Relays.B)
+                        .onEvent(new PeerEvent.StreamClosed(
+                                StreamType.MESSAGE, Direction.OUTBOUND, REMOVED, StreamEnd.LOST));
             }
         },
         OPENED {
             @Override
             void fire(Couplings.ProxyHooks coupler) {
                 coupler.forPeer(Relays.B).onEvent(new PeerEvent.StreamOpened(StreamType.MESSAGE, Direction.OUTBOUND));
-                coupler.forPeer(Relays.B).onEvent(new PeerEvent.StreamClosed(StreamType.MESSAGE, Direction.OUTBOUND, REMOVED, StreamEnd.LOST));
+                coupler.forPeer(Relays.B)
+                        .onEvent(new PeerEvent.StreamClosed(
+                                StreamType.MESSAGE, Direction.OUTBOUND, REMOVED, StreamEnd.LOST));
             }
         };
 
@@ -142,7 +146,10 @@ class CouplingsTest {
         assertThat(dials).filteredOn("a to b MSGAPP"::equals).hasSizeBetween(9, 21);
         assertThat(dials).filteredOn("a to b MESSAGE"::equals).hasSizeBetween(9, 21);
 
-        couplings.of(Relays.B, NO_POSTS).forPeer(Relays.A).onEvent(new PeerEvent.StreamOpened(StreamType.MSGAPP, Direction.INBOUND));
+        couplings
+                .of(Relays.B, NO_POSTS)
+                .forPeer(Relays.A)
+                .onEvent(new PeerEvent.StreamOpened(StreamType.MSGAPP, Direction.INBOUND));
         dials.clear();
         scheduler.advance(Duration.ofMillis(1_700));
 
@@ -155,7 +162,9 @@ class CouplingsTest {
         couplings.addPeer(Relays.A, Relays.B);
         dials.clear();
 
-        ofA.forPeer(Relays.B).onEvent(new PeerEvent.StreamClosed(StreamType.MESSAGE, Direction.OUTBOUND, new GracefulClose(), StreamEnd.GRACEFUL));
+        ofA.forPeer(Relays.B)
+                .onEvent(new PeerEvent.StreamClosed(
+                        StreamType.MESSAGE, Direction.OUTBOUND, new GracefulClose(), StreamEnd.GRACEFUL));
 
         assertThat(dials).containsExactly("a to b MESSAGE");
     }
@@ -214,7 +223,10 @@ class CouplingsTest {
             switch (method.getName()) {
                 case "dial" -> {
                     dials.add(stream);
-                    couplings.of(proxied, NO_POSTS).forPeer((MemberId) args[0]).onEvent(new PeerEvent.DialFailed((StreamType) args[1], REMOVED, false));
+                    couplings
+                            .of(proxied, NO_POSTS)
+                            .forPeer((MemberId) args[0])
+                            .onEvent(new PeerEvent.DialFailed((StreamType) args[1], REMOVED, false));
                 }
                 case "closeStream" -> {
                     if (args[2] == Direction.OUTBOUND) {

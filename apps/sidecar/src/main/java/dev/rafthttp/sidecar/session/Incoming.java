@@ -36,8 +36,7 @@ public final class Incoming {
     private final Peers peers;
     private final Quota snapshots = new Quota(MemoryBudget.ofProcess(), "snapshots for the node", Long.MAX_VALUE);
 
-    public Incoming(
-            MemberId member, Instruments instruments, TransportInternals transport, Peers peers) {
+    public Incoming(MemberId member, Instruments instruments, TransportInternals transport, Peers peers) {
         this.member = member;
         this.instruments = instruments;
         this.transport = transport;
@@ -98,11 +97,8 @@ public final class Incoming {
                 : message.toBuilder()
                         .setSnapshot(message.getSnapshot().toBuilder().clearData())
                         .build();
-        Supplier<CompletionStage<Void>> offer = () -> offer(
-                session,
-                new Envelope(envelope.peer(), envelope.group(), rest),
-                SnapshotSource.of(bytes),
-                true);
+        Supplier<CompletionStage<Void>> offer = () ->
+                offer(session, new Envelope(envelope.peer(), envelope.group(), rest), SnapshotSource.of(bytes), true);
         if (envelope.group() == Envelope.NO_GROUP) {
             return offer.get();
         }

@@ -27,8 +27,8 @@ class SendFailuresTest {
     private final AtomicLong nanos = new AtomicLong();
     private final SendFailures failures = new SendFailures(nanos::get);
     private final PeerListener peer = failures.forPeer(PEER);
-    private final Envelope append =
-            new Envelope(PEER, 0, Message.newBuilder().setType(MessageType.MsgApp).build());
+    private final Envelope append = new Envelope(
+            PEER, 0, Message.newBuilder().setType(MessageType.MsgApp).build());
 
     @BeforeEach
     void addPeer() {

@@ -138,7 +138,12 @@ final class PeerMeters implements PeerListener {
         } else if (event instanceof PeerEvent.SnapshotEnded snapshot) {
             snapshotEnded(snapshot.direction(), snapshot.succeeded(), snapshot.bytes(), snapshot.nanos());
         } else if (event instanceof PeerEvent.SnapshotRetried retry) {
-            counter(Metric.SNAPSHOT_RETRIES, local, peer, label(retry.direction()), retry.reason().label())
+            counter(
+                            Metric.SNAPSHOT_RETRIES,
+                            local,
+                            peer,
+                            label(retry.direction()),
+                            retry.reason().label())
                     .increment();
         } else if (event instanceof PeerEvent.RoundTrip trip) {
             Objects.requireNonNull(roundTrips.get(trip.lane())).record(trip.nanos());

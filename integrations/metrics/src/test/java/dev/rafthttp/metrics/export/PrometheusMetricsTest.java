@@ -123,7 +123,8 @@ class PrometheusMetricsTest {
         Statuses.start(ofA, B);
         for (long id = 100; id < 200; id++) {
             ofA.forUnknown(new MemberId(id))
-                    .onEvent(Statuses.drop(Direction.OUTBOUND, Lane.MESSAGE, MessageType.MsgVote, DropReason.UNKNOWN_PEER));
+                    .onEvent(Statuses.drop(
+                            Direction.OUTBOUND, Lane.MESSAGE, MessageType.MsgVote, DropReason.UNKNOWN_PEER));
         }
 
         assertThat(value("rafthttp_unknown_peer_messages", "local", "a")).isEqualTo(100);
@@ -180,7 +181,8 @@ class PrometheusMetricsTest {
                 snapshot(true, State.TRANSFERRING, 400, 100),
                 snapshot(true, State.QUEUED, 0, 0),
                 snapshot(false, State.RESUMING, 7, 0));
-        b.onEvent(new PeerEvent.SnapshotRetried(Direction.OUTBOUND, RetryReason.DAMAGED, snapshot(true, State.RESUMING, 0, 0)));
+        b.onEvent(new PeerEvent.SnapshotRetried(
+                Direction.OUTBOUND, RetryReason.DAMAGED, snapshot(true, State.RESUMING, 0, 0)));
         String[] to = {"local", "a", "peer", "b", "direction", "to"};
         String[] from = {"local", "a", "peer", "b", "direction", "from"};
 
@@ -213,7 +215,8 @@ class PrometheusMetricsTest {
             Thread thread = new Thread(() -> {
                 for (int message = 0; message < each; message++) {
                     b.sent(Lane.PIPELINE, MessageType.MsgSnap, 1, 3);
-                    b.onEvent(Statuses.drop(Direction.OUTBOUND, Lane.PIPELINE, MessageType.MsgSnap, DropReason.REFUSED));
+                    b.onEvent(
+                            Statuses.drop(Direction.OUTBOUND, Lane.PIPELINE, MessageType.MsgSnap, DropReason.REFUSED));
                 }
             });
             thread.start();

@@ -48,7 +48,8 @@ final class Statuses {
     }
 
     static PeerEvent drop(Direction direction, Lane lane, MessageType type, DropReason reason) {
-        Envelope envelope = Envelope.of(Message.newBuilder().setType(type).setTo(0xb).build());
+        Envelope envelope =
+                Envelope.of(Message.newBuilder().setType(type).setTo(0xb).build());
         return new PeerEvent.Dropped(direction, lane, envelope, reason, "");
     }
 }

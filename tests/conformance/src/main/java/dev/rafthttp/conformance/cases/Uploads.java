@@ -80,16 +80,11 @@ final class Uploads {
                                     404,
                                     "no such upload");
                         }),
-                of(
-                        "gap",
-                        inOrder,
-                        "the second part, then all parts",
-                        "409 `offset mismatch`; " + DELIVERED,
-                        upload -> {
-                            upload.begin(0);
-                            Checks.expect(upload.send(PART), 409, "offset mismatch");
-                            upload.finishFrom(0);
-                        }),
+                of("gap", inOrder, "the second part, then all parts", "409 `offset mismatch`; " + DELIVERED, upload -> {
+                    upload.begin(0);
+                    Checks.expect(upload.send(PART), 409, "offset mismatch");
+                    upload.finishFrom(0);
+                }),
                 of(
                         "repeated-part",
                         inOrder,

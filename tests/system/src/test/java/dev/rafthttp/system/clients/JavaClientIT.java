@@ -154,8 +154,7 @@ class JavaClientIT {
         try (ChildProcess sidecar = sidecar(A, node);
                 SidecarClient a = started(client(node, A, raftA))) {
             assertThat(a.awaitConnected(TIMEOUT)).isTrue();
-            CompletableFuture<Void> sent =
-                    a.sendSnapshot(Envelope.of(snapshot), endless, -1);
+            CompletableFuture<Void> sent = a.sendSnapshot(Envelope.of(snapshot), endless, -1);
             await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(5)).until(() -> endless.position() > 1 << 20);
 
             sidecar.suspend();

@@ -35,11 +35,8 @@ class DocumentedCommandsIT {
 
     private static final Path CHECKOUT = Checkout.root();
     /** The checkout directories and files that documented commands refer to. */
-    private static final List<String> SOURCES = List.of(
-            "clients",
-            "examples",
-            "rafthttp-core/src/main/proto",
-            "rafthttp-core/src/test/resources/golden");
+    private static final List<String> SOURCES =
+            List.of("clients", "examples", "rafthttp-core/src/main/proto", "rafthttp-core/src/test/resources/golden");
     /**
      * The JVM options for documented commands. They enable only the C1 compiler, so that short-lived JVMs start faster.
      */

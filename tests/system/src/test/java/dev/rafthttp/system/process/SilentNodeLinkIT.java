@@ -44,8 +44,8 @@ class SilentNodeLinkIT extends SidecarFixture {
         awaitStreams(nodeA);
         awaitStreams(nodeB);
         // Node b does not fetch this snapshot, so the transfer is pending when the link fails.
-        CompletableFuture<Void> outgoing = a.sendSnapshot(
-                Envelope.of(Sidecars.snapshot(0)), new GeneratedData(1, 1 << 20), 1 << 20);
+        CompletableFuture<Void> outgoing =
+                a.sendSnapshot(Envelope.of(Sidecars.snapshot(0)), new GeneratedData(1, 1 << 20), 1 << 20);
         b.nextOffer();
 
         repaired = new CompletableFuture<>();

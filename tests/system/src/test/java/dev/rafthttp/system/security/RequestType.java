@@ -51,7 +51,9 @@ enum RequestType {
                     .array();
             String name = "1-" + message.getSnapshot().getMetadata().getIndex();
             RawPeer.Response offer = peer.request(
-                    "POST /raft/snapshot/uploads", PARTIAL + "?0\nX-Rafthttp-Snapshot: " + name + "\nUpload-Length: " + content.length, new byte[0]);
+                    "POST /raft/snapshot/uploads",
+                    PARTIAL + "?0\nX-Rafthttp-Snapshot: " + name + "\nUpload-Length: " + content.length,
+                    new byte[0]);
             if (offer.status() != 201) {
                 return offer.status();
             }

@@ -144,7 +144,8 @@ class SecuritySettingsIT {
                 .withMinVersion(TlsVersion.TLS_1_3);
         lax = context(own, both);
         contexts.put(Client.VALID, context(valid, both));
-        contexts.put(Client.NO_CERTIFICATE, TlsMaterial.load(PeerTls.trustOnly(both)).newContext());
+        contexts.put(
+                Client.NO_CERTIFICATE, TlsMaterial.load(PeerTls.trustOnly(both)).newContext());
         contexts.put(Client.OTHER_CA, context(other.mutual(directory, "foreign", "127.0.0.1"), both));
         contexts.put(Client.REVOKED, context(revoked, both));
         contexts.put(Client.NAME_NOT_ALLOWED, context(ca.mutual(directory, "service", "127.0.0.1"), both));
