@@ -50,6 +50,7 @@ import picocli.CommandLine;
  * Tests three nodes, each with its own data directory and sidecar process. Sidecar b listens on a Unix socket; sidecar
  * c requires TLS and a token.
  */
+@Tag("nodes")
 class NodeProcessIT {
     /** A generous timeout, because sidecars can need a minute to connect on a heavily loaded machine. */
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
@@ -139,7 +140,6 @@ class NodeProcessIT {
     }
 
     @Test
-    @Tag("nodes")
     void shouldCatchUpWhenStoreExceedsSidecarHeap() throws Exception {
         for (String name : NAMES) {
             startSidecar(name);
