@@ -46,6 +46,7 @@ class TlsRotationIT {
     private final LogLines reloads = LogLines.named("dev.rafthttp.internal.tls.TlsReloader");
     private final LogLines streams = LogLines.named("dev.rafthttp.internal.peer.StreamDialer");
     private final LogLines rejections = LogLines.named("dev.rafthttp.internal.server");
+    private final LogLines handshakes = LogLines.named("dev.rafthttp.internal.http");
     private final SteadyLoad load = new SteadyLoad();
     private final TestCa ca = new TestCa("ca");
     private final List<TestMember> members = new ArrayList<>();
@@ -57,7 +58,7 @@ class TlsRotationIT {
     void close() {
         load.close();
         members.forEach(TestMember::close);
-        List.of(closed, reloads, streams, rejections).forEach(LogLines::close);
+        List.of(closed, reloads, streams, rejections, handshakes).forEach(LogLines::close);
     }
 
     private TestMember member(long id, PeerTls tls) {
@@ -210,6 +211,7 @@ class TlsRotationIT {
         assertNothingLost(two, one);
         assertThat(one.statusOf(two.id()).activeSince()).contains(since);
         assertThat(rejections.warnings()).isEmpty();
+        assertThat(handshakes.warnings()).isEmpty();
         assertThat(streams.warnings()).isEmpty();
     }
 
@@ -237,6 +239,7 @@ class TlsRotationIT {
                 .sum();
         assertThat(load.missing()).isLessThanOrEqualTo(inDoubt);
         assertThat(rejections.warnings()).isEmpty();
+        assertThat(handshakes.warnings()).isEmpty();
         assertThat(streams.warnings()).isEmpty();
     }
 
@@ -264,7 +267,7 @@ class TlsRotationIT {
 
         second.use(wrong(kind));
 
-        awaitLine(rejections, reason);
+        awaitLine(reason.startsWith("412") ? rejections : handshakes, reason);
         awaitLine(streams, "stream with peer 1: peer 1 ", " at " + one.url());
         assertThat(areAttached(one, two) && areAttached(two, one)).isTrue();
         assertThat(one.statusOf(two.id()).activeSince()).contains(since);
