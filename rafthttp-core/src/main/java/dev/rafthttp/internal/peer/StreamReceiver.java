@@ -395,7 +395,11 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         close(cause, cause instanceof GracefulClose);
     }
 
-    /** @param isGraceful whether the peer ended the stream normally */
+    /**
+     * Closes the stream like {@link #close(Throwable)}.
+     *
+     * @param isGraceful whether the peer ended the stream normally
+     */
     public void close(Throwable cause, boolean isGraceful) {
         if (closeCause.compareAndSet(null, cause)) {
             try {

@@ -59,6 +59,7 @@ final class DefaultConnector extends ServerConnector {
 
     /** Also waits for a blocked {@link #accept} to fail, because the operating system keeps the port until then. */
     @Override
+    @SuppressWarnings("LockNotBeforeTry")
     public void close() {
         super.close();
         accepting.lock();
