@@ -1,6 +1,7 @@
 package hashicorpraft
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,7 +24,6 @@ type call struct {
 	t       *Transport
 	request header
 	session context.Context
-	size    int // of the sent message; guarded by t.mu
 
 	done     chan struct{} // closed when the fields below are set
 	response []byte
@@ -57,11 +57,8 @@ func (c *call) disconnected() error {
 // send starts a call without blocking.
 func (t *Transport) send(request header, args any) *call {
 	c := t.newCall(request)
-	message := encode(c.request, args)
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if c.size = len(message.Raftpb); c.err == nil {
-		t.client.Send(message)
+	if !c.isDone() {
+		t.client.Send(encode(c.request, args))
 	}
 	return c
 }
@@ -157,18 +154,19 @@ func (t *Transport) onResponse(session context.Context, h header, encoded []byte
 }
 
 // onLoss fails the calls to a member, because a report does not identify the lost messages. Snapshot transfers have
-// their own connections and results, and the calls of an ended session fail by themselves.
+// their own connections and results, and the calls of an ended session fail by themselves. Only an append can be too large.
 func (t *Transport) onLoss(loss sidecar.Loss) {
 	t.mu.Lock()
-	largest := 0
+	tooLarge, failed := loss.Reason == "too_large", false
 	for key, c := range t.pending {
-		if key.member == loss.Member && c.request.kind != msgSnap && loss.Reason != "no_session" {
-			largest = max(largest, c.size)
+		affected := c.request.kind == msgApp || c.request.kind != msgSnap && !tooLarge
+		if key.member == loss.Member && affected && loss.Reason != "no_session" {
+			failed = true
 			c.complete(nil, fmt.Errorf("%w: member %x: %s", ErrLost, loss.Member, loss.Reason))
 		}
 	}
-	if loss.Reason == "too_large" && largest > requestOverhead {
-		t.sizeLimits[loss.Member] = largest / 2 // The peer's limit is lower than the local one, but unknown.
+	if tooLarge && failed { // The peer's limit is lower than the local one, but unknown.
+		t.sizeLimits[loss.Member] = cmp.Or(t.sizeLimits[loss.Member], maxAppendBytes) / 2
 	}
 	t.mu.Unlock()
 	if callback := t.config.Sidecar.OnLoss; callback != nil {
