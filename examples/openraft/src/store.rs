@@ -51,7 +51,10 @@ impl Store {
 
     pub async fn handle_request(self: Arc<Self>, route: String, body: String) -> Result<String> {
         let command = match route.split('/').collect::<Vec<_>>()[..] {
-            ["PUT", "kv", key] => Command::Put(Put(key.into(), body.into())),
+            ["PUT", "kv", key] => {
+                let put = Put(key.into(), body.as_str().into());
+                return self.submit(Command::Put(put)).await.map(|_| body);
+            }
             ["GET", "kv", key] => return self.read(key).await,
             ["PUT", "members", id] => {
                 Command::Change(ChangeMembers::AddVoters([(parse_id(id)?, BasicNode::new(body))].into()))
