@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonParser;
 import org.junit.jupiter.api.Test;
 
-/** Tests formatting of a relay's status. {@code TapCommandTest} covers a real sidecar. */
+/** Tests formatting of a relay's status. {@code TapCommandIT} covers a real sidecar. */
 class StatusReportTest {
     private static StatusReport report(String problems, String raft) {
         return new StatusReport(

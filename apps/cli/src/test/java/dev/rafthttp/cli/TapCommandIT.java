@@ -30,7 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests {@code tap} and {@code status} against a sidecar that listens on a Unix socket and requires a token. */
-class TapCommandTest {
+class TapCommandIT {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final URI PEER = URI.create("http://127.0.0.1:9");
 

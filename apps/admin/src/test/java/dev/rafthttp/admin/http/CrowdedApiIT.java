@@ -25,7 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests the API's connection and reader limits. */
-class CrowdedApiTest {
+class CrowdedApiIT {
     private static final int CONNECTIONS = 16;
     private static final int READERS = 2;
 

@@ -22,7 +22,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-class DrainTest extends SidecarPair {
+class DrainIT extends SidecarPair {
     /**
      * The message is several times larger than the socket buffers. When the sidecar closes, the queue is therefore
      * empty, but the message is still being written.

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests {@code attach} against two sidecars. The first uses TLS, and the second a Unix socket and a token. */
-class AttachCommandTest {
+class AttachCommandIT {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     private final URI secondPeerUrl = FreeUrls.next();

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
  * Tests backpressure that blocks the MsgApp lane for longer than the stream timeout. The other lane must keep
  * delivering messages.
  */
-class SlowCallbackTest {
+class SlowCallbackIT {
     /** Long enough to avoid spurious timeouts on a busy machine. */
     private static final Duration STREAM_TIMEOUT = Duration.ofSeconds(3);
 

@@ -17,7 +17,7 @@ import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
 /** Verifies that the node API remains responsive when stalled clients outnumber its threads. */
-class StalledClientsTest extends SidecarPair {
+class StalledClientsIT extends SidecarPair {
     /** Four times the number of API threads. */
     private static final int CLIENTS = 64;
 

@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests an application-supplied executor, scheduler and {@link SSLContext}. Member 1 sends to member 2. */
-class InjectionTest {
+class InjectionIT {
     private static final MemberId ONE = new MemberId(1);
     private static final MemberId TWO = new MemberId(2);
     private static final ClusterId CLUSTER = new ClusterId(0xcafe);

@@ -8,7 +8,7 @@ import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.testkit.TunnelProxy;
 import org.junit.jupiter.api.Test;
 
-class SidecarProxyTest extends SidecarPair {
+class SidecarProxyIT extends SidecarPair {
     @Test
     void shouldShowBatchingInStatusAndMetricsWhenProxyBlocksStreams() throws Exception {
         TunnelProxy proxy = new TunnelProxy();

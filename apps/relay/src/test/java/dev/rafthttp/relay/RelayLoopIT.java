@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests run-time loop detection on a relay whose next hop is its own frontend. */
-class RelayLoopTest {
+class RelayLoopIT {
     private final URI frontend = Relays.freeUrl();
     private final URI frontendOfB = Relays.freeUrl();
     private final ScriptedOrigin memberB = new ScriptedOrigin();

@@ -8,7 +8,7 @@ import dev.rafthttp.testkit.LogLines;
 import java.net.URI;
 import org.junit.jupiter.api.Test;
 
-class LoopbackFrontendTest {
+class LoopbackFrontendIT {
     @Test
     void shouldWarnWhenFrontendIsOnLoopbackAndAnotherMemberIsRemote() {
         try (LogLines log = LogLines.named("dev.rafthttp.internal.client.LoopbackCheck");

@@ -20,7 +20,7 @@ import java.io.BufferedReader;
 import org.junit.jupiter.api.Test;
 
 /** Runs the monitoring guide's OpenTelemetry example between two sidecars. */
-class TapSpansTest extends SidecarPair {
+class TapSpansIT extends SidecarPair {
 
     private final InMemorySpanExporter spans = InMemorySpanExporter.create();
 

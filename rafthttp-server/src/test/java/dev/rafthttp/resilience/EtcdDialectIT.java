@@ -17,7 +17,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests two members that use etcd's dialect, in which each pulls the other's messages. */
-class EtcdDialectTest {
+class EtcdDialectIT {
     private final Map<Lane, Queue<Message>> atOne = inbox();
     private final Map<Lane, Queue<Message>> atTwo = inbox();
     private final TestMember one =

@@ -15,10 +15,10 @@ import org.junit.jupiter.api.Test;
  * Verifies that a peer that responds slowly to all requests, for example because of CPU load, is not mistaken for a
  * peer behind a buffering proxy.
  */
-class OverloadedPeerTest extends ProxyFixture {
+class OverloadedPeerIT extends ProxyFixture {
     private final List<String> requests = new CopyOnWriteArrayList<>();
 
-    OverloadedPeerTest() throws IOException {
+    OverloadedPeerIT() throws IOException {
         super(builder -> builder.streamTimeout(TIMEOUT));
         proxy.filter = (headers, body) -> requests.add(headers);
     }
