@@ -4,10 +4,12 @@
 package etcdraft
 
 import (
+	"cmp"
 	"fmt"
 	"log"
 	"net/http"
 	"net/url"
+	"os"
 
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
@@ -52,7 +54,7 @@ func (*Client) Err() error { return nil }
 func (*Client) Close() error { return nil }
 
 // SetPeers adds any peers that are not yet known. The first call that includes the local member also starts listening
-// on that member's URL.
+// on that member's URL, or on $PEER_LISTEN_ADDRESS if it is set.
 func (c *Client) SetPeers(peers []sidecar.Peer, _ []uint64) {
 	for _, peer := range peers {
 		id, urls := peer.ID, peer.URLs
@@ -68,6 +70,7 @@ func (c *Client) SetPeers(peers []sidecar.Peer, _ []uint64) {
 		if err != nil {
 			log.Fatal(err)
 		}
-		go func() { log.Fatal(http.ListenAndServe(own.Host, c.Handler())) }()
+		address := cmp.Or(os.Getenv("PEER_LISTEN_ADDRESS"), own.Host)
+		go func() { log.Fatal(http.ListenAndServe(address, c.Handler())) }()
 	}
 }

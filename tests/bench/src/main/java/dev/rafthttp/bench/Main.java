@@ -17,6 +17,7 @@ import picocli.CommandLine.Parameters;
             Mixed.class,
             Peers.class,
             Writes.class,
+            Wan.class,
             Compare.class,
             Report.class
         },

@@ -75,6 +75,8 @@ final class Report implements Callable<Integer> {
             return 1;
         }
         String commit = Checkout.commit();
+        // Run this first, because it fails without root.
+        String wan = Wan.measure(rounds, quick, err);
         Runner runner = new Runner(LARGE_HEAP, rounds, null, quick, err);
         List<Program> programs = runner.programs(List.of(Scenario.PACED, Scenario.REPLAY), PEERS);
         measureTransports(runner, programs);
@@ -85,6 +87,7 @@ final class Report implements Callable<Integer> {
                 + (quick ? " **Run with `--quick`: the results are not meaningful.**" : "");
         String template = Files.readString(Checkout.resolve("tests/bench/src/main/templates/benchmarks.md.in"));
         new Page(template, run, charts).write(docs);
+        Page.replaceSection(docs, "wan", wan);
         return measureGoStore();
     }
 
@@ -145,7 +148,7 @@ final class Report implements Callable<Integer> {
         if (status != CommandLine.ExitCode.OK) {
             return status;
         }
-        arguments.addAll(List.of("--stores=hashicorp-tcp,hashicorp-sidecar", "--writers=64"));
+        arguments.addAll(List.of("--stores=hashicorp-tcp,hashicorp-sidecar", "--writers=64", "--log=memory"));
         return new CommandLine(new Writes()).execute(arguments.toArray(String[]::new));
     }
 

@@ -146,6 +146,18 @@ class CommandsIT {
     }
 
     @Test
+    void shouldMeasureWritesAndCatchUpOnSlowLink() {
+        int status = run("wan", "--quick", "--rounds=1");
+
+        assertThat(status).as(err.toString()).isEqualTo(CommandLine.ExitCode.OK);
+        assertThat(out.toString().replaceAll("(?<=\\| )\\d[\\d,.]*(?= [|×])", "N"))
+                .contains(
+                        "| 64 writers: writes/s | N | N | N × |",
+                        "| 5 MiB snapshot: time to catch up, s | N | N | N × |",
+                        "| 5 MiB snapshot, up to 3 resets 4 s apart: time to catch up, s | N | N | N × |");
+    }
+
+    @Test
     void shouldRunEachCodecBenchmarkUnderJmh(@TempDir Path directory) {
         Path results = directory.resolve("results.csv");
 

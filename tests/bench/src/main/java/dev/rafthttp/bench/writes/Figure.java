@@ -4,6 +4,7 @@ package dev.rafthttp.bench.writes;
 public enum Figure {
     START_SECONDS("time to elect a leader, s"),
     START_CPU("CPU seconds per proxy"),
+    CATCH_UP("time to catch up, s"),
     WRITES("writes/s"),
     P50("p50, ms"),
     P99("p99, ms"),

@@ -14,13 +14,21 @@ import dev.rafthttp.testkit.FreeUrls;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.function.IntFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -36,6 +44,7 @@ final class GoStore implements Store {
     private static final Duration ELECTION_TIMEOUT = Duration.ofMinutes(1);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
     private static final Pattern LEADER = Pattern.compile("\"leader\": \"([1-9])\"");
+    private static final Pattern APPLIED = Pattern.compile("\"applied\": (\\d+)");
 
     /** A single thread is sufficient for one member and minimizes HAProxy's CPU use. */
     private static final String HAPROXY_DEFAULTS = """
@@ -53,22 +62,31 @@ final class GoStore implements Store {
     private final Path program;
     private final TemporaryDirectory directory;
     private final List<URI> clientUrls = freeUrls();
-    private final List<URI> peerUrls = freeUrls();
+    private final List<URI> peerUrls;
+    private final List<URI> listenUrls;
+    private final List<Command> nodeCommands = new ArrayList<>();
     private final List<ChildProcess> nodes = new ArrayList<>();
     private final List<ChildProcess> proxies = new ArrayList<>();
+    private final Set<Integer> killed = new HashSet<>();
     private final Sample startup;
 
     /**
      * Starts all processes concurrently, like the containers of a Kubernetes pod, and waits for a leader to be elected.
+     *
+     * @param link the link between the members, or null for loopback. Sidecars use compression on a link
      */
-    GoStore(StoreKind kind, LogLocation log, int size, @Nullable Path launcher) throws IOException {
+    GoStore(StoreKind kind, LogLocation log, int size, @Nullable Path launcher, @Nullable WanLink link)
+            throws IOException {
         this.size = size;
+        List<URI> loopback = freeUrls();
+        peerUrls = link == null ? loopback : withHosts(loopback, link::peerHost);
+        listenUrls = link == null ? loopback : withHosts(loopback, link::listenHost);
         program = build(kind);
         directory = TemporaryDirectory.in(log.directory());
         try {
             long start = System.nanoTime();
             switch (kind) {
-                case GO_SIDECAR, HASHICORP_SIDECAR -> startWithSidecars(Objects.requireNonNull(launcher));
+                case GO_SIDECAR, HASHICORP_SIDECAR -> startWithSidecars(Objects.requireNonNull(launcher), link != null);
                 case GO_HAPROXY -> startWithHaproxy();
                 case GO_POST -> startWithoutProxies("post");
                 case HASHICORP_TCP -> startWithoutProxies("tcp");
@@ -102,16 +120,29 @@ final class GoStore implements Store {
         return Stream.generate(FreeUrls::next).limit(MEMBERS).toList();
     }
 
+    private static List<URI> withHosts(List<URI> urls, IntFunction<String> host) {
+        return IntStream.range(0, MEMBERS)
+                .mapToObj(i ->
+                        URI.create("http://" + host.apply(i) + ":" + urls.get(i).getPort()))
+                .toList();
+    }
+
     private void startWithoutProxies(String transport) {
         for (int i = 0; i < MEMBERS; i++) {
             startNode(i, peerUrls, transport);
         }
     }
 
-    private void startWithSidecars(Path launcher) {
+    private void startWithSidecars(Path launcher, boolean isCompressed) {
         for (int i = 0; i < MEMBERS; i++) {
             URI api = FreeUrls.next();
-            startProxy(i, SidecarProcess.command(launcher, i, peerUrls, api));
+            List<String> words = new ArrayList<>(
+                    SidecarProcess.command(launcher, i, peerUrls, api).words());
+            words.add("--listen-peer-urls=" + listenUrls.get(i));
+            if (isCompressed) {
+                words.add("--peer-compression=zstd");
+            }
+            startProxy(i, Command.of(words));
             startNode(i, peerUrls, api.toString());
         }
     }
@@ -151,7 +182,7 @@ final class GoStore implements Store {
         String members = IntStream.range(0, MEMBERS)
                 .mapToObj(i -> (i + 1) + "=" + urls.get(i))
                 .collect(Collectors.joining(","));
-        nodes.add(Command.of(
+        nodeCommands.add(Command.of(
                         program,
                         "--id=" + id,
                         "--cluster=1",
@@ -159,36 +190,79 @@ final class GoStore implements Store {
                         "--node=" + transport,
                         "--data=" + directory.path().resolve(id),
                         "--listen=" + clientUrls.get(index).getAuthority())
-                .start(directory.path().resolve("node-" + id + ".log")));
+                .env("PEER_LISTEN_ADDRESS", listenUrls.get(index).getAuthority()));
+        nodes.add(launchNode(index));
     }
 
-    /** Waits until all members agree on a leader and returns its index. */
+    private ChildProcess launchNode(int index) {
+        return nodeCommands.get(index).start(directory.path().resolve("node-" + (index + 1) + ".log"));
+    }
+
+    /** Kills a node. Its proxy keeps running. */
+    void killNode(int index) {
+        nodes.get(index).kill();
+        killed.add(index);
+    }
+
+    void restartNode(int index) {
+        nodes.set(index, launchNode(index));
+        killed.remove(index);
+    }
+
+    /** Makes a member the leader. The request is repeated, because Raft may abandon a transfer. */
+    void transferLeadership(int index) {
+        HttpClient http = HttpClient.newHttpClient();
+        await("member " + (index + 1) + " to lead").atMost(ELECTION_TIMEOUT).until(() -> {
+            int leader = awaitLeader();
+            if (leader != index) {
+                URI url = clientUrls.get(leader).resolve("/leader/" + (index + 1));
+                http.send(
+                        HttpRequest.newBuilder(url).PUT(BodyPublishers.noBody()).build(), BodyHandlers.discarding());
+            }
+            return leader == index;
+        });
+    }
+
+    /** Waits until all running members agree on a leader and returns its index. */
     private int awaitLeader() {
         try {
             return await().atMost(ELECTION_TIMEOUT)
                     .pollInterval(POLL_INTERVAL)
                     .until(this::commonLeader, leader -> leader != NO_LEADER);
         } catch (ConditionTimeoutException e) {
-            String logs = Stream.concat(proxies.stream(), nodes.stream())
-                    .map(process -> process + " output:\n" + process.output())
-                    .collect(Collectors.joining("\n"));
             throw new IllegalStateException(
-                    "no leader elected within " + ELECTION_TIMEOUT.toSeconds() + " s\n" + logs, e);
+                    "no leader elected within " + ELECTION_TIMEOUT.toSeconds() + " s\n" + logs(), e);
         }
     }
 
-    private int commonLeader() {
-        List<Integer> leaders =
-                clientUrls.stream().map(GoStore::leader).distinct().toList();
-        return leaders.size() == 1 ? leaders.get(0) : NO_LEADER;
+    String logs() {
+        return Stream.concat(proxies.stream(), nodes.stream())
+                .map(process -> process + " output:\n" + process.output())
+                .collect(Collectors.joining("\n"));
     }
 
-    private static int leader(URI node) {
-        try (InputStream status = node.resolve("/status").toURL().openStream()) {
-            Matcher leader = LEADER.matcher(new String(status.readAllBytes(), StandardCharsets.US_ASCII));
-            return leader.find() ? Integer.parseInt(leader.group(1)) - 1 : NO_LEADER;
+    private int commonLeader() {
+        List<OptionalLong> leaders = IntStream.range(0, MEMBERS)
+                .filter(index -> !killed.contains(index))
+                .mapToObj(index -> status(index, LEADER))
+                .distinct()
+                .toList();
+        OptionalLong id = leaders.get(0);
+        return leaders.size() == 1 && id.isPresent() ? (int) id.getAsLong() - 1 : NO_LEADER;
+    }
+
+    /** Returns the last index that a node has applied, or empty if it does not respond. */
+    OptionalLong appliedIndex(int index) {
+        return status(index, APPLIED);
+    }
+
+    private OptionalLong status(int index, Pattern field) {
+        try (InputStream status =
+                clientUrls.get(index).resolve("/status").toURL().openStream()) {
+            Matcher value = field.matcher(new String(status.readAllBytes(), StandardCharsets.US_ASCII));
+            return value.find() ? OptionalLong.of(Long.parseLong(value.group(1))) : OptionalLong.empty();
         } catch (IOException e) {
-            return NO_LEADER;
+            return OptionalLong.empty();
         }
     }
 
@@ -199,21 +273,18 @@ final class GoStore implements Store {
 
     @Override
     public Sample measure(int writers, int seconds) throws IOException, InterruptedException {
-        int leader = awaitLeader();
-        List<HttpWriter> clients = new ArrayList<>();
-        try {
-            for (int i = 0; i < writers; i++) {
-                clients.add(new HttpWriter(clientUrls.get(leader), "writer-" + i, size));
-            }
-            return measure(clients, seconds, leader);
-        } finally {
-            for (HttpWriter client : clients) {
-                client.close();
-            }
+        try (HttpWriters clients = connect(writers)) {
+            return measure(clients.map(client -> client), seconds);
         }
     }
 
-    private Sample measure(List<HttpWriter> clients, int seconds, int leader) throws IOException, InterruptedException {
+    /** Connects clients to the leader. */
+    HttpWriters connect(int writers) throws IOException {
+        return new HttpWriters(clientUrls.get(awaitLeader()), writers, size);
+    }
+
+    Sample measure(List<Writer> clients, int seconds) throws IOException, InterruptedException {
+        int leader = awaitLeader();
         long nodesBefore = cpuNanos(nodes);
         if (proxies.isEmpty()) {
             return TimedWrites.run(clients, seconds).sample(cpuNanos(nodes) - nodesBefore);

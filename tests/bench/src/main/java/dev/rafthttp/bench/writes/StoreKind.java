@@ -61,7 +61,7 @@ public enum StoreKind {
     Store open(LogLocation log, int size, @Nullable Path launcher) throws IOException {
         return switch (this) {
             case GO_ETCD, GO_HAPROXY, GO_SIDECAR, GO_POST, HASHICORP_TCP, HASHICORP_SIDECAR ->
-                new GoStore(this, log, size, launcher);
+                new GoStore(this, log, size, launcher, null);
             case MICRORAFT -> new LibraryStore(MicroRaftOverRafthttp.class, log, size);
             case MICRORAFT_GRPC -> new LibraryStore(MicroRaftOverGrpc.class, log, size);
         };
