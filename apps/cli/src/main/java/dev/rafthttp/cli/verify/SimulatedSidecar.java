@@ -105,7 +105,9 @@ final class SimulatedSidecar implements AutoCloseable {
                     frame = ToNode.newBuilder().setPing(Ping.getDefaultInstance());
                 }
                 if (frame != null && !isMuted) {
-                    isMuted = frame.hasGoodbye();
+                    if (frame.hasGoodbye()) {
+                        mute();
+                    }
                     socket.write(frame);
                     if (frame.hasResult()) {
                         close();
