@@ -88,8 +88,7 @@ final class RelayArguments {
         @Option(
                 names = Directories.STATE_DIR,
                 paramLabel = "DIR",
-                description = "Directory in which changes made through the API are persisted."
-                        + " Default: ./ID.rafthttp/relay.")
+                description = "Directory in which membership changes are persisted. Default: ./ID.rafthttp/relay.")
         @Nullable Path stateDir;
     }
 
