@@ -901,6 +901,8 @@
                 <id>default-compile</id>
                 <configuration>
                   <compilerArgs combine.children="append">
+                    <!-- Invalid Javadoc breaks mvn install, but mvn verify does not run the javadoc tool. -->
+                    <arg>-Xdoclint:all,-missing</arg>
                     <arg>-XDcompilePolicy=simple</arg>
                     <arg>--should-stop=ifError=FLOW</arg>
                     <!-- JDK 21 needs this flag to read JSpecify type annotations from class files. -->

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The state of a member's own {@linkplain PeerTls TLS files}. Immutable.
+ * The state of a member's own {@linkplain dev.rafthttp.tls.PeerTls TLS files}. Immutable.
  *
  * @param expiry for each certificate file in use, the earliest expiry among the certificate and its issuers, including
  *     the trusted CA. Other CAs in the trusted CA file do not count

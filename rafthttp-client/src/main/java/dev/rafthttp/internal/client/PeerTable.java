@@ -285,7 +285,7 @@ public final class PeerTable implements PeerRegistry {
         headers.advertise(urls);
     }
 
-    /** See {@link LocalNode#replace}. */
+    /** See {@link dev.rafthttp.internal.peer.LocalNode#replace}. */
     void replaceNode(@Nullable RaftCallback next) {
         environment.node().replace(next);
         peers.values().forEach(each -> each.nodeReplaced(isRunning()));

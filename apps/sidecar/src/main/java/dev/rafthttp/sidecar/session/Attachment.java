@@ -171,7 +171,7 @@ public final class Attachment {
      * Tells the node that messages to a member were lost. Does nothing without a session, because a node treats the end
      * of its session as a loss.
      *
-     * @param group the affected group, or {@link Envelope#NO_GROUP} for all of them
+     * @param group the affected group, or {@link dev.rafthttp.Envelope#NO_GROUP} for all of them
      * @param detail what the node did wrong, or the empty string
      */
     public void reportLoss(long member, long group, DropReason reason, String detail) {
