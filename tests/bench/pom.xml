@@ -42,10 +42,6 @@
       <artifactId>rafthttp-kvstore</artifactId>
       <exclusions>
         <exclusion>
-          <groupId>dev.rafthttp</groupId>
-          <artifactId>rafthttp-sidecar-client</artifactId>
-        </exclusion>
-        <exclusion>
           <groupId>org.xerial</groupId>
           <artifactId>sqlite-jdbc</artifactId>
         </exclusion>
