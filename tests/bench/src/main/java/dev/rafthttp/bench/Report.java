@@ -9,6 +9,7 @@ import dev.rafthttp.bench.compare.Runner;
 import dev.rafthttp.bench.compare.Scenario;
 import dev.rafthttp.bench.compare.SlowLink;
 import dev.rafthttp.bench.link.Carrier;
+import dev.rafthttp.bench.measure.Median;
 import dev.rafthttp.bench.measure.Metric;
 import dev.rafthttp.bench.report.Chart;
 import dev.rafthttp.bench.report.Chart.Bar;
@@ -83,7 +84,7 @@ final class Report implements Callable<Integer> {
         measureMemory(new Runner(SMALL_HEAP, 1, null, quick, err));
         measureMicroRaft(err);
 
-        String run = "Commit `" + commit + "`, " + runner.machine(programs) + ". Medians of " + rounds + " rounds."
+        String run = "Commit `" + commit + "`, " + runner.machine(programs) + ". " + Median.describe(rounds) + "."
                 + (quick ? " **Run with `--quick`: the results are not meaningful.**" : "");
         String template = Files.readString(Checkout.resolve("tests/bench/src/main/templates/benchmarks.md.in"));
         new Page(template, run, charts).write(docs);

@@ -2,6 +2,7 @@ package dev.rafthttp.bench;
 
 import dev.rafthttp.bench.link.SidecarProcess;
 import dev.rafthttp.bench.measure.Lines;
+import dev.rafthttp.bench.measure.Median;
 import dev.rafthttp.bench.report.Page;
 import dev.rafthttp.bench.writes.LogLocation;
 import dev.rafthttp.bench.writes.StoreKind;
@@ -124,14 +125,14 @@ final class Writes implements Callable<Integer> {
         return Lines.format(
                 """
                 %s, %s, %d cores, Java %s with %s.
-                Medians of %d rounds with %d B values. Warm measurements run for %d s after a %d s warm-up.
+                %s with %d B values. Warm measurements run for %d s after a %d s warm-up.
                 """,
                 launcher == null ? "Commit `" + Checkout.commit() + "`" : "`" + launcher + "`",
                 LocalDate.now(ZoneOffset.UTC),
                 Runtime.getRuntime().availableProcessors(),
                 System.getProperty("java.version"),
                 javaOptions.isEmpty() ? "the launcher's default options" : "`" + javaOptions + "`",
-                rounds,
+                Median.describe(rounds),
                 size,
                 seconds,
                 warmUpSeconds);

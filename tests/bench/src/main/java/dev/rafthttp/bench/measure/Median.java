@@ -6,6 +6,11 @@ import java.util.List;
 public final class Median {
     private Median() {}
 
+    /** Returns the start of a caption for the results of the given number of rounds. */
+    public static String describe(int rounds) {
+        return rounds == 1 ? "A single round" : "Medians of " + rounds + " rounds";
+    }
+
     /**
      * Returns the middle value, or the mean of the two middle values.
      *
