@@ -106,9 +106,10 @@ final class Report implements Callable<Integer> {
         add("heartbeat", "p99 latency of heartbeats under load, µs", LOWER, bars(mixed, Metric.P99, "rafthttp"));
         String zstd = "rafthttp with zstd";
         Comparison replay = runner.run(Scenario.REPLAY, programs);
-        add("wire", "IP bytes per message, Kubernetes traffic", LOWER, bars(replay, Metric.WIRE, zstd));
         add("wire-cpu", "CPU per message, Kubernetes traffic, µs", LOWER, bars(replay, Metric.CPU, zstd));
+        // Measure the size on the slow link. On loopback, compression backs off for a varying part of the run.
         Comparison slow = runner.run(Scenario.REPLAY_100MBIT, programs);
+        add("wire", "IP bytes per message at 100 Mbit/s", LOWER, bars(slow, Metric.WIRE, zstd));
         add("slow-link", "Messages per second at 100 Mbit/s", HIGHER, bars(slow, Metric.MESSAGES, zstd));
     }
 
