@@ -1,5 +1,6 @@
 package dev.rafthttp;
 
+import dev.rafthttp.internal.util.LogText;
 import java.net.URI;
 import java.time.Instant;
 import java.util.List;
@@ -134,10 +135,10 @@ public record PeerStatus(
         public String toString() {
             return String.format(
                     Locale.ROOT,
-                    "latency %.1f ms (baseline %.1f ms), %d stream failures with messages in doubt in the last 30 s",
+                    "latency %.1f ms (baseline %.1f ms), %s with messages in doubt in the last 30 s",
                     delayNanos / 1e6,
                     baselineNanos / 1e6,
-                    lostStreams);
+                    LogText.count(lostStreams, "stream failure"));
         }
     }
 

@@ -11,6 +11,7 @@ import dev.rafthttp.admin.state.Directories;
 import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.server.TransportInternals;
+import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.session.Goodbye;
 import dev.rafthttp.sidecar.events.NodeEvents;
 import dev.rafthttp.sidecar.events.SendFailures;
@@ -236,11 +237,10 @@ public final class Sidecar implements Service {
                 }
                 if (System.nanoTime() - deadline >= 0) {
                     LOG.warn(
-                            "shutdown grace period expired; discarding {} outgoing messages, {} outgoing snapshots"
-                                    + " and {} incoming messages",
-                            outgoing,
-                            snapshots,
-                            incoming);
+                            "shutdown grace period expired; discarding {}, {} and {}",
+                            LogText.count(outgoing, "outgoing message"),
+                            LogText.count(snapshots, "outgoing snapshot"),
+                            LogText.count(incoming, "incoming message"));
                     return false;
                 }
                 Thread.sleep(POLL_MILLIS);

@@ -6,6 +6,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecarclient.Peer;
 import dev.rafthttp.sidecarclient.SidecarClient;
@@ -226,7 +227,7 @@ public final class MicroRaftGroups implements AutoCloseable {
 
     @Override
     public String toString() {
-        return "member " + host.id() + " with " + replicas.size() + " groups";
+        return "member " + host.id() + " with " + LogText.count(replicas.size(), "group");
     }
 
     private synchronized @Nullable GroupReplica handleUnknownGroup(Envelope envelope) {

@@ -146,6 +146,6 @@ public final class SafetyChecker {
 
     @Override
     public synchronized String toString() {
-        return "safety checker, " + messages + " messages, " + report().count() + " violations";
+        return "safety checker (messages: " + messages + ", violations: " + report().count() + ")";
     }
 }

@@ -14,6 +14,7 @@ import dev.rafthttp.internal.stats.PeerEvents;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.EventLoopThread;
 import dev.rafthttp.internal.util.Flusher;
+import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.PeerEvent;
@@ -231,6 +232,7 @@ final class Pipeline {
 
     @Override
     public String toString() {
-        return "pipeline, " + inFlight + " POST requests in flight, " + queue.messages() + " messages waiting";
+        return "pipeline, " + LogText.count(inFlight.get(), "POST request") + " in flight, "
+                + LogText.count(queue.messages(), "message") + " waiting";
     }
 }

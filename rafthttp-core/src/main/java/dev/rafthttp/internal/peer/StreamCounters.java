@@ -3,6 +3,7 @@ package dev.rafthttp.internal.peer;
 import dev.rafthttp.Lane;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.stats.PeerStats;
+import dev.rafthttp.internal.util.LogText;
 
 /** Counts the sent, written and acknowledged messages of one stream. Owned by the lane's mailbox. */
 final class StreamCounters {
@@ -79,8 +80,9 @@ final class StreamCounters {
                 || ack.rejected() > sent - total
                 || ack.linkHeartbeats() < heartbeatsAcked
                 || ack.linkHeartbeats() > heartbeatsSent) {
-            throw new PeerUnreachableException("invalid acknowledgement " + ack + ": counts are out of range (" + sent
-                    + " messages and " + heartbeatsSent + " link heartbeats sent)");
+            throw new PeerUnreachableException("invalid acknowledgement " + ack + ": counts are out of range ("
+                    + LogText.count(sent, "message") + " and " + LogText.count(heartbeatsSent, "link heartbeat")
+                    + " sent)");
         }
         stats.delivered(lane, total - delivered);
         delivered = total;

@@ -15,6 +15,7 @@ import dev.rafthttp.internal.stats.PeerEvents;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.EventLoopThread;
 import dev.rafthttp.internal.util.Flusher;
+import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.spi.PeerEvent;
 import java.util.List;
@@ -446,6 +447,6 @@ final class StreamWriter {
 
     @Override
     public String toString() {
-        return lane.label() + " lane, " + phase + ", " + queue.messages() + " messages waiting";
+        return lane.label() + " lane, " + phase + ", " + LogText.count(queue.messages(), "message") + " waiting";
     }
 }

@@ -2,6 +2,7 @@ package dev.rafthttp.internal.tls;
 
 import dev.rafthttp.TlsStatus;
 import dev.rafthttp.internal.util.Clock;
+import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.Scheduler;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import dev.rafthttp.tls.PeerTls;
@@ -76,7 +77,10 @@ public final class TlsReloader {
         this.health = new CertificateHealth(tls, usage, material);
         List<TlsValidationError> skipped = loader.skipped();
         if (!skipped.isEmpty()) {
-            LOG.warn("skipped {} unreadable certificates; the first: {}", skipped.size(), skipped.get(0));
+            LOG.warn(
+                    "skipped {}; the first: {}",
+                    LogText.count(skipped.size(), "unreadable certificate"),
+                    skipped.get(0));
         }
     }
 

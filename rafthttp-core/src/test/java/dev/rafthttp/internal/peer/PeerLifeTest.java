@@ -300,4 +300,11 @@ class PeerLifeTest {
                 .startsWith("peer " + PeerBench.ID + " (PUSH) at [http://peer:2380], ")
                 .contains("msgapp lane, CONNECTING, 0 messages waiting", "message lane, ATTACHED, 0 messages waiting");
     }
+
+    @Test
+    void shouldUseSingularWhenOneMessageIsWaiting() {
+        bench.send(heartbeat(1));
+
+        assertThat(bench.peer.toString()).contains("1 message waiting").doesNotContain("1 messages");
+    }
 }

@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.server;
 
 import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.util.LogText;
 import java.util.concurrent.TimeUnit;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
@@ -46,7 +47,7 @@ final class InFlightPosts extends Handler.Wrapper {
                 TimeUnit.NANOSECONDS.timedWait(this, end - System.nanoTime());
             }
             if (count > 0) {
-                LOG.warn("{} POST requests still in flight after {} ms; closing their connections", count, millis);
+                LOG.warn("aborting {} still in flight after {} ms", LogText.count(count, "POST request"), millis);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -14,6 +14,7 @@ import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.internal.tls.TlsUsage;
 import dev.rafthttp.internal.util.LimitedExecutor;
+import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.SystemScheduler;
 import dev.rafthttp.tls.PeerTls;
 import java.io.IOException;
@@ -285,8 +286,8 @@ public final class ApiServer implements AutoCloseable {
             requests.shutdown().get(closeTimeout.toMillis(), TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
             LOG.info(
-                    "aborting {} API requests still in flight after {} ms",
-                    requests.getCurrentRequestCount(),
+                    "aborting {} still in flight after {} ms",
+                    LogText.count(requests.getCurrentRequestCount(), "API request"),
                     closeTimeout.toMillis());
         } catch (ExecutionException e) {
             LOG.warn("failed to drain API requests", e);

@@ -8,6 +8,7 @@ import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.server.PlainErrors;
 import dev.rafthttp.internal.server.connector.PeerConnectors;
 import dev.rafthttp.internal.tls.TlsReloader;
+import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.relay.forwarding.Forwarder;
 import dev.rafthttp.relay.threads.RelayThreads;
 import java.io.IOException;
@@ -176,8 +177,8 @@ final class Frontend implements AutoCloseable {
             }
         } catch (TimeoutException e) {
             LOG.warn(
-                    "aborting {} in-flight requests at {} after waiting {} ms",
-                    requests.getCurrentRequestCount(),
+                    "aborting {} at {} after waiting {} ms",
+                    LogText.count(requests.getCurrentRequestCount(), "in-flight request"),
                     connectors.keySet(),
                     grace.toMillis());
         } catch (ExecutionException e) {

@@ -77,7 +77,7 @@ public final class WriteStats {
         List<String> result = new ArrayList<>(violations);
         long omitted = violationCount.sum() - result.size();
         if (omitted > 0) {
-            result.add("and " + omitted + " more violations");
+            result.add("and " + omitted + " more");
         }
         return result;
     }
