@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Collects the results and prints the table shown in docs/design/cluster-tests.md. */
+/** Collects the results and prints them as a Markdown table. */
 final class Table {
     private static final double MILLIS_PER_SECOND = 1e3;
 
