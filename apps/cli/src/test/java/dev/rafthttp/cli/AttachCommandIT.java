@@ -165,6 +165,7 @@ class AttachCommandIT {
         assertThat(node.err.toString(UTF_8))
                 .contains(
                         "rafthttp attach: line 1: malformed JSON",
+                        "; expected one JSON object per line",
                         "line 3: missing field to",
                         "line 4: missing field type",
                         "line 5: invalid membership.members[0].id \"b\"",

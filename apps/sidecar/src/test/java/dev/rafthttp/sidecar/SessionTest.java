@@ -211,6 +211,7 @@ class SessionTest extends SidecarPair {
         assertLoss(frame(valid).setMember(5), DropReason.TO_MISMATCH, "member 5");
         assertLoss(frame(valid).setGroup(7).setMember(5), DropReason.UNKNOWN_PEER, "unknown peer 5");
         assertLoss(frame(valid).setGroup(7).clearMember(), DropReason.UNKNOWN_PEER, "no recipient");
+        assertLoss(frame(valid).setGroup(7).setMember(valid.getFrom()), DropReason.UNKNOWN_PEER, "is the local member");
         assertLoss(frame(Sidecars.snapshot(1)), DropReason.WRONG_LANE, "connection of its own");
         send(2, 2);
 

@@ -24,7 +24,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
 @Command(
         name = "kvstore",
         description = "A replicated key-value store built on MicroRaft and rafthttp.",
-        footer = "%nOptions can also be set with environment variables, such as RAFTHTTP_DATA_DIR for --data-dir.",
+        footer = "%nOptions can also be set with environment variables: RAFTHTTP_OPTION_NAME for --option-name.",
         scope = ScopeType.INHERIT,
         showDefaultValues = true,
         usageHelpWidth = 120)

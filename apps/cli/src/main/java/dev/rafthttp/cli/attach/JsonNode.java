@@ -230,12 +230,22 @@ final class JsonNode {
         exitsOnPing = !keepOpen;
     }
 
+    private static JsonObject parse(String line) {
+        String expected = "expected one JSON object per line";
+        try {
+            if (StrictJson.parse(StandardCharsets.ISO_8859_1.encode(line)) instanceof JsonObject json) {
+                return json;
+            }
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(e.getMessage() + "; " + expected, e);
+        }
+        throw new IllegalArgumentException(expected);
+    }
+
     /** Sends one line, and waits for its result if it has one. Returns false if the connection has failed. */
     private boolean send(long number, String line, SessionSocket socket, Snapshots snapshots)
             throws InterruptedException {
-        if (!(StrictJson.parse(StandardCharsets.ISO_8859_1.encode(line)) instanceof JsonObject json)) {
-            throw new IllegalArgumentException("expected a JSON object");
-        }
+        JsonObject json = parse(line);
         FromNode.Builder frame = FromNode.newBuilder();
         if (json.has("membership")) {
             if (json.size() > 1 || json.get("membership").isJsonNull()) {

@@ -33,7 +33,8 @@ import picocli.CommandLine.ITypeConverter;
  * and {@link Commands} prepends the option name and value.
  */
 public final class Converters {
-    private static final String ID = "1 to 16 hexadecimal digits, such as 8e9e05c52164694d";
+    private static final String CLUSTER_ID = "1 to 16 hexadecimal digits, such as 8e9e05c52164694d";
+    private static final String MEMBER_ID = CLUSTER_ID + "; a member ID cannot be 0";
 
     private Converters() {}
 
@@ -43,7 +44,7 @@ public final class Converters {
                 .registerConverter(URI.class, Converters::peerUrl)
                 .registerConverter(NamedUrls.class, NamedUrls::parse)
                 .registerConverter(MemberId.class, Converters::memberId)
-                .registerConverter(ClusterId.class, text -> parse(text, ClusterId::parse, ID))
+                .registerConverter(ClusterId.class, text -> parse(text, ClusterId::parse, CLUSTER_ID))
                 .registerConverter(ServerVersion.class, text -> parse(text, ServerVersion::parse, "MAJOR.MINOR.PATCH"))
                 .registerConverter(TlsVersion.class, text -> parse(text, TlsVersion::parse, "TLS1.2 or TLS1.3"))
                 .registerConverter(
@@ -59,7 +60,7 @@ public final class Converters {
 
     /** Parses a hexadecimal member ID. */
     public static MemberId memberId(String text) {
-        return parse(text, MemberId::parse, ID);
+        return parse(text, MemberId::parse, MEMBER_ID);
     }
 
     static URI peerUrl(String text) {

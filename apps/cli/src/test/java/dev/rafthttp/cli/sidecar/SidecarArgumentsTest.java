@@ -158,6 +158,7 @@ class SidecarArgumentsTest {
         --member-id=1 --peer=1=http://a:1       | missing --cluster-id
         --peer=2                                | --peer "2": expected ID=URL
         --member-id=x                           | --member-id "x": expected 1 to 16 hexadecimal digits
+        --member-id=0 | --member-id "0": expected 1 to 16 hexadecimal digits, such as 8e9e05c52164694d; a member ID cannot be 0
         --peer=a=http://127.0.0.1               | --peer "a=http://127.0.0.1": expected http(s)://HOST:PORT; missing port
         --member-id=a --cluster-id=1 --peer=z=http://a:1 | --peer "z": expected 1 to 16 hexadecimal digits
         --member-id=3 --cluster-id=1 --peer=1=http://a:1 --peer=2=http://a:2 | --member-id "3": does not match any of the --peer IDs [1, 2]

@@ -195,13 +195,20 @@ public final class Outgoing {
             case TO_MISMATCH ->
                 "the message is addressed to " + id(message.getTo()) + ", but its frame names member "
                         + id(routed.to());
-            case UNKNOWN_PEER -> routed.to() == 0 ? "the message has no recipient" : "unknown peer " + id(routed.to());
+            case UNKNOWN_PEER -> explainRecipient(routed.to());
             case WRONG_LANE ->
                 message.getType() == MessageType.MsgSnap
                         ? "a MsgSnap must be sent as a snapshot, on a connection of its own"
                         : "the message type is " + MessageText.type(message) + ", not MsgSnap";
             default -> "cannot send " + MessageText.type(message) + " to a peer: it is a local message type";
         };
+    }
+
+    private String explainRecipient(long to) {
+        if (to == 0) {
+            return "the message has no recipient";
+        }
+        return to == member.value() ? "recipient " + id(to) + " is the local member" : "unknown peer " + id(to);
     }
 
     /** Formats an ID in hexadecimal, as everywhere else, and also in decimal, as the node probably sees it. */

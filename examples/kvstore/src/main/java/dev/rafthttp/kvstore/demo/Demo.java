@@ -80,7 +80,8 @@ final class Demo {
         cluster.kvUrls()
                 .forEach((id, url) ->
                         out.println("member " + id + " serves keys at " + url + KvServer.KEYS_PATH + "{key}"));
-        out.println(options.writers() + " writers, " + options.duration().toSeconds() + " s, seed " + options.seed());
+        out.println(options.writers() + (options.writers() == 1 ? " writer, " : " writers, ")
+                + options.duration().toSeconds() + " s, seed " + options.seed());
         leader(cluster);
 
         WriteLoad load = new WriteLoad(
