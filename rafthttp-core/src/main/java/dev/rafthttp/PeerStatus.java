@@ -1,6 +1,5 @@
 package dev.rafthttp;
 
-import dev.rafthttp.internal.util.LogText;
 import java.net.URI;
 import java.time.Instant;
 import java.util.List;
@@ -135,10 +134,10 @@ public record PeerStatus(
         public String toString() {
             return String.format(
                     Locale.ROOT,
-                    "latency %.1f ms (baseline %.1f ms), %s with messages in doubt in the last 30 s",
+                    "latency %.1f ms (baseline %.1f ms), stream failures with messages in doubt in the last 30 s: %d",
                     delayNanos / 1e6,
                     baselineNanos / 1e6,
-                    LogText.count(lostStreams, "stream failure"));
+                    lostStreams);
         }
     }
 
