@@ -23,7 +23,8 @@ class RelayMetricsIT extends RelayFixture {
     @Test
     void shouldExportTrafficOnlyForCurrentMembers() throws Exception {
         relay.membership().put(Relays.member(Relays.B, Relays.freeUrl(), Relays.freeUrl()));
-        counts().in(MessageType.MsgApp, 2);
+        counts().in(MessageType.MsgApp);
+        counts().in(MessageType.MsgApp);
         counts().out(MessageType.MsgApp, 1);
         counts().dropped(MessageType.MsgApp, "no_proxy");
         relay.traffic().others().out(MessageType.MsgVote, 1);

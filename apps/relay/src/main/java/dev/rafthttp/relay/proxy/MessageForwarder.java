@@ -85,16 +85,18 @@ final class MessageForwarder implements RaftCallback {
     }
 
     /**
-     * Validates a message and publishes it to the tap. If etcd would be unable to decode the message, drops it and
-     * returns false.
+     * Counts and validates a message, and publishes it to the tap. If etcd would be unable to decode the message, drops
+     * it and returns false.
      */
     private boolean validate(Envelope envelope) {
         Message message = envelope.message();
+        DirectionCounts counts = traffic.of(envelope.peer(), proxied);
+        counts.in(message.getType());
         if (!WireTypes.hasMismatch(message)) {
             traffic.tap().observe(message);
             return true;
         }
-        traffic.of(envelope.peer(), proxied).dropped(message.getType(), "malformed");
+        counts.dropped(message.getType(), "malformed");
         malformedLog.warn(
                 "dropped {} from member {} to member {}: {}", message.getType(), envelope.peer(), proxied, MALFORMED);
         return false;

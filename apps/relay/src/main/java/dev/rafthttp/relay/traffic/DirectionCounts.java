@@ -42,9 +42,12 @@ public final class DirectionCounts {
         return adders;
     }
 
-    /** Counts received messages. */
-    public void in(MessageType type, int messages) {
-        in[type.getNumber()].add(messages);
+    /**
+     * Counts a received message, either when the transport delivers it to the relay or when the transport drops it.
+     * The transport's own count of received messages is not used, because it may still drop such a message.
+     */
+    public void in(MessageType type) {
+        in[type.getNumber()].increment();
     }
 
     /** Counts forwarded messages. */

@@ -94,11 +94,6 @@ public final class Traffic {
 
     private record StreamCounts(DirectionCounts in, DirectionCounts out) implements PeerListener {
         @Override
-        public void received(Lane lane, MessageType type, int messages, long bytes) {
-            in.in(type, messages);
-        }
-
-        @Override
         public void sent(Lane lane, MessageType type, int messages, long bytes) {
             if (type == MessageType.MsgSnap) {
                 out.snapshotStarted();
@@ -120,9 +115,7 @@ public final class Traffic {
 
         private void dropped(Direction direction, MessageType type, DropReason reason) {
             if (direction == Direction.INBOUND) {
-                // A message that is dropped on close has already been counted as received. For any other drop, count it
-                // as received now.
-                in.in(type, reason == DropReason.CLOSED ? 0 : 1);
+                in.in(type);
                 in.dropped(type, reason.label());
             } else {
                 out.dropped(type, reason.label());
