@@ -48,6 +48,7 @@ import org.eclipse.jetty.server.ConnectionMetaData;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Validates the headers of incoming requests and the messages in posts. The checks and their order match etcd's {@code
@@ -558,27 +559,33 @@ final class ClusterGuard {
     void reject(AsyncContext exchange, RejectedException rejection, Runnable then) {
         HttpServletRequest request = (HttpServletRequest) exchange.getRequest();
         RejectionReason reason = rejection.rejection();
-        RateLimitedLogger limiter = switch (reason) {
-            // Routine during startup and shutdown.
-            case NO_NODE, NOT_RUNNING -> null;
-            // Routine after a restart or behind a retrying proxy. The sender counts and logs it.
-            case OUTCOME_UNKNOWN -> null;
-            // Declines a snapshot upload, after which the sender falls back to a post or a message.
-            case NOT_FOUND -> null;
-            default -> log.forReason(reason);
-        };
-        if (limiter != null) {
-            limiter.warn(
-                    "rejected {} {} from member {} at {} with {} \"{}\": {}",
-                    request.getMethod(),
-                    request.getRequestURI(),
-                    quoted(request.getHeader(Protocol.SERVER_FROM)),
-                    request.getRemoteAddr(),
-                    rejection.status(),
-                    rejection.body(),
-                    rejection.getMessage());
-        }
+        log.forReason(reason)
+                .log(
+                        logLevel(reason),
+                        "rejected {} {} from member {} at {} with {} \"{}\": {}",
+                        request.getMethod(),
+                        request.getRequestURI(),
+                        quoted(request.getHeader(Protocol.SERVER_FROM)),
+                        request.getRemoteAddr(),
+                        rejection.status(),
+                        rejection.body(),
+                        rejection.getMessage());
         rejection.respond(exchange, then);
+    }
+
+    /** Returns DEBUG for the rejections that occur in a healthy cluster, and WARN for all others. */
+    private static Level logLevel(RejectionReason reason) {
+        return switch (reason) {
+            // The transport or its Raft node is starting, stopping or being replaced.
+            case NOT_RUNNING, NO_NODE, NODE_DETACHED, POST_CLOSING, SNAPSHOT_CLOSING -> Level.DEBUG;
+            // The batch's stream has ended, which is logged separately.
+            case UNKNOWN_STREAM -> Level.DEBUG;
+            // Routine after a restart or behind a retrying proxy. The sender counts and logs it.
+            case OUTCOME_UNKNOWN -> Level.DEBUG;
+            // Declines a snapshot upload, after which the sender falls back to a post or a message.
+            case NOT_FOUND -> Level.DEBUG;
+            default -> Level.WARN;
+        };
     }
 
     /**

@@ -16,6 +16,7 @@ import dev.rafthttp.internal.server.ScriptedPeer.Response;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -194,6 +195,22 @@ class PipelineServletTest {
         assertThat(response.header("Allow")).isEqualTo(status == 405 ? "POST" : null);
         assertThat(response.header("X-Etcd-Cluster-ID")).isEqualTo(status == 405 ? null : "cafe");
         assertThat(member.processed).isEmpty();
+    }
+
+    @Test
+    void shouldWarnWhenRaftFailsButNotWhenItShutsDown() throws Exception {
+        try (LogLines log = LogLines.of(ClusterGuard.class)) {
+            member.raft = message -> {
+                throw new RejectedExecutionException("closed");
+            };
+            assertThat(ScriptedPeer.exchange(member, post(), BODY).status()).isEqualTo(503);
+            member.raft = message -> {
+                throw new IllegalStateException("no leader");
+            };
+            assertThat(ScriptedPeer.exchange(member, post(), BODY).status()).isEqualTo(500);
+
+            assertThat(log.warnings()).singleElement().asString().contains("no leader");
+        }
     }
 
     /** Decoding a large post on the selector thread would stall all streams. */

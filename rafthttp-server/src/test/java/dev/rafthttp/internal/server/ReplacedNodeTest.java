@@ -11,6 +11,7 @@ import dev.rafthttp.internal.server.ScriptedPeer.Request;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.SnapshotReceiver;
+import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.IOException;
 import java.net.URI;
@@ -24,11 +25,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that a request which began before the Raft node was replaced never reaches the next node. */
+/** Tests that a request which began before the Raft node was replaced is rejected without a warning. */
 class ReplacedNodeTest {
     private static final Message PROPOSAL = Frames.message(MessageType.MsgProp, 1);
 
     private final RecordingCallback raft = new RecordingCallback();
+    private final LogLines log = LogLines.of(ClusterGuard.class);
     private volatile Runnable whileStoring = () -> {};
 
     @TempDir
@@ -63,6 +65,7 @@ class ReplacedNodeTest {
 
     @AfterEach
     void close() throws IOException {
+        log.close();
         peer.close();
         transport.close();
     }
@@ -94,12 +97,14 @@ class ReplacedNodeTest {
 
         assertThat(sendAcrossReplacement(Request.post(body.length), body)).isEqualTo(503);
         assertThat(raft.processed()).isEmpty();
+        assertThat(log.warnings()).isEmpty();
     }
 
     @Test
     void shouldRejectSlowSnapshot() throws IOException {
         assertThat(sendAcrossReplacement(snapshotPost(), snapshot())).isEqualTo(503);
         assertThat(raft.processed()).isEmpty();
+        assertThat(log.warnings()).isEmpty();
     }
 
     @Test
@@ -111,6 +116,7 @@ class ReplacedNodeTest {
 
         assertThat(peer.readResponse().status()).isEqualTo(503);
         assertThat(raft.processed()).isEmpty();
+        assertThat(log.warnings()).isEmpty();
     }
 
     @Test
@@ -121,5 +127,6 @@ class ReplacedNodeTest {
 
         assertThat(sendAcrossReplacement(Request.batch(0, body.length), body)).isEqualTo(409);
         assertThat(raft.processed()).isEmpty();
+        assertThat(log.warnings()).isEmpty();
     }
 }

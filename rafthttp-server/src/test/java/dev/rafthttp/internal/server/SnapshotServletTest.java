@@ -26,6 +26,7 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.FileSnapshotStore.Key;
+import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -41,6 +42,7 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -97,6 +99,22 @@ class SnapshotServletTest {
 
     private static Request post() {
         return withLength(BODY.length);
+    }
+
+    @Test
+    void shouldWarnWhenRaftFailsButNotWhenItShutsDown() throws Exception {
+        try (LogLines log = LogLines.of(ClusterGuard.class)) {
+            member.raft = message -> {
+                throw new RejectedExecutionException("closed");
+            };
+            assertThat(ScriptedPeer.exchange(member, post(), BODY).status()).isEqualTo(503);
+            member.raft = message -> {
+                throw new IllegalStateException("no leader");
+            };
+            assertThat(ScriptedPeer.exchange(member, post(), BODY).status()).isEqualTo(500);
+
+            assertThat(log.warnings()).singleElement().asString().contains("no leader");
+        }
     }
 
     @Test
