@@ -25,11 +25,16 @@ import (
 
 const timeout = time.Minute
 
-// The tests share three sidecars, because starting them dominates the time. The third has a low size limit.
+// The tests of a suite share their sidecars, because starting them dominates the time. The suites do not: a sidecar may
+// still deliver a stopped leader's last message, and its term would depose the scripted leader of term 1.
 func TestWithSidecars(t *testing.T) {
-	a, b, c := newServer(t, "node-a"), newServer(t, "node-b"), newServer(t, "c", "--max-message-bytes=1MiB")
-	t.Run("Cluster", func(t *testing.T) { testCluster(t, a, b, c) })
-	t.Run("Calls", func(t *testing.T) { testCalls(t, a, b, c) })
+	run := func(name string, suite func(t *testing.T, a, b, c *server)) {
+		t.Run(name, func(t *testing.T) {
+			suite(t, newServer(t, "node-a"), newServer(t, "node-b"), newServer(t, "c", "--max-message-bytes=1MiB"))
+		})
+	}
+	run("Cluster", testCluster)
+	run("Calls", testCalls)
 }
 
 // A server is a sidecar with the transport that is currently attached to it.
