@@ -5,6 +5,7 @@ import static dev.rafthttp.relay.fixture.Relays.B;
 import static dev.rafthttp.relay.fixture.Relays.C;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.AccessLimits;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.TransportSettings;
@@ -22,6 +23,7 @@ import dev.rafthttp.tls.PeerTls;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
@@ -78,6 +80,10 @@ class ForwardingAccessIT {
 
     /** Starts a relay and returns its listener for member a. */
     private URI start(boolean hasUplink, MemberBinding binding) {
+        return start(hasUplink, binding, TransportSettings.DEFAULT);
+    }
+
+    private URI start(boolean hasUplink, MemberBinding binding, TransportSettings settings) {
         Optional<MemberId> local = hasUplink ? Optional.of(A) : Optional.empty();
         relay = new Relay(Relays.options(
                 new Topology(
@@ -86,7 +92,7 @@ class ForwardingAccessIT {
                         local.map(any -> uplink),
                         Optional.of(ca.mutual(directory, "relay", "127.0.0.1").withBinding(binding)),
                         PeerPaths.ETCD.with("PUT:/custom")),
-                TransportSettings.DEFAULT,
+                settings,
                 Experiment.NONE,
                 Relays.member(A, frontendOfA, a.url()),
                 Relays.member(B, frontendOfB, secureUrl(HOST_OF_B))));
@@ -165,6 +171,34 @@ class ForwardingAccessIT {
             assertThat(slow.send("x").isClosedByPeer()).isTrue();
         }
         assertThat(a.forwarded()).containsExactly("/version");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldKeepMemberConnectionsWhenUnauthenticatedClientsExceedTheirLimit(boolean hasUplink) throws IOException {
+        AccessLimits limits = AccessLimits.DEFAULT.withConnections(64).withConnectionsPerMember(8);
+        URI listener = start(hasUplink, MemberBinding.BY_HOST, TransportSettings.DEFAULT.withAccess(limits));
+        List<RawConnection> renewals = new ArrayList<>();
+        List<RawConnection> idle = new ArrayList<>();
+        try (RawConnection post = connect(listener, ofB).send("POST /raft HTTP/1.1\n")) {
+            // More than a member may have for Raft traffic, and than one address may have without a certificate.
+            for (int i = 0; i < 12; i++) {
+                renewals.add(connect(listener, ofB)
+                        .send("POST /leases HTTP/1.1\nHost: a\nExpect: 100-continue\nContent-Length: 1\n\n"));
+                assertThat(renewals.get(i).headers()).startsWith("HTTP/1.1 100 ");
+            }
+            for (int i = 0; i <= limits.unauthenticatedConnectionsPerAddress(); i++) {
+                idle.add(RawConnection.to(listener));
+            }
+            assertThat(idle.get(0).isClosedByPeer()).isTrue();
+
+            post.send("Host: a\nX-Server-From: b\n" + Relays.CLUSTER_HEADERS + "Content-Length: 0\n\n");
+            assertThat(post.headers()).as("an empty message").startsWith("HTTP/1.1 400 ");
+            renewals.forEach(renewal -> assertThat(renewal.send("x").headers()).startsWith(FORWARDED));
+        } finally {
+            renewals.forEach(RawConnection::close);
+            idle.forEach(RawConnection::close);
+        }
     }
 
     @Test

@@ -112,7 +112,12 @@ public final class ClientTrust {
 
     /** Returns the client's certificate chain, leaf first, or an empty array if it presented none. */
     public static X509Certificate[] chainOf(ConnectionMetaData connection) {
-        EndPoint.SslSessionData tls = connection.getConnection().getEndPoint().getSslSessionData();
+        return chainOf(connection.getConnection().getEndPoint());
+    }
+
+    /** Like {@link #chainOf(ConnectionMetaData)}, for the decrypted end point of a connection. */
+    public static X509Certificate[] chainOf(EndPoint connection) {
+        EndPoint.SslSessionData tls = connection.getSslSessionData();
         X509Certificate[] chain = tls == null ? null : tls.peerCertificates();
         return chain == null ? new X509Certificate[0] : chain;
     }

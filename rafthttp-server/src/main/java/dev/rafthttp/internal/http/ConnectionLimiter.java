@@ -64,6 +64,9 @@ public final class ConnectionLimiter implements Connection.Listener {
      */
     private static final AtomicLong PROCESS_BYTES = new AtomicLong();
 
+    /** The part of {@link #PROCESS_BYTES} for connections with an owner. Only this part can lower an owner's limit. */
+    private static final AtomicLong OWNED_BYTES = new AtomicLong();
+
     /** The limiters that have connections. */
     private static final Set<ConnectionLimiter> ACTIVE = ConcurrentHashMap.newKeySet();
 
@@ -94,6 +97,9 @@ public final class ConnectionLimiter implements Connection.Listener {
             this.text = text;
         }
     }
+
+    /** The owner of a member's connections that carry no Raft traffic. They cannot displace those that do. */
+    private record Certified(Object member) {}
 
     /**
      * The connection limits of one server.
@@ -159,7 +165,7 @@ public final class ConnectionLimiter implements Connection.Listener {
      * unauthenticated connections.
      */
     private void enforceProcessLimit() {
-        if (isProcessLimitExceeded()) {
+        if (exceedsHeap(PROCESS_BYTES)) {
             ACTIVE.stream()
                     .filter(each -> each.limits.heapBytes() > 0)
                     .max(Comparator.comparingInt(ConnectionLimiter::unauthenticatedCount))
@@ -167,8 +173,8 @@ public final class ConnectionLimiter implements Connection.Listener {
         }
     }
 
-    private boolean isProcessLimitExceeded() {
-        return limits.heapBytes() > 0 && PROCESS_BYTES.get() > MemoryBudget.HEAP_BYTES;
+    private boolean exceedsHeap(AtomicLong bytes) {
+        return limits.heapBytes() > 0 && bytes.get() > MemoryBudget.HEAP_BYTES;
     }
 
     private synchronized int unauthenticatedCount() {
@@ -265,6 +271,7 @@ public final class ConnectionLimiter implements Connection.Listener {
             unauthenticated.remove(tracked);
             remove(unauthenticatedByAddress, tracked.address, tracked);
         } else {
+            OWNED_BYTES.addAndGet(-limits.heapBytes());
             remove(byOwner, tracked.owner, tracked);
         }
     }
@@ -316,8 +323,25 @@ public final class ConnectionLimiter implements Connection.Listener {
                 || limiter.admit(owner, connection.getConnection().getEndPoint());
     }
 
+    /**
+     * Assigns a connection to the member whose certificate it has, for requests that name no sender. etcd opens one such
+     * connection for each lease renewal in flight, so a member may have as many as all unauthenticated clients together.
+     * Further connections keep their current owner, if any.
+     */
+    public void admitCertified(Object member, EndPoint endPoint) {
+        assign(new Certified(member), endPoint, Math.max(limits.perOwner(), limits.unauthenticated()));
+    }
+
     /** Implements {@link #admit(Object, ConnectionMetaData)} for this limiter. */
     boolean admit(Object owner, EndPoint endPoint) {
+        boolean isAdmitted = assign(owner, endPoint, limits.perOwner());
+        if (!isAdmitted) {
+            count(Reason.TOO_MANY_OF_MEMBER, addressOf(endPoint.getRemoteSocketAddress()));
+        }
+        return isAdmitted;
+    }
+
+    private boolean assign(Object owner, EndPoint endPoint, int maxConnections) {
         Optional<TrackedConnection> unused = Optional.empty();
         synchronized (this) {
             TrackedConnection tracked = all.get(outermost(endPoint));
@@ -326,11 +350,10 @@ public final class ConnectionLimiter implements Connection.Listener {
                 return true;
             }
             Set<TrackedConnection> connections = byOwner.getOrDefault(owner, Set.of());
-            int limit = isProcessLimitExceeded() ? AccessLimits.MIN_CONNECTIONS_PER_MEMBER : limits.perOwner();
+            int limit = exceedsHeap(OWNED_BYTES) ? AccessLimits.MIN_CONNECTIONS_PER_MEMBER : maxConnections;
             if (connections.size() >= limit) {
                 unused = connections.stream().filter(each -> !each.isInUse()).findFirst();
                 if (unused.isEmpty()) {
-                    count(Reason.TOO_MANY_OF_MEMBER, tracked);
                     return false;
                 }
                 untrack(unused.get());
@@ -338,6 +361,7 @@ public final class ConnectionLimiter implements Connection.Listener {
             untrack(tracked);
             tracked.owner = owner;
             register(tracked);
+            OWNED_BYTES.addAndGet(limits.heapBytes());
             byOwner.computeIfAbsent(owner, any -> new LinkedHashSet<>()).add(tracked);
         }
         unused.ifPresent(each -> close(each, Reason.TOO_MANY_OF_MEMBER));
@@ -345,13 +369,13 @@ public final class ConnectionLimiter implements Connection.Listener {
     }
 
     private void close(TrackedConnection tracked, Reason reason) {
-        count(reason, tracked);
+        count(reason, tracked.address);
         tracked.endPoint.close();
     }
 
-    private void count(Reason reason, TrackedConnection tracked) {
+    private void count(Reason reason, String address) {
         Objects.requireNonNull(counts.get(reason)).increment();
-        log.forReason(reason).warn("rejected connection from {}: {}", tracked.address, reason.text);
+        log.forReason(reason).warn("rejected connection from {}: {}", address, reason.text);
     }
 
     /** Returns the number of connections closed or rejected for the given reason. */

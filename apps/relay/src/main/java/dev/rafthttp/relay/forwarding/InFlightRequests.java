@@ -32,7 +32,7 @@ final class InFlightRequests {
             requests.remove(oldest);
         }
         var ignored = oldest.abort(
-                new RejectedExecutionException("too many anonymous requests in flight (limit " + limit + ")"));
+                new RejectedExecutionException("too many forwarded requests in flight (limit " + limit + ")"));
     }
 
     synchronized void remove(Request request) {

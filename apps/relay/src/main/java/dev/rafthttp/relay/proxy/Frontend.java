@@ -24,7 +24,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.eclipse.jetty.http.UriCompliance;
-import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.NetworkConnector;
 import org.eclipse.jetty.server.Server;
@@ -49,10 +48,12 @@ final class Frontend implements AutoCloseable {
     private final GracefulHandler requests;
     private final Duration grace;
     private final PeerConnectors peers;
+    private final MemberGuard guard;
     private final Map<URI, NetworkConnector> connectors = new LinkedHashMap<>();
 
     /**
      * @param threads the shared threads, whose lifecycle the caller manages
+     * @param guard the outermost handler
      * @param grace how long {@link #close} waits for in-flight requests
      * @param tls the TLS configuration for all URLs, if any
      * @param access the connection limits for members and unauthenticated clients
@@ -60,7 +61,7 @@ final class Frontend implements AutoCloseable {
     Frontend(
             RelayThreads threads,
             EventLoop loop,
-            Handler handler,
+            MemberGuard guard,
             Duration grace,
             Optional<TlsReloader> tls,
             AccessLimits access) {
@@ -69,11 +70,13 @@ final class Frontend implements AutoCloseable {
         // Disable Jetty's graceful stop, which would also wait for idle connections. close() waits for in-flight
         // requests instead.
         jetty.setStopTimeout(0);
-        this.requests = new GracefulHandler(handler);
+        this.requests = new GracefulHandler(guard);
+        this.guard = guard;
         this.grace = grace;
         jetty.setErrorHandler(new PlainErrors());
         peers = new PeerConnectors(loop, http(), KEEP_ALIVE_TIMEOUT, access, tls, System::nanoTime);
         jetty.setHandler(peers.before(requests));
+        guard.onVerified(peers::admitCertified);
     }
 
     private static HttpConfiguration http() {
@@ -129,7 +132,9 @@ final class Frontend implements AutoCloseable {
     private NetworkConnector open(URI url) {
         UrlHost host = UrlHost.of(url);
         try {
-            return peers.open(jetty, host.name(), host.port());
+            NetworkConnector connector = peers.open(jetty, host.name(), host.port());
+            connector.addBean(guard.handshakes());
+            return connector;
         } catch (IOException e) {
             throw new CannotListenException(url, e);
         }

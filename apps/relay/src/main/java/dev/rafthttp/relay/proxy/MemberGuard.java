@@ -17,6 +17,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
+import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.io.ssl.SslHandshakeListener;
 import org.eclipse.jetty.server.Components;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
@@ -26,7 +29,8 @@ import org.eclipse.jetty.util.Callback;
 /**
  * Rejects requests that name no sender, unless the client certificate is bound to a current member that uses this
  * listener. The next hop cannot check this, because it sees only the relay's certificate. Raft traffic names its
- * sender, and the transport applies the same binding to it. Thread-safe.
+ * sender, and the transport applies the same binding to it. Also exempts members' connections from the limits for
+ * unauthenticated clients. Thread-safe.
  */
 final class MemberGuard extends Handler.Wrapper {
     /**
@@ -46,6 +50,8 @@ final class MemberGuard extends Handler.Wrapper {
 
     /** The next hop of each member that uses this listener. */
     private final Map<MemberId, URI> members = new ConcurrentHashMap<>();
+
+    private volatile BiConsumer<MemberId, EndPoint> onVerified = (member, connection) -> {};
 
     /** @param proxied the member that the listener represents */
     MemberGuard(MemberId proxied, Topology topology, PeerPaths paths) {
@@ -72,20 +78,47 @@ final class MemberGuard extends Handler.Wrapper {
         members.remove(member);
     }
 
+    /** Sets the listener for connections whose certificate is a member's. It may be called repeatedly for each. */
+    void onVerified(BiConsumer<MemberId, EndPoint> listener) {
+        onVerified = listener;
+    }
+
+    /** Returns a listener that verifies each connection before its first request. */
+    SslHandshakeListener handshakes() {
+        return new SslHandshakeListener() {
+            @Override
+            public void handshakeSucceeded(Event handshake) {
+                verify(handshake.getEndPoint());
+            }
+        };
+    }
+
     /** Returns whether the client is currently a member, or certificates do not identify members. */
     boolean isFromMember(Request request) {
-        return binding.templates().isEmpty()
-                || certificateOf(request).filter(this::isBoundToMember).isPresent();
+        return verify(connectionOf(request)) || binding.templates().isEmpty();
     }
 
-    private boolean isBoundToMember(X509Certificate certificate) {
+    /** Without a binding, every trusted certificate matches every member. */
+    private boolean verify(EndPoint connection) {
+        Optional<MemberId> owner = certificateOf(connection).flatMap(this::memberOf);
+        owner.ifPresent(member -> onVerified.accept(member, connection));
+        return owner.isPresent();
+    }
+
+    private Optional<MemberId> memberOf(X509Certificate certificate) {
         return members.entrySet().stream()
-                .anyMatch(member -> binding.rejectionReason(certificate, member.getKey(), List.of(member.getValue()))
-                        .isEmpty());
+                .filter(member -> binding.rejectionReason(certificate, member.getKey(), List.of(member.getValue()))
+                        .isEmpty())
+                .map(Map.Entry::getKey)
+                .findFirst();
     }
 
-    private static Optional<X509Certificate> certificateOf(Request request) {
-        X509Certificate[] chain = ClientTrust.chainOf(request.getConnectionMetaData());
+    private static EndPoint connectionOf(Request request) {
+        return request.getConnectionMetaData().getConnection().getEndPoint();
+    }
+
+    private static Optional<X509Certificate> certificateOf(EndPoint connection) {
+        X509Certificate[] chain = ClientTrust.chainOf(connection);
         return chain.length == 0 ? Optional.empty() : Optional.of(chain[0]);
     }
 
@@ -105,8 +138,7 @@ final class MemberGuard extends Handler.Wrapper {
             return super.handle(request, response, callback);
         }
         // Only open connections wait, so the connection limits also bound the waiting requests.
-        if (rechecks > 0
-                && request.getConnectionMetaData().getConnection().getEndPoint().isOpen()) {
+        if (rechecks > 0 && connectionOf(request).isOpen()) {
             Components server = request.getComponents();
             Runnable recheck = () -> recheck(request, response, callback, rechecks - 1);
             server.getScheduler().schedule(() -> server.getExecutor().execute(recheck), RECHECK_DELAY);
@@ -129,7 +161,9 @@ final class MemberGuard extends Handler.Wrapper {
 
     private void reject(Request request, Response response, Callback callback) {
         String reason = "certificate for "
-                + certificateOf(request).map(CertificateNames::describe).orElse("(none)")
+                + certificateOf(connectionOf(request))
+                        .map(CertificateNames::describe)
+                        .orElse("(none)")
                 + " matches no member that uses this listener (expected name: " + binding
                 + "); if the client is a new member, add its route";
         new Route.Rejection(RejectionReason.CERTIFICATE_OF_NO_MEMBER, reason, Optional.empty())

@@ -107,6 +107,11 @@ public final class PeerConnectors {
         return connector;
     }
 
+    /** See {@link ConnectionLimiter#admitCertified}. */
+    public void admitCertified(Object member, EndPoint connection) {
+        limiter.admitCertified(member, connection);
+    }
+
     private Collection<EndPoint> endPoints() {
         return connectors.stream()
                 .flatMap(connector -> connector.getConnectedEndPoints().stream())
