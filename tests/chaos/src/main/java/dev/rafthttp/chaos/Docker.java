@@ -82,6 +82,14 @@ final class Docker {
         restoreOutbound(network, container);
     }
 
+    /** Returns the bytes that a running container has received from its networks since it started. */
+    long receivedBytes(String container) {
+        return docker("exec", container, "sh", "-c", "cat /sys/class/net/eth*/statistics/rx_bytes")
+                .lines()
+                .mapToLong(Long::parseLong)
+                .sum();
+    }
+
     private static void iptables(String container, String operation, String chain, String match, String network) {
         String pid = docker("inspect", "--format", "{{.State.Pid}}", container);
         String subnet = docker("network", "inspect", "--format", "{{(index .IPAM.Config 0).Subnet}}", network);

@@ -20,6 +20,10 @@ final class OutageRun {
 
     private static final int LARGE_STORE_MIB = 144;
     private static final int LARGE_VALUES_MIB = 100;
+
+    /** How much a member may receive to catch up. Appends that arrive out of order make Raft resend whole windows. */
+    private static final int MAX_CATCH_UP_MIB = LARGE_VALUES_MIB * 3 / 2;
+
     private static final int LARGE_VALUES_KEYS = 8;
     private static final int LARGE_WRITERS = 2;
     private static final int SMALL_WRITERS = 16;
@@ -146,14 +150,28 @@ final class OutageRun {
             cluster.makeLeader(survivor);
         }
         long before = term(survivor);
+        long receivedBefore = receivedMebibytes(victim);
         outage.fault().heal(cluster, victim);
         healthyAfter = cluster.awaitHealthy(outage.label(), TIMEOUT);
         Thread.sleep(SETTLE.toMillis());
+        long received = receivedMebibytes(victim) - receivedBefore;
+        if (received > MAX_CATCH_UP_MIB) {
+            violations.add("member " + victim + " received " + received + " MiB to catch up with " + LARGE_VALUES_MIB
+                    + " MiB (limit: " + MAX_CATCH_UP_MIB + " MiB)");
+        }
         long after = term(survivor);
         if (after != before) {
             suspicions.add("unexpected election after member " + victim + " recovered (term changed from " + before
                     + " to " + after + ")");
         }
+    }
+
+    /** Returns what a member's sidecar has received, or 0 if it has none or the scenario writes no large values. */
+    private long receivedMebibytes(Member member) {
+        return outage.activity() == Outage.Activity.LARGE_VALUES
+                        && !member.sidecar().equals(member.node())
+                ? cluster.docker().receivedBytes(member.sidecar()) >> 20
+                : 0;
     }
 
     private static long term(Member member) {
