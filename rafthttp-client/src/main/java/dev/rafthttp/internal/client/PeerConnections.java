@@ -34,6 +34,7 @@ final class PeerConnections {
     private final PeerEnvironment environment;
     private final HttpClient http;
     private final AtomicBoolean isRemoteDialed = new AtomicBoolean();
+    private final AtomicBoolean isMonitored = new AtomicBoolean();
     private volatile Cancellable idleCheck = Cancellable.NONE;
 
     PeerConnections(
@@ -88,7 +89,7 @@ final class PeerConnections {
             }
         };
         idleCheck = environment.scheduler().repeat(check, period.toNanos(), period.toNanos());
-        if (peer.isClosed()) {
+        if (peer.isClosed() || !peer.isRemote()) {
             idleCheck.cancel();
         }
     }
@@ -131,7 +132,20 @@ final class PeerConnections {
     /** Starts the peer and, unless it is a remote, its dialers and prober. */
     void start() {
         peer.start();
-        if (!peer.isRemote()) {
+        startMonitoring();
+    }
+
+    /** Starts the dialers and the prober of a remote that has been {@linkplain Peer#promote promoted}. */
+    void promoted() {
+        idleCheck.cancel();
+        if (peer.dialect() == Dialect.PUSH) {
+            peer.expectStreams();
+        }
+        startMonitoring();
+    }
+
+    private void startMonitoring() {
+        if (!peer.isRemote() && isMonitored.compareAndSet(false, true)) {
             dialers.start();
             prober.start();
         }

@@ -112,10 +112,42 @@ public final class PeerTable implements PeerRegistry {
     void add(MemberId id, List<URI> urls, Dialect dialect, boolean remote) {
         validate(id, urls, dialect);
         removed.remove(id);
-        if (!isKept(id, remote)) {
+        PeerConnections promoted = remote ? null : promote(id, urls, dialect);
+        if (promoted != null) {
+            promoted.promoted();
+            LOG.info("added peer {} at {}, which was a remote", id, urls);
+        } else if (!isKept(id, remote)) {
             PeerConnections added = connect(id, urls, dialect, remote);
             activate(added, insert(added));
         }
+    }
+
+    /**
+     * Turns a running remote into a peer, and returns it. Returns null if there is none with these URLs and this dialect,
+     * because streams that were verified against other URLs must not be kept.
+     */
+    private synchronized @Nullable PeerConnections promote(MemberId id, List<URI> urls, Dialect dialect) {
+        PeerConnections existing = peers.get(id);
+        if (existing == null || state != State.RUNNING) {
+            return null;
+        }
+        Peer peer = existing.peer();
+        List<URI> checked = PeerUrls.check(urls);
+        if (!peer.isRemote()
+                || peer.dialect() != dialect
+                || !Set.copyOf(peer.urls().urls()).equals(Set.copyOf(checked))) {
+            return null;
+        }
+        countPeer();
+        introduced.remove(id);
+        peer.urls().update(checked);
+        peer.promote();
+        return existing;
+    }
+
+    private void countPeer() {
+        environment.memory().checkPeerLimit(1);
+        environment.memory().peerAdded();
     }
 
     /**
@@ -193,8 +225,7 @@ public final class PeerTable implements PeerRegistry {
             return new Insertion(false, false, null);
         }
         if (!peer.isRemote()) {
-            environment.memory().checkPeerLimit(1);
-            environment.memory().peerAdded();
+            countPeer();
         }
         introduced.remove(peer.id());
         return new Insertion(true, state == State.RUNNING, peers.put(peer.id(), added));
@@ -367,7 +398,7 @@ public final class PeerTable implements PeerRegistry {
     private void expire(PeerConnections remote) {
         MemberId id = remote.peer().id();
         synchronized (this) {
-            if (!peers.remove(id, remote)) {
+            if (!remote.peer().isRemote() || !peers.remove(id, remote)) {
                 return;
             }
             introduced.remove(id);

@@ -23,6 +23,7 @@ public final class Dialers {
         this.lanes = Stream.of(StreamType.values())
                 .map(type -> new StreamDialer(environment, connector, peer, type))
                 .toList();
+        peer.restarts().onStart(() -> mailbox.executeLater(() -> lanes.forEach(StreamDialer::skipBackoff)));
     }
 
     /** Starts dialing, unless dials are triggered on demand by the application. */

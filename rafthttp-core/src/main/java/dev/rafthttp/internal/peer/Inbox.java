@@ -41,6 +41,7 @@ public final class Inbox {
     private final PeerEnvironment environment;
     private final MemberId peer;
     private final PeerEvents events;
+    private final RestartDetector restarts;
     private final MessageRules rules;
     private final Consumer<Envelope> backlogFull;
     private final PendingPosts pendingPosts;
@@ -50,11 +51,17 @@ public final class Inbox {
     private volatile @Nullable Backlog backlog;
 
     /** @param backlogFull receives each group message that does not fit in the backlog */
-    Inbox(MemberId peer, PeerEnvironment environment, PeerEvents events, Consumer<Envelope> backlogFull) {
+    Inbox(
+            MemberId peer,
+            PeerEnvironment environment,
+            PeerEvents events,
+            RestartDetector restarts,
+            Consumer<Envelope> backlogFull) {
         TransportConfig config = environment.config();
         this.environment = environment;
         this.peer = peer;
         this.events = events;
+        this.restarts = restarts;
         this.rules =
                 new MessageRules(config.memberId(), new RemovalCheck(environment.callback()), config.unknownTypes());
         this.backlogFull = backlogFull;
@@ -79,6 +86,7 @@ public final class Inbox {
             events.droppedReceived(lane, envelope, rejected);
             return null;
         }
+        restarts.nodeActive();
         boolean isInGroup = envelope.group() != Envelope.NO_GROUP;
         if (!isInGroup && envelope.message().getType() != MessageType.MsgProp) {
             return process(recipient, lane, envelope);

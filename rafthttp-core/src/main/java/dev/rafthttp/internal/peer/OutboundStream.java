@@ -306,7 +306,8 @@ public final class OutboundStream {
         addHeartbeatIfDue();
     }
 
-    private void addHeartbeatIfDue() {
+    /** Encodes a link heartbeat if one is due. */
+    void addHeartbeatIfDue() {
         if (heartbeatDue) {
             heartbeatDue = false;
             hasSentSinceHeartbeat = bufferedMessages > 0;

@@ -62,7 +62,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Peer {
     /**
-     * Maximum size of a MsgApp that may fall back to the message lane. Larger messages use the pipeline, where they
+     * Maximum size of a MsgApp that may fall back to the message lane in etcd's dialect. Larger messages use the pipeline, where they
      * cannot delay heartbeats.
      */
     private static final int MAX_FALLBACK_BYTES = 64 << 10;
@@ -70,7 +70,6 @@ public final class Peer {
     private final PeerEnvironment environment;
     private final MemberId id;
     private final Dialect dialect;
-    private final boolean remote;
     private final UrlPicker urls;
     private final PeerEvents events;
     private final Quota requests;
@@ -87,8 +86,10 @@ public final class Peer {
 
     private final Watchdog watchdog;
     private final DuplicateMemberDetector duplicates;
+    private final RestartDetector restarts = new RestartDetector(this::incarnation);
     private final TrustChecks trustChecks = new TrustChecks();
 
+    private volatile boolean remote;
     private volatile boolean closed;
     private final AtomicBoolean isHeartbeatFlushScheduled = new AtomicBoolean();
     private volatile StreamLimits peerLimits = StreamLimits.UNSTATED;
@@ -121,11 +122,13 @@ public final class Peer {
 
         Mailbox bulk = new Mailbox(environment.writeScheduler()::executeBulk);
         boolean dials = !remote && dialect == Dialect.PUSH;
-        this.msgApp = new StreamWriter(StreamType.MSGAPP, dials, environment, bulk, events);
-        this.message = new StreamWriter(StreamType.MESSAGE, dials, environment, mailbox, events);
-        this.pipeline = new Pipeline(config, environment.scheduler(), bulk, poster, this.urls, events);
+        this.pipeline =
+                new Pipeline(config, environment.scheduler(), bulk, poster, this.urls, events, restarts::nodeActive);
+        OrderedPosts posts = dialect == Dialect.PUSH ? new OrderedPosts(pipeline, bulk, events) : null;
+        this.msgApp = new StreamWriter(StreamType.MSGAPP, dials, environment, bulk, events, posts);
+        this.message = new StreamWriter(StreamType.MESSAGE, dials, environment, mailbox, events, null);
 
-        this.inbox = new Inbox(id, environment, events, this::backlogFull);
+        this.inbox = new Inbox(id, environment, events, restarts, this::backlogFull);
         this.inboundMsgApp = new InboundLane(StreamType.MSGAPP, environment, mailbox, inbox, events, this::ownLimits);
         this.inboundMessage = new InboundLane(StreamType.MESSAGE, environment, mailbox, inbox, events, this::ownLimits);
 
@@ -232,9 +235,15 @@ public final class Peer {
         if (type == MessageType.MsgApp && msgApp.isUsable()) {
             return Lane.MSGAPP;
         }
-        boolean prefersPipeline =
-                type == MessageType.MsgSnap || (type == MessageType.MsgApp && bytes > MAX_FALLBACK_BYTES);
+        boolean prefersPipeline = type == MessageType.MsgSnap
+                || isOrdered(envelope)
+                || (type == MessageType.MsgApp && bytes > MAX_FALLBACK_BYTES);
         return !prefersPipeline && message.isUsable() ? Lane.MESSAGE : Lane.PIPELINE;
+    }
+
+    /** Returns whether a message waits in the msgapp lane's queue even if it will be {@linkplain OrderedPosts posted}. */
+    private boolean isOrdered(Envelope envelope) {
+        return dialect == Dialect.PUSH && envelope.message().getType() == MessageType.MsgApp;
     }
 
     /** Returns the reason why a message cannot be sent on a lane, or null if it can be sent. */
@@ -259,7 +268,7 @@ public final class Peer {
 
     private boolean offer(QueuedMessage queued, Lane lane) {
         if (lane == Lane.PIPELINE) {
-            return pipeline.offer(queued);
+            return isOrdered(queued.envelope()) ? msgApp.offer(queued) : pipeline.offer(queued);
         }
         StreamWriter writer = lane == Lane.MSGAPP ? msgApp : message;
         Envelope envelope = queued.envelope();
@@ -345,6 +354,11 @@ public final class Peer {
     public void expectStreams() {
         msgApp.expectDial();
         message.expectDial();
+    }
+
+    /** Turns a remote into a peer. Its streams and queued messages are kept. */
+    public void promote() {
+        remote = false;
     }
 
     /** Detaches a lane after a failed dial, and switches to the peer's next URL. */
@@ -499,6 +513,10 @@ public final class Peer {
 
     public DuplicateMemberDetector duplicates() {
         return duplicates;
+    }
+
+    public RestartDetector restarts() {
+        return restarts;
     }
 
     /** Returns the peer's last known incarnation, to which posts are addressed, or null if it is unknown. */

@@ -17,9 +17,11 @@ import dev.rafthttp.internal.util.Flusher;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
 import java.net.URI;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +30,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Sends each message in its own post, like etcd's {@code pipeline}. Used for MsgSnap, and for other messages while no
- * stream is attached. Posts may be reordered. If the peer is unavailable, the queued messages are dropped, just as when
+ * stream is attached. Posts may be reordered, unless they pass through {@link OrderedPosts}. If the peer is unavailable, the queued messages are dropped, just as when
  * a stream is lost. Urgent messages are sent first, and one of the concurrent posts is reserved for them.
  *
  * <p>Thread-safe. The mailbox owns the state.
@@ -47,6 +49,7 @@ final class Pipeline {
     private final PeerEvents events;
     private final Mailbox mailbox;
     private final Flusher flusher;
+    private final Runnable onDelivered;
 
     /** Atomic because status queries read it outside the mailbox. */
     private final AtomicInteger inFlight = new AtomicInteger();
@@ -56,7 +59,19 @@ final class Pipeline {
 
     private int bulkInFlight;
 
-    Pipeline(TransportConfig config, Clock clock, Mailbox mailbox, Poster poster, UrlPicker urls, PeerEvents events) {
+    /** Aborts the latest post of a MsgApp; null once that post has ended. */
+    private @Nullable CompletableFuture<Throwable> appendAborted;
+
+    /** @param onDelivered run in the mailbox whenever the peer's node has accepted a post */
+    Pipeline(
+            TransportConfig config,
+            Clock clock,
+            Mailbox mailbox,
+            Poster poster,
+            UrlPicker urls,
+            PeerEvents events,
+            Runnable onDelivered) {
+        this.onDelivered = onDelivered;
         this.queue = new MessageQueue(
                 config.memory(),
                 config.capacities().pipelineQueue(),
@@ -81,6 +96,20 @@ final class Pipeline {
         }
         flusher.signal();
         return true;
+    }
+
+    /** Queues a message, and returns a stage that completes when its post has ended or it was dropped. */
+    CompletionStage<Void> submit(QueuedMessage message) {
+        CompletionStage<Void> ended = queue.submit(message.withEncodedCopy());
+        flusher.signal();
+        return ended;
+    }
+
+    /** Aborts the latest post of a MsgApp, if it is in flight. Call in the mailbox. */
+    void abortAppend(Throwable cause) {
+        if (appendAborted != null) {
+            appendAborted.complete(cause);
+        }
     }
 
     @Nullable Incarnation addressee() {
@@ -137,6 +166,9 @@ final class Pipeline {
 
     private void start(Post post) {
         bulkInFlight += post.isBulk ? 1 : 0;
+        if (post.message.getType() == MessageType.MsgApp) {
+            appendAborted = post.aborted;
+        }
         try {
             poster.post(post.url, post.message, post);
         } catch (RuntimeException | Error e) {
@@ -189,7 +221,10 @@ final class Pipeline {
 
         @Override
         public void delivered() {
-            end(() -> events.emit(new PeerEvent.Posted(envelope)));
+            end(() -> {
+                events.emit(new PeerEvent.Posted(envelope));
+                onDelivered.run();
+            });
         }
 
         @Override
@@ -217,6 +252,7 @@ final class Pipeline {
             mailbox.execute(() -> {
                 if (!ended) {
                     ended = true;
+                    appendAborted = aborted.equals(appendAborted) ? null : appendAborted;
                     dequeued.release();
                     bulkInFlight -= isBulk ? 1 : 0;
                     flusher.signal();

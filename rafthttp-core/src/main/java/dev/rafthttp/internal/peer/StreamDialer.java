@@ -124,11 +124,20 @@ final class StreamDialer {
                 && (peer.dialect() == Dialect.PUSH
                         || environment.node().recipient().isAttached())) {
             redialTimer.cancel();
+            redialTimer = Cancellable.NONE;
             try {
                 dialCurrent(policy.initial(), null);
             } catch (RuntimeException | Error e) {
                 onFailed(peer.urls().pick(), State.DIALING, reportUnexpected(e));
             }
+        }
+    }
+
+    /** Resets the backoff, and starts a dial that is waiting for it. */
+    void skipBackoff() {
+        backoff.reset();
+        if (!redialTimer.equals(Cancellable.NONE)) {
+            dial();
         }
     }
 

@@ -59,7 +59,7 @@ final class StreamWriter {
         /** Messages are written to the stream. */
         ATTACHED,
         /**
-         * New messages are rejected and queued messages are dropped. If the peer dials the streams, the lane is in this
+         * Messages are dropped, unless the lane has {@link OrderedPosts}. If the peer dials the streams, the lane is in this
          * phase whenever no stream is attached. After a graceful close, however, the lane enters this phase only if the
          * peer does not redial within one dial timeout.
          */
@@ -76,6 +76,7 @@ final class StreamWriter {
     private final Mailbox mailbox;
     private final Flusher flusher;
     private final QueueAge age;
+    private final @Nullable OrderedPosts posts;
 
     /** Whether a selector thread will flush the lane after its reads. */
     private final AtomicBoolean isFlushDeferred = new AtomicBoolean();
@@ -99,12 +100,23 @@ final class StreamWriter {
     /** The reason why the lane was closed, or null while it is open. */
     private @Nullable Throwable closeCause;
 
+    private long attachedNanos;
     private long endedNanos;
     private int consecutiveWrites;
 
-    /** @param dials whether this member, rather than the peer, dials the lane's streams */
-    StreamWriter(StreamType type, boolean dials, PeerEnvironment environment, Mailbox mailbox, PeerEvents events) {
+    /**
+     * @param dials whether this member, rather than the peer, dials the lane's streams
+     * @param posts sends the messages that are queued while the lane is detached, or null to drop them
+     */
+    StreamWriter(
+            StreamType type,
+            boolean dials,
+            PeerEnvironment environment,
+            Mailbox mailbox,
+            PeerEvents events,
+            @Nullable OrderedPosts posts) {
         this.type = type;
+        this.posts = posts;
         this.lane = type.lane();
         this.config = environment.config();
         this.clock = environment.scheduler();
@@ -123,7 +135,7 @@ final class StreamWriter {
         this.lastWriteNanos = clock.nanoTime() - WriteScheduler.BUSY_WITHIN_NANOS;
     }
 
-    /** Returns whether the lane currently accepts messages. */
+    /** Returns whether a stream is attached or expected. */
     boolean isUsable() {
         return phase != Phase.DETACHED;
     }
@@ -197,14 +209,22 @@ final class StreamWriter {
             }
         }
         consecutiveWrites = 0;
-        if (phase == Phase.DETACHED) {
+        if (phase == Phase.DETACHED && posts != null) {
+            posts.postNext(queue, flusher::signal);
+        } else if (phase == Phase.DETACHED) {
             dropQueued();
         }
         return false;
     }
 
     private boolean writeNext(OutboundStream stream) {
-        if (!stream.hasPiece()) {
+        if (!stream.hasPiece() && !stream.isFinishing() && posts != null && posts.isPending()) {
+            // The queued messages must not overtake the post.
+            stream.addHeartbeatIfDue();
+            if (!stream.hasPiece()) {
+                return false;
+            }
+        } else if (!stream.hasPiece()) {
             if (stream.isFinishing()) {
                 // Further messages wait for the next stream, as they do during a dial.
                 phase = Phase.CONNECTING;
@@ -286,7 +306,8 @@ final class StreamWriter {
         }
         addressee = reader;
         current = stream;
-        lastAckNanos = clock.nanoTime();
+        attachedNanos = clock.nanoTime();
+        lastAckNanos = attachedNanos;
         idleAllowanceNanos = stream.idleAllowanceNanos();
         phase = Phase.ATTACHED;
         consecutiveWrites = 0;
@@ -370,9 +391,9 @@ final class StreamWriter {
     }
 
     private void detachIfUnattached() {
-        if (current == null) {
+        if (current == null && phase != Phase.DETACHED) {
             phase = Phase.DETACHED;
-            flusher.signal();
+            dropQueued();
         }
     }
 
@@ -397,6 +418,10 @@ final class StreamWriter {
             onStreamEnded(cause);
             detachIfUnattached();
             queue.close(null);
+            if (posts != null) {
+                // The member may be added again, and its new stream would not wait for this post.
+                posts.abort(cause);
+            }
         });
     }
 
@@ -418,6 +443,7 @@ final class StreamWriter {
             }
             if (current != null) {
                 events.health().waited(type, age.at(nowNanos));
+                abortLatePost(nowNanos);
                 current.tick(nowNanos, mayTimeOut, isPeerSending);
             } else if (mayTimeOut
                     && unattached == Phase.DETACHED
@@ -425,6 +451,17 @@ final class StreamWriter {
                 detachIfUnattached();
             }
         });
+    }
+
+    /** Limits how long a stream waits for a post, whose connection may have been lost in an outage that has ended. */
+    private void abortLatePost(long nowNanos) {
+        long limit = events.health()
+                .detector()
+                .dialNanos(config.timers().dialTimeout().toNanos());
+        if (posts != null && posts.isPending() && nowNanos - attachedNanos >= limit) {
+            posts.abort(new PeerUnreachableException(
+                    "no response within " + limit / 1_000_000 + " ms after the msgapp stream opened"));
+        }
     }
 
     /** Returns the time since the last acknowledgement, or {@link Long#MAX_VALUE} if no stream is attached. */

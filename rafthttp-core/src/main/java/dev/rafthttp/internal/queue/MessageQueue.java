@@ -112,7 +112,16 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
      * @return a stage that completes when the source may continue, because the message has been written or dropped
      */
     public CompletionStage<Void> put(QueuedMessage message) {
-        CompletionStage<Void> stage = add(message);
+        return put(message, false);
+    }
+
+    /** Adds a message like {@link #put}, but the stage always waits until the message is released or dropped. */
+    public CompletionStage<Void> submit(QueuedMessage message) {
+        return put(message, true);
+    }
+
+    private CompletionStage<Void> put(QueuedMessage message, boolean alwaysWaits) {
+        CompletionStage<Void> stage = add(message, alwaysWaits);
         budget.enforce(message.bytes);
         return stage;
     }
@@ -127,11 +136,11 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
         return put(message);
     }
 
-    private CompletionStage<Void> add(QueuedMessage message) {
+    private CompletionStage<Void> add(QueuedMessage message, boolean alwaysWaits) {
         synchronized (this) {
             if (!closed) {
                 Flow flow = queue.flowOf(message.envelope());
-                if (isFull(flow, message)) {
+                if (alwaysWaits || isFull(flow, message)) {
                     message.backpressure = new CompletableFuture<>();
                     message.bytes = message.droppable ? message.bytes : 0;
                     pausedSources++;

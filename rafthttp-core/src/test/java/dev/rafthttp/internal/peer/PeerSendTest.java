@@ -9,6 +9,7 @@ import static dev.rafthttp.internal.peer.PeerBench.writtenTo;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.entry;
 
+import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
@@ -88,24 +89,14 @@ class PeerSendTest {
     }
 
     @Test
-    void shouldFallBackToMessageLaneWhenMsgAppLaneIsDetached() {
-        bench.attach(StreamType.MESSAGE, message);
-        bench.peer.writer(StreamType.MSGAPP).dialFailed();
+    void shouldFallBackToMessageLaneInEtcdDialectUnlessMsgAppIsLarge() {
+        PeerBench etcd = new PeerBench(builder -> builder, Dialect.ETCD, false);
+        etcd.attach(StreamType.MESSAGE, message);
 
-        bench.send(app(1, 60 << 10), heartbeat(1));
+        etcd.send(app(1, 60 << 10), app(2, 1 << 20), heartbeat(1));
 
         assertThat(writtenTo(message)).containsExactly("MsgApp 1", "MsgHeartbeat 1");
-    }
-
-    @Test
-    void shouldPostLargeMsgAppWhenMsgAppLaneIsDetached() {
-        bench.attach(StreamType.MESSAGE, message);
-        bench.peer.writer(StreamType.MSGAPP).dialFailed();
-
-        bench.send(app(1, 1 << 20), heartbeat(1));
-
-        assertThat(bench.posted()).containsExactly("MsgApp 1");
-        assertThat(writtenTo(message)).containsExactly("MsgHeartbeat 1");
+        assertThat(etcd.posted()).containsExactly("MsgApp 2");
     }
 
     @Test
@@ -141,15 +132,14 @@ class PeerSendTest {
     @Test
     void shouldSendHeartbeatsBeforeBulkMessages() {
         bench.attach(StreamType.MESSAGE, message.completeManually());
-        bench.peer.writer(StreamType.MSGAPP).dialFailed();
-        bench.send(heartbeat(0), proposal(1), app(2), proposal(3), heartbeat(4), heartbeat(5));
+        bench.send(heartbeat(0), proposal(1), proposal(2), proposal(3), heartbeat(4), heartbeat(5));
 
         message.completeAtOnce().succeed();
         bench.settle();
 
         assertThat(writtenTo(message))
                 .containsExactly(
-                        "MsgHeartbeat 0", "MsgHeartbeat 4", "MsgHeartbeat 5", "MsgProp 1", "MsgApp 2", "MsgProp 3");
+                        "MsgHeartbeat 0", "MsgHeartbeat 4", "MsgHeartbeat 5", "MsgProp 1", "MsgProp 2", "MsgProp 3");
     }
 
     @Test
@@ -368,7 +358,7 @@ class PeerSendTest {
     void shouldReportSnapshotFailureWhenPipelineIsFull() {
         bench.failDials();
         for (int i = 0; i < 68; i++) {
-            bench.send(app(i));
+            bench.send(proposal(i));
         }
         bench.send(snapshot(1));
 

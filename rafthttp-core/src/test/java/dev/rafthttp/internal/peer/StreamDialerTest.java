@@ -174,6 +174,17 @@ class StreamDialerTest {
     }
 
     @Test
+    void shouldSkipBackoffOncePerIncarnation() {
+        bench.peer.restarts().onStart(dialer::skipBackoff);
+        for (String process : List.of("a", "a", "b", "b")) {
+            failDial();
+            bench.peer.restarts().requested(new Incarnation(process, 0));
+        }
+
+        assertThat(dials).hasSize(3);
+    }
+
+    @Test
     void shouldKeepStreamToAdvertisedUrlUntilPeerRespondsAtConfiguredUrl() {
         URI advertised = fallBackToAdvertisedUrl();
         Dial stream = accept(false);

@@ -115,7 +115,8 @@ class StreamWriterRaceIT {
                 true,
                 PeerFixture.environment(scheduler, Runnable::run),
                 new Mailbox(Runnable::run),
-                new RecordingStats(new RecordingCallback(), id -> this::record, scheduler, Runnable::run).path);
+                new RecordingStats(new RecordingCallback(), id -> this::record, scheduler, Runnable::run).path,
+                null);
     }
 
     private void record(PeerEvent event) {

@@ -75,7 +75,8 @@ class StreamWriterStressIT {
             true,
             environment,
             new Mailbox(environment.writeScheduler()::executeUrgent),
-            stats.path);
+            stats.path,
+            null);
 
     @AfterEach
     void stop() {

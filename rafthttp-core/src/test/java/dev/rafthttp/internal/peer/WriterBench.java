@@ -60,7 +60,8 @@ public final class WriterBench {
                 dialed,
                 environment,
                 new Mailbox(environment.writeScheduler()::executeUrgent),
-                stats.path);
+                stats.path,
+                null);
     }
 
     /** Returns the lane's counters. */

@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.simulation;
 
 import com.google.protobuf.ByteString;
+import dev.rafthttp.Dialect;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
@@ -43,9 +44,14 @@ final class Checker {
      * A sent message.
      *
      * @param lane the lane selected by the link
+     * @param inDoubt the link's count of messages in doubt when the message was sent
      * @param missing the number of undelivered copies; only group heartbeats have more than one
      */
-    private record Sent(Message message, long group, Link link, Sender sender, Lane lane, AtomicInteger missing) {}
+    private record Sent(
+            Message message, long group, Link link, Sender sender, Lane lane, long inDoubt, AtomicInteger missing) {}
+
+    /** The latest MsgApp that was delivered, and the link's count of messages in doubt at that time. */
+    private record Append(int number, long inDoubt) {}
 
     /**
      * Identifies a sequence of messages that must be delivered in order. For ungrouped messages, the key includes the
@@ -65,6 +71,7 @@ final class Checker {
     private final List<Sent> sent = new ArrayList<>();
 
     private final Map<Order, Integer> last = new HashMap<>();
+    private final Map<Order, Append> lastAppend = new HashMap<>();
     private final Map<List<Object>, Long> nextIndex = new HashMap<>();
     private final Map<List<MemberId>, AtomicInteger> droppedFromBacklogs = new HashMap<>();
     private final Set<Link> changed = new LinkedHashSet<>();
@@ -123,7 +130,7 @@ final class Checker {
         }
         Message built = message.build();
         Lane lane = link.peer.laneOf(new Envelope(link.to, group, built));
-        sent.add(new Sent(built, group, link, sender, lane, new AtomicInteger(1)));
+        sent.add(new Sent(built, group, link, sender, lane, link.inDoubt, new AtomicInteger(1)));
         return built;
     }
 
@@ -160,6 +167,20 @@ final class Checker {
                     before == null || before <= number,
                     () -> describe(number) + " was delivered after number " + before);
         }
+        if (message.getType() == MessageType.MsgApp && original.link.peer.dialect() == Dialect.PUSH) {
+            checkNotOvertaken(number, original);
+        }
+    }
+
+    /** Verifies that a MsgApp is overtaken, on whichever lane, only after it may have been counted as in doubt. */
+    private void checkNotOvertaken(int number, Sent append) {
+        Append latest = lastAppend.merge(
+                new Order(append.link, append.group, append.sender, Lane.MSGAPP, MessageType.MsgApp),
+                new Append(number, append.link.inDoubt),
+                (earlier, arrived) -> earlier.number > arrived.number ? earlier : arrived);
+        world.require(
+                latest.number == number || latest.inDoubt > append.inDoubt,
+                () -> describe(number) + " was overtaken by number " + latest.number);
     }
 
     /**

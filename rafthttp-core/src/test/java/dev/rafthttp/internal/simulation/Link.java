@@ -51,6 +51,9 @@ final class Link implements PeerListener {
     /** Number of posted messages that the receiving Raft node accepted. */
     long acceptedPosts;
 
+    /** Number of messages that were counted as in doubt. */
+    long inDoubt;
+
     private long arrived;
     private boolean hasInDoubt;
     private boolean hasGroups;
@@ -168,6 +171,7 @@ final class Link implements PeerListener {
             checker.saw("snapshot retried: " + retry.reason().label());
         } else if (event instanceof PeerEvent.InDoubt doubt) {
             hasInDoubt = true;
+            inDoubt += doubt.messages();
             checker.saw("in doubt on " + doubt.lane().label());
             checker.changed(this);
         } else if (event instanceof PeerEvent.StreamOpened stream) {
@@ -246,6 +250,9 @@ final class Link implements PeerListener {
                         .allMatch(type ->
                                 peer.isAttached(type) && peer.inbound(type).isOpen())
                 && peer.status().lanes().values().stream().allMatch(lane -> lane.queuedMessages() == 0)
+                && Objects.requireNonNull(peer.status().lanes().get(Lane.PIPELINE))
+                                .inFlight()
+                        == 0
                 && peer.status().snapshots().isEmpty();
     }
 
@@ -254,12 +261,10 @@ final class Link implements PeerListener {
         check();
         long sent = 0;
         long settled = rejectedPosts;
-        long inDoubt = 0;
         for (LaneStatus lane : peer.status().lanes().values()) {
             require(lane.queuedMessages() == 0 && lane.inFlight() == 0, "messages pending after close");
             sent += lane.sent();
             settled += lane.delivered() + lane.inDoubt();
-            inDoubt += lane.inDoubt();
         }
         peer.status().lanes().forEach((lane, status) -> {
             if (status.encoding().bytesAfter() < status.encoding().bytesBefore()) {

@@ -214,6 +214,7 @@ final class Network {
                     }));
             Cancellable timeout =
                     client.host.schedule(() -> near.close(new IOException("idle timeout")), 2 * World.SECONDS);
+            outcome.abortable(near::close);
             // Fail the post when the connection closes. This has no effect if the post has already completed.
             near.onClose(cause -> {
                 timeout.cancel();
@@ -333,6 +334,7 @@ final class Network {
                 if (sender == null) {
                     far.close(new PeerUnreachableException("sender not found"));
                 } else {
+                    sender.restarts().requested(client.node.incarnation());
                     serve(far, sender);
                 }
             });
