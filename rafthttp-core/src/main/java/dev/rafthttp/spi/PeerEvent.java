@@ -20,7 +20,7 @@ import java.util.function.Supplier;
  */
 public interface PeerEvent {
     /**
-     * The peer was started. Other events may precede this one.
+     * The peer was started. Repeated when a remote becomes a peer. Other events may precede this one.
      *
      * @param status supplies the current values of gauges, such as queue lengths
      */

@@ -8,9 +8,12 @@ import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.PeerEvent;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import org.junit.jupiter.api.AfterEach;
@@ -21,9 +24,18 @@ import org.junit.jupiter.api.Test;
 class ImmediateDialTest {
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
     private final CompletableFuture<Void> finished = new CompletableFuture<>();
+    private final List<Boolean> startedAsRemote = new CopyOnWriteArrayList<>();
     private final TestMember a = new TestMember(1, (lane, message) -> {}, builder -> builder.scheduler(timer));
-    private final TestMember b =
-            new TestMember(2, (lane, message) -> {}, builder -> builder.unreachableTimeout(Duration.ofMinutes(1)));
+    private final TestMember b = new TestMember(
+            2,
+            (lane, message) -> {},
+            builder -> builder.unreachableTimeout(Duration.ofMinutes(1)).listener(id -> this::recordStart));
+
+    private void recordStart(PeerEvent event) {
+        if (event instanceof PeerEvent.Started started) {
+            startedAsRemote.add(started.status().get().remote());
+        }
+    }
 
     @BeforeEach
     void blockTimer() {
@@ -96,6 +108,6 @@ class ImmediateDialTest {
 
         await().until(() -> lane(a, b, Lane.MSGAPP).delivered() == 1);
         assertThat(lane(a, b, Lane.MSGAPP).lastFailure()).isEmpty();
-        assertThat(b.statusOf(a.id()).remote()).isFalse();
+        assertThat(startedAsRemote).containsExactly(true, false);
     }
 }

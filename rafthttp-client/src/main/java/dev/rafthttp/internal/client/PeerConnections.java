@@ -138,6 +138,7 @@ final class PeerConnections {
     /** Starts the dialers and the prober of a remote that has been {@linkplain Peer#promote promoted}. */
     void promoted() {
         idleCheck.cancel();
+        peer.announce();
         if (peer.dialect() == Dialect.PUSH) {
             peer.expectStreams();
         }

@@ -383,12 +383,17 @@ public final class Peer {
 
     /** Starts link heartbeats and failure detection. Call once. */
     public void start() {
+        announce();
+        mailbox.execute(watchdog::start);
+    }
+
+    /** Tells the listeners that the peer has started, or has been {@linkplain #promote promoted}. */
+    public void announce() {
         events.emit(new PeerEvent.Started(this::status));
         if (isClosed()) {
             // The peer was removed concurrently, so listeners may have seen the two events in the wrong order.
             events.emit(new PeerEvent.Closed());
         }
-        mailbox.execute(watchdog::start);
     }
 
     /** Closes the inbound streams and discards the backlog, if their Raft node has detached. */

@@ -173,6 +173,7 @@ final class Links {
             // Ignore remotes, because they are not known to be cluster members.
             if (!status.get().remote()) {
                 synchronized (Links.this) {
+                    links.remove(this);
                     links.add(this);
                     evaluate();
                 }

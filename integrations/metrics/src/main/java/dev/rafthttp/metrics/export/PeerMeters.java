@@ -223,8 +223,7 @@ final class PeerMeters implements PeerListener {
     }
 
     private synchronized void add(Series series, Supplier<Reading> source) {
-        sources.put(series, source);
-        if (published) {
+        if (sources.putIfAbsent(series, source) == null && published) {
             table.add(series, source);
         }
     }
