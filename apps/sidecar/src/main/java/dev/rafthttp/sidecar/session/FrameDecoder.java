@@ -109,9 +109,9 @@ final class FrameDecoder {
     private void collect(ByteBuffer in, Sink sink) throws ProtocolException {
         boolean isOversized = length - HEADER_BYTES > maxPayloadBytes;
         int wanted = isOversized ? HEADER_BYTES : (int) length;
-        int count = Math.min(in.remaining(), wanted - received);
-        if (received + count > body.length) {
-            // The first array is within the free allowance, so the header is available even if memory runs out.
+        if (received == body.length && received < wanted && in.hasRemaining()) {
+            // The first array is within the free allowance, and only a full array grows. The header is therefore
+            // complete if memory runs out.
             int capacity = (int) Math.min(wanted, Math.max(Quota.FREE_BYTES, 2L * body.length));
             try {
                 memory.reserve(capacity);
@@ -120,8 +120,8 @@ final class FrameDecoder {
                 return;
             }
             body = Arrays.copyOf(body, capacity);
-            count = Math.min(count, capacity - received);
         }
+        int count = Math.min(in.remaining(), body.length - received);
         in.get(body, received, count);
         received += count;
         if (isOversized && received == wanted) {

@@ -2,6 +2,7 @@ package dev.rafthttp.sidecar.session;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Arrays;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.internal.memory.MemoryBudget;
@@ -42,8 +43,9 @@ public class FrameDecoderFuzzTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"2000000, TOO_LARGE", "900000, MEMORY_LIMIT"})
-    void shouldSkipOnlyFrameThatDoesNotFit(int bytes, DropReason reason) throws IOException {
+    @CsvSource({"2000000, 262144, TOO_LARGE", "900000, 262144, MEMORY_LIMIT", "900000, 0, MEMORY_LIMIT"})
+    void shouldSkipOnlyFrameThatDoesNotFitWhereverItsHeaderIsSplit(int bytes, int quotaBytes, DropReason reason)
+            throws IOException {
         RaftMessage route = RaftMessage.newBuilder().setMember(-1).setGroup(-2).build();
         FromNode ping = FromNode.newBuilder().setPing(Ping.getDefaultInstance()).build();
         ByteArrayOutputStream input = new ByteArrayOutputStream();
@@ -52,15 +54,23 @@ public class FrameDecoderFuzzTest {
                 .build()
                 .writeDelimitedTo(input);
         ping.writeDelimitedTo(input);
+        byte[] all = input.toByteArray();
 
-        assertThat(decode(List.of(input.toByteArray()))).containsExactly(List.of(route, reason), ping);
+        for (int split = 0; split < 70; split++) {
+            List<byte[]> reads = List.of(Arrays.copyOf(all, split), Arrays.copyOfRange(all, split, all.length));
+            assertThat(decode(reads, quotaBytes)).containsExactly(List.of(route, reason), ping);
+        }
+    }
+
+    private static List<Object> decode(List<byte[]> chunks) {
+        return decode(chunks, 256 << 10);
     }
 
     /** Returns the frames, the skipped frames and the error, in order. */
-    private static List<Object> decode(List<byte[]> chunks) {
+    private static List<Object> decode(List<byte[]> chunks, int quotaBytes) {
         List<Object> outcome = new ArrayList<>();
         MemoryBudget budget = new MemoryBudget(1 << 20);
-        try (Quota.Charge memory = new Quota(budget, "frames", 256 << 10).open()) {
+        try (Quota.Charge memory = new Quota(budget, "frames", quotaBytes).open()) {
             FrameDecoder decoder = new FrameDecoder(LIMIT_BYTES, memory);
             FrameDecoder.Sink sink = new FrameDecoder.Sink() {
                 @Override
