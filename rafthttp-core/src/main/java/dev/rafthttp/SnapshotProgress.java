@@ -41,8 +41,10 @@ public record SnapshotProgress(
         RESUMING,
         /** Transferring the data. */
         TRANSFERRING,
-        /** Syncing the received data and passing the message to Raft. */
-        COMPLETING;
+        /** Verifying and syncing the received data. With etcd, this includes the wait for its node. */
+        COMPLETING,
+        /** The transfer is over, and the receiving node has not yet accepted or rejected the snapshot. */
+        WAITING;
 
         /** Returns the name used in JSON and metrics. */
         public String label() {

@@ -5,6 +5,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.http.ConnectorFactory;
 import dev.rafthttp.internal.server.TransportInternals;
+import dev.rafthttp.internal.snapshot.StagingDirectory;
 
 /** Extends the builder with internal settings. */
 final class InternalBuilder extends JettyRaftTransport.Builder implements TransportInternals.Builder {
@@ -20,6 +21,11 @@ final class InternalBuilder extends JettyRaftTransport.Builder implements Transp
     @Override
     public void connectors(ConnectorFactory factory) {
         connectors = factory;
+    }
+
+    @Override
+    public void snapshotDirectory(StagingDirectory directory) {
+        snapshots = directory;
     }
 
     @Override

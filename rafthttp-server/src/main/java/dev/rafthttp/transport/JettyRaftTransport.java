@@ -23,6 +23,7 @@ import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.net.PeerUrls;
 import dev.rafthttp.internal.snapshot.SnapshotRateLimiter;
+import dev.rafthttp.internal.snapshot.StagingDirectory;
 import dev.rafthttp.internal.tls.TlsFileException;
 import dev.rafthttp.internal.tls.TlsFilesException;
 import dev.rafthttp.internal.tls.TlsMaterial;
@@ -145,7 +146,8 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         private boolean unknownTypes;
         private Duration heartbeatCoalescing = Duration.ZERO;
 
-        private @Nullable SnapshotReceiver snapshots;
+        @Nullable StagingDirectory snapshots;
+
         private long snapshotRate;
         private Duration snapshotTimeout = Timers.DEFAULT_SNAPSHOT_TIMEOUT;
 
@@ -275,7 +277,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
          * @param receiver the receiver, usually a {@link dev.rafthttp.spi.FileSnapshotStore}
          */
         public Builder snapshotReceiver(SnapshotReceiver receiver) {
-            snapshots = requireNonNull(receiver, "receiver");
+            snapshots = new StagingDirectory(requireNonNull(receiver, "receiver"));
             return this;
         }
 
@@ -292,8 +294,9 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
          * Sets the inactivity timeout for snapshot transfers. A transfer fails if it makes no progress for this long,
          * including any time spent retrying. There is no limit on the total duration of a transfer. Defaults to 30 s.
          *
-         * <p>The sender waits up to 20 times as long while the receiver reports that it is syncing the snapshot to disk
-         * or waiting for Raft to accept it.
+         * <p>The sender waits up to 20 times as long while the receiver reports that it is syncing the snapshot to
+         * disk. It then waits for the receiver's Raft node without a limit, unless the receiver fails to confirm for this
+         * long that the node holds the snapshot.
          *
          * <p>The receiver closes an upload that has been idle for this timeout. It keeps the partial file for up to an
          * hour, so that the sender can resume the upload.

@@ -8,8 +8,8 @@ import dev.rafthttp.internal.net.PeerUrls;
 import dev.rafthttp.internal.server.RaftHttpServer;
 import dev.rafthttp.internal.server.RaftServlets;
 import dev.rafthttp.internal.server.TransportInternals;
+import dev.rafthttp.internal.snapshot.StagingDirectory;
 import dev.rafthttp.internal.snapshot.Uploads;
-import dev.rafthttp.spi.SnapshotReceiver;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.util.List;
@@ -34,10 +34,10 @@ final class ListeningTransport extends PeerManager implements JettyRaftTransport
             TransportRuntime runtime,
             ConnectorFactory connectors,
             List<InetSocketAddress> addresses,
-            Optional<SnapshotReceiver> snapshots) {
+            Optional<StagingDirectory> snapshots) {
         super(runtime, connectors.clientSelectors());
         this.runtime = runtime;
-        uploads = snapshots.map(receiver -> new Uploads(runtime.environment(), receiver));
+        uploads = snapshots.map(directory -> new Uploads(runtime.environment(), directory));
         servlets = new RaftServlets(runtime.environment(), peers(), uploads, runtime.tls());
         server = new RaftHttpServer(runtime, connectors, servlets, addresses);
     }

@@ -18,6 +18,7 @@ import dev.rafthttp.fixture.CountedDeflate;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestSnapshots;
 import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.Snapshot;
@@ -381,6 +382,23 @@ class SnapshotUploadIT {
                     .anyMatch(line -> line.contains("without checksums, compression or resume support"));
         }
         assertThat(encoding(leader).checksums()).isFalse();
+    }
+
+    @Test
+    void shouldBelieveOnlyPeerThatItDeclinesInlineData() {
+        assertThat(sendInline()).succeedsWithin(TIMEOUT).isEqualTo(false);
+
+        restartBothWithoutUploads();
+
+        assertThat(sendInline())
+                .failsWithin(TIMEOUT)
+                .withThrowableThat()
+                .withMessageContainingAll("404", "response is not from cluster cafe");
+    }
+
+    private CompletionStage<Boolean> sendInline() {
+        return TransportInternals.of(leader)
+                .sendSnapshot(Envelope.of(message(0)), SnapshotSource.of(file), true, () -> {});
     }
 
     @Test

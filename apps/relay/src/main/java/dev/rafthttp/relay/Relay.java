@@ -11,18 +11,17 @@ import dev.rafthttp.admin.config.Storage;
 import dev.rafthttp.admin.http.ServiceThreads;
 import dev.rafthttp.admin.state.Directories;
 import dev.rafthttp.admin.state.StateFileException;
-import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.snapshot.StagingDirectory;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.relay.discovery.MemberListClient;
 import dev.rafthttp.relay.proxy.MemberProxies;
 import dev.rafthttp.relay.proxy.RelayMember;
-import dev.rafthttp.relay.proxy.SnapshotSpool;
 import dev.rafthttp.relay.proxy.TargetVerifier;
 import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.relay.threads.RelayThreads;
 import dev.rafthttp.relay.traffic.Traffic;
 import dev.rafthttp.safety.SafetyReport;
-import java.io.IOException;
+import dev.rafthttp.spi.FileSnapshotStore;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -84,7 +83,7 @@ public final class Relay implements Service {
                 options.shutdownGrace(),
                 options.transport(),
                 instruments.faults(),
-                openSpool(),
+                openSnapshotDirectory(),
                 verifier);
         membership = read(names);
         watcher = options.discovery()
@@ -113,17 +112,12 @@ public final class Relay implements Service {
                 ServiceThreads.named("api"));
     }
 
-    private SnapshotSpool openSpool() {
+    private StagingDirectory openSnapshotDirectory() {
         Storage storage = options.storage();
         try {
             directories.lock(Directories.STATE_DIR, storage.stateDir());
-            SnapshotSpool spool = new SnapshotSpool(
-                    directories.lock(Directories.SNAPSHOT_DIR, storage.snapshotDir()), storage.snapshotQuota());
-            spool.deleteLeftovers(options.topology().local());
-            return spool;
-        } catch (IOException e) {
-            directories.close();
-            throw new CannotRunException("cannot clean up " + storage.snapshotDir() + ": " + Failures.brief(e), e);
+            return new StagingDirectory(new FileSnapshotStore(
+                    directories.lock(Directories.SNAPSHOT_DIR, storage.snapshotDir()), storage.snapshotQuota()));
         } catch (RuntimeException e) {
             directories.close();
             throw e;

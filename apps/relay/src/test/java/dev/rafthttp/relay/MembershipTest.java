@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
 import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.TransportSettings;
@@ -11,10 +12,11 @@ import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.http.CannotListenException;
 import dev.rafthttp.admin.state.ChangesFile;
 import dev.rafthttp.admin.state.StateFileException;
+import dev.rafthttp.fixture.TestReceiver;
+import dev.rafthttp.internal.snapshot.StagingDirectory;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.proxy.MemberProxies;
 import dev.rafthttp.relay.proxy.RelayMember;
-import dev.rafthttp.relay.proxy.SnapshotSpool;
 import dev.rafthttp.relay.threads.RelayThreads;
 import dev.rafthttp.relay.traffic.Traffic;
 import dev.rafthttp.testkit.LogLines;
@@ -48,7 +50,7 @@ class MembershipTest {
             Duration.ofSeconds(2),
             TransportSettings.DEFAULT,
             Optional.empty(),
-            new SnapshotSpool(Path.of("unused"), 0),
+            new StagingDirectory(new TestReceiver(Path.of("unused"), (snapshot, data) -> RaftCallback.ACCEPTED)),
             Relays.trustingVerifier());
 
     private final Map<MemberId, String> names = new HashMap<>();

@@ -10,7 +10,6 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.relay.fixture.RawConnection;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.traffic.DirectionCounts;
-import java.io.File;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -49,8 +48,8 @@ class SnapshotIT extends RelayFixture {
         return next;
     }
 
-    private File spool() {
-        return options.storage().snapshotDir().resolve("to-a").toFile();
+    private String[] storedFiles() {
+        return options.storage().snapshotDir().toFile().list((directory, name) -> name.startsWith("upload-"));
     }
 
     private void awaitCounts(long out, Map<String, Long> dropped) {
@@ -94,19 +93,19 @@ class SnapshotIT extends RelayFixture {
             assertThat(client.headers()).startsWith("HTTP/1.1 204 ");
         }
         awaitCounts(1, Map.of());
-        assertThat(spool()).isEmptyDirectory();
+        assertThat(storedFiles()).isEmpty();
     }
 
     @Test
     void shouldDiscardSnapshotWhenSenderDisconnects() {
         try (RawConnection client = RawConnection.to(frontend)) {
             chunk(client.send(HEADERS), snapshotHeader());
-            await().untilAsserted(() -> assertThat(spool()).isNotEmptyDirectory());
+            await().untilAsserted(() -> assertThat(storedFiles()).isNotEmpty());
 
             client.reset();
         }
 
-        await().untilAsserted(() -> assertThat(spool()).isEmptyDirectory());
+        await().untilAsserted(() -> assertThat(storedFiles()).isEmpty());
         assertNothingForwarded();
         assertThat(counts().types()).isEmpty();
     }
@@ -130,6 +129,35 @@ class SnapshotIT extends RelayFixture {
             assertThat(client.isClosedByPeer()).isTrue();
         }
         awaitCounts(0, Map.of("unreachable", 1L));
+    }
+
+    @Test
+    void shouldNotWaitForDataWhenMemberWasJustFoundDown() {
+        origin.close();
+        try (RawConnection first = RawConnection.to(frontend);
+                RawConnection second = RawConnection.to(frontend)) {
+            chunk(first.send(HEADERS), snapshotHeader()).send("0\n\n");
+            assertThat(first.isClosedByPeer()).isTrue();
+
+            chunk(second.send(HEADERS), snapshotHeader());
+
+            assertThat(second.isClosedByPeer()).isTrue();
+        }
+        assertThat(counts().types())
+                .containsEntry(MessageType.MsgSnap, new DirectionCounts.TypeCounts(2, 0, Map.of("unreachable", 2L)));
+    }
+
+    @Test
+    void shouldStopForwardingWhenSenderDisconnectsAfterItsData() {
+        try (RawConnection client = RawConnection.to(frontend);
+                RawConnection next = begin(client)) {
+            next.chunks();
+
+            client.reset();
+
+            assertThat(next.isClosedByPeer()).isTrue();
+        }
+        await().untilAsserted(() -> assertThat(storedFiles()).isEmpty());
     }
 
     @ParameterizedTest

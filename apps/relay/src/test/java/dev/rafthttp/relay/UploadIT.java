@@ -229,29 +229,46 @@ class UploadIT {
     }
 
     @Test
-    void shouldRejectSnapshotWhenSnapshotsToOtherMembersUseQuota() throws IOException {
+    void shouldRejectSnapshotWhenOtherFilesUseQuota() throws IOException {
         start(besideA);
         start(Relays.withQuota(besideB, BODY.length));
-        Files.write(fileInSpool("to-c"), BODY);
+        Files.write(snapshotFile("other"), BODY);
 
         assertThat(post(BODY, 100).headers()).startsWith("HTTP/1.1 500 ");
         assertThat(posted).isEmpty();
     }
 
     @Test
-    void shouldKeepOnlyUploadsToLocalMemberOnStartup() throws IOException {
-        Path ofFormerMember = Files.createFile(fileInSpool("to-c"));
-        Path ofLocalMember = Files.createFile(fileInSpool("to-b"));
+    void shouldKeepPartialUploadUntilOutgoingSnapshotNeedsItsSpace() throws IOException {
+        Path temporary = Files.createFile(snapshotFile("upload-1.tmp"));
+        Path partial = Files.write(snapshotFile("upload-%016x-%016x-%016x-%016x.part".formatted(0xa, 0, 1, 100)), BODY);
+        start(besideA);
+        start(Relays.withQuota(besideB, BODY.length + HALF));
+        await().until(() -> Files.notExists(temporary));
+        assertThat(partial).exists();
 
-        start(besideB);
+        assertThat(post().headers()).startsWith("HTTP/1.1 204 ");
 
-        assertThat(ofFormerMember).doesNotExist();
-        assertThat(ofLocalMember).exists();
+        assertThat(partial).doesNotExist();
     }
 
-    private Path fileInSpool(String directory) throws IOException {
-        return Files.createDirectories(besideB.storage().snapshotDir().resolve(directory))
-                .resolve("data");
+    @Test
+    void shouldStopUploadAndKeepItsDataWhenSenderDisconnects() throws IOException {
+        start(besideA);
+        start(besideB);
+        setRate(32 << 10);
+        RawConnection b = post();
+        awaitInFlight(besideA, "from");
+
+        b.close();
+
+        await().until(() -> inFlight(besideB).isEmpty());
+        assertThat(posted).isEmpty();
+        assertThat(besideA.storage().snapshotDir()).isDirectoryContaining("glob:**.part");
+    }
+
+    private Path snapshotFile(String name) throws IOException {
+        return Files.createDirectories(besideB.storage().snapshotDir()).resolve(name);
     }
 
     private void setRate(int bytesPerSecond) {
@@ -298,6 +315,15 @@ class UploadIT {
 
         assertThat(post().headers()).startsWith("HTTP/1.1 507 ");
         assertThat(posted).isEmpty();
+    }
+
+    @Test
+    void shouldRejectOfferWhenMemberWasJustFoundDown() {
+        start(beside(A, uplinkOfA, SETTINGS, Relays.freeUrl()));
+        start(besideB);
+
+        // The first snapshot is uploaded, unless a dial has already failed.
+        await().untilAsserted(() -> assertThat(post().headers()).startsWith("HTTP/1.1 503 "));
     }
 
     @Test

@@ -11,6 +11,7 @@ import dev.rafthttp.admin.state.Directories;
 import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.server.TransportInternals;
+import dev.rafthttp.internal.snapshot.StagingDirectory;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.session.Goodbye;
 import dev.rafthttp.sidecar.events.NodeEvents;
@@ -83,10 +84,10 @@ public final class Sidecar implements Service {
         SessionThreads sessionThreads = new SessionThreads(threads.pool(), scheduler);
         int maxMessageBytes = options.transport().maxMessageBytes();
         try {
-            FileSnapshotStore store = new FileSnapshotStore(
-                    directories.lock(Directories.SNAPSHOT_DIR, options.snapshotDir()), options.snapshotQuota());
+            StagingDirectory snapshots = new StagingDirectory(new FileSnapshotStore(
+                    directories.lock(Directories.SNAPSHOT_DIR, options.snapshotDir()), options.snapshotQuota()));
             NodeCallback callback = new NodeCallback(events, threads.pool(), this::node);
-            transport = transportBuilder(store)
+            transport = transportBuilder(snapshots)
                     .listener(instruments.metrics().of(member))
                     .listener(callback)
                     .listener(failures)
@@ -109,7 +110,7 @@ public final class Sidecar implements Service {
             Incoming incoming = new Incoming(member, instruments, internals, peers);
             Attachment attachment = new Attachment(internals, peers, outgoing, incoming, sessionThreads, clock);
             node = new NodeCallback.Node(
-                    peers, attachment, new OutgoingSnapshots(internals, outgoing, store, progress, sessionThreads));
+                    peers, attachment, new OutgoingSnapshots(internals, outgoing, snapshots, progress, sessionThreads));
         } catch (RuntimeException e) {
             directories.close();
             throw e instanceof UncheckedIOException ? new CannotRunException(String.valueOf(e.getMessage()), e) : e;
@@ -136,7 +137,7 @@ public final class Sidecar implements Service {
         return node;
     }
 
-    private JettyRaftTransport.Builder transportBuilder(FileSnapshotStore store) {
+    private JettyRaftTransport.Builder transportBuilder(StagingDirectory snapshots) {
         SidecarOptions.Cluster cluster = options.cluster();
         JettyRaftTransport.Builder builder = options.transport()
                 .builder(options.member(), cluster.id())
@@ -145,8 +146,8 @@ public final class Sidecar implements Service {
                 .serverVersion(cluster.version())
                 .groups(true)
                 .executor(threads.pool())
-                .closeTimeout(options.grace())
-                .snapshotReceiver(store);
+                .closeTimeout(options.grace());
+        ((TransportInternals.Builder) builder).snapshotDirectory(snapshots);
         ((TransportInternals.Builder) builder).connectors(threads.loop());
         ((TransportInternals.Builder) builder).hooks(new Hooks());
         for (URI url : cluster.self().listen()) {

@@ -79,6 +79,7 @@ class DrainIT extends SidecarPair {
     void shouldWaitForSnapshotOnClose() throws Exception {
         Sidecar a = a(optionsOfA().withGrace(AWAIT_TIMEOUT));
         b();
+        awaitStreams();
         NodeSocket transfer = sender().sendSnapshot(Envelope.of(Sidecars.snapshot(100)));
         SnapshotOffer offer = receiver().nextOffer();
         a.drain();
@@ -97,6 +98,7 @@ class DrainIT extends SidecarPair {
     void shouldFailSnapshotWhenGracePeriodExpires() throws Exception {
         Sidecar a = a(optionsOfA().withGrace(Duration.ofMillis(10)));
         b();
+        awaitStreams();
         NodeSocket transfer = sender().sendSnapshot(Envelope.of(Sidecars.snapshot(100)));
         receiver().nextOffer();
 
@@ -104,7 +106,7 @@ class DrainIT extends SidecarPair {
 
         assertThatThrownBy(() -> TestNode.result(transfer)).isInstanceOf(IOException.class);
         assertThat(sender().goodbye().getReason()).isEqualTo(Goodbye.Reason.REASON_SHUTDOWN);
-        assertThat(optionsOfA().snapshotDir()).isDirectoryNotContaining("glob:**/spool-*");
+        assertThat(optionsOfA().snapshotDir()).isDirectoryNotContaining("glob:**/upload-*");
     }
 
     @Test

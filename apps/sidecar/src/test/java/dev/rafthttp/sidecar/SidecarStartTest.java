@@ -2,6 +2,7 @@ package dev.rafthttp.sidecar;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.sidecar.fixture.SidecarPair;
@@ -106,24 +107,12 @@ class SidecarStartTest extends SidecarPair {
     }
 
     @Test
-    void shouldDeleteSpoolOfCrashedProcess() throws IOException {
-        Path spool = Files.createFile(
-                Files.createDirectory(optionsOfA().snapshotDir()).resolve("spool-1.tmp"));
+    void shouldDeleteTemporaryFileOfCrashedProcess() throws IOException {
+        Path file = Files.createFile(
+                Files.createDirectory(optionsOfA().snapshotDir()).resolve("upload-1.tmp"));
 
         a();
 
-        assertThat(spool).doesNotExist();
-    }
-
-    @Test
-    void shouldReleaseDirectoryWhenCleanupFails() throws IOException {
-        Path obstacle = Files.createDirectories(optionsOfA().snapshotDir().resolve("spool-1.tmp/obstacle"));
-        assertThatExceptionOfType(CannotRunException.class)
-                .isThrownBy(this::a)
-                .withMessageContaining("cannot clean up");
-
-        Files.delete(obstacle);
-
-        assertThat(a()).isNotNull();
+        await().until(() -> Files.notExists(file));
     }
 }

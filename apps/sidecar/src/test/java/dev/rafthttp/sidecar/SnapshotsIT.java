@@ -39,11 +39,13 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -282,6 +284,89 @@ class SnapshotsIT extends SidecarPair {
         awaitNoFiles("a", "b");
     }
 
+    /** Fetches the next offer's data, and does not respond. */
+    private NodeSocket holdNextOffer() throws IOException {
+        NodeSocket fetch = receiver().beginFetch(receiver().nextOffer());
+        running.add(0, fetch);
+        while (!fetch.read().hasEnd()) {
+            // Discard the data.
+        }
+        return fetch;
+    }
+
+    @Test
+    void shouldDeliverSnapshotWhileNodeHoldsThoseOfFortyOtherGroups() throws Exception {
+        connect();
+        for (long group = 1; group <= 40; group++) {
+            NodeSocket transfer = sender().sendSnapshot(
+                            request(new Envelope(Sidecars.B, group, BARE.message()))
+                                    .setReportProgress(true),
+                            DATA.substring(0, 100).newInput());
+            running.add(0, transfer);
+            holdNextOffer();
+            assertThat(transfer.read().hasReady()).isTrue();
+            assertThat(transfer.read().hasWaiting()).isTrue();
+        }
+
+        for (URI node : List.of(nodeA, nodeB)) {
+            assertThat(firstPeerOf(node).getAsJsonArray("snapshots"))
+                    .extracting(
+                            snapshot -> snapshot.getAsJsonObject().get("state").getAsString())
+                    .hasSize(40)
+                    .containsOnly("waiting");
+        }
+        NodeSocket transfer = sender().sendSnapshot(SMALL);
+        receiver().nextSnapshot();
+        assertThat(TestNode.result(transfer)).isEmpty();
+        awaitNoFiles("a");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void shouldWithdrawOfferWhenSenderCancelsAndRetries(Dialect dialect) throws Exception {
+        b(withDialect(optionsOfB(), dialect));
+        a(withDialect(optionsOfA(), dialect));
+        NodeSocket canceled = sender().sendSnapshot(BARE, DATA.newInput());
+        NodeSocket held = holdNextOffer();
+
+        canceled.close();
+        NodeSocket retry = sender().sendSnapshot(BARE, DATA.newInput());
+
+        assertThat(held.read().getGoodbye().getDetail()).contains("the sender has stopped waiting");
+        assertThat(fetch(receiver(), receiver().nextOffer())).isEqualTo(DATA);
+        assertThat(TestNode.result(retry)).isEmpty();
+        awaitNoFiles("a", "b");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldFailBeforeDataIsSentWhenPeerOrItsNodeIsDown(boolean hasSidecar) throws Exception {
+        if (hasSidecar) {
+            start(optionsOfB());
+        }
+        a();
+
+        // Until the first dial has failed, the sidecar waits for the data.
+        await().atMost(AWAIT_TIMEOUT).until(() -> firstPeerOf(nodeA).toString().contains("lastFailure"));
+
+        assertThat(TestNode.result(sender().beginSnapshot(request(BARE).setReportProgress(true))))
+                .contains("unreachable peer");
+    }
+
+    @Test
+    void shouldReclaimAbandonedUploadForOutgoingSnapshot() throws Exception {
+        b();
+        a(Sidecars.withQuota(optionsOfA(), DATA.size() + (1 << 20)));
+        String name = "upload-%016x-%016x-%016x-%016x.part".formatted(0xb, 0, 1, 100);
+        Files.write(optionsOfA().snapshotDir().resolve(name), DATA.toByteArray());
+
+        NodeSocket transfer = sender().sendSnapshot(LARGE);
+
+        receiver().nextSnapshot();
+        assertThat(TestNode.result(transfer)).isEmpty();
+        awaitNoFiles("a");
+    }
+
     private NodeSocket startSlowUpload() throws Exception {
         BufferedReader received = lines(nodeB.resolve("/v1/events"));
         setSnapshotRate(32 << 10);
@@ -319,8 +404,8 @@ class SnapshotsIT extends SidecarPair {
     }
 
     @Test
-    void shouldDeleteSpoolWhenDataIsTruncated() throws Exception {
-        a();
+    void shouldDeleteFileWhenDataIsTruncated() throws Exception {
+        connect();
         try (NodeSocket transfer = sender().beginSnapshot(request(BARE))) {
             transfer.write(
                     FromNode.newBuilder().setChunk(DATA.substring(0, 100)).build());
@@ -331,7 +416,7 @@ class SnapshotsIT extends SidecarPair {
     }
 
     @Test
-    void shouldRestartFromSpoolWhenPeerLosesPartialUpload() throws Exception {
+    void shouldRestartTransferWhenPeerLosesPartialUpload() throws Exception {
         Sidecar first = b();
         a();
         BufferedReader sent = lines(nodeA.resolve("/v1/events"));
@@ -374,9 +459,8 @@ class SnapshotsIT extends SidecarPair {
 
     @Test
     void shouldReportCauseWhenSnapshotCannotBeSent() throws Exception {
-        a();
+        connect();
 
-        assertThat(result(SMALL)).as("the peer is down").isNotEmpty();
         assertThat(result(Envelope.of(Sidecars.message(1)))).contains("MsgAppResp, not MsgSnap");
         assertThat(result(Envelope.of(SMALL.message().toBuilder().setTo(0x77).build())))
                 .contains("unknown peer 77");
@@ -386,7 +470,7 @@ class SnapshotsIT extends SidecarPair {
         assertThat(TestNode.result(sender().beginSnapshot(request(SMALL).setInline(true))))
                 .contains("still contains");
         assertThat(TestNode.result(sender().beginSnapshot(request(BARE).setSize(-1))))
-                .contains("18446744073709551615 bytes");
+                .contains("18446744073709551615 more bytes");
         sync(sender());
         awaitNoFiles("a");
     }
@@ -417,8 +501,10 @@ class SnapshotsIT extends SidecarPair {
     void shouldAdmitOnlyFirstSnapshotOfAnotherPeerWhenLimitIsReached() throws Exception {
         connect();
         MemberId other = MemberId.parse("c");
+        URI url = Sidecars.freeUrl();
+        startWithNode(Sidecars.options(other, url, Sidecars.A, peerA, Sidecars.freeUrl(), directory, Optional.empty()));
         sender().apply(Membership.newBuilder()
-                .addMembers(TestNode.member(other, Member.Status.STATUS_VOTER, Sidecars.freeUrl()))
+                .addMembers(TestNode.member(other, Member.Status.STATUS_VOTER, url))
                 .build());
         int limit = ApiSettings.MAX_CONNECTIONS / 2;
         Envelope toOther = new Envelope(other, 7, BARE.message());

@@ -159,7 +159,7 @@ final class HttpSnapshots implements SnapshotClient {
         } else if (rejection.isPresent()) {
             outcome.rejected(rejection.get(), cause);
         } else if (UNSUPPORTED.contains(status)) {
-            outcome.unsupported(cause);
+            outcome.unsupported(RejectionReason.isFromMember(headers.cluster(), response.getHeaders()::get), cause);
         } else {
             outcome.failed(status, cause);
         }
@@ -170,7 +170,10 @@ final class HttpSnapshots implements SnapshotClient {
             outcome.responded(
                     switch (response.getStatus()) {
                         case HttpStatus.CREATED_201 -> new UploadHeaders(response.getHeaders()::get).accepted();
-                        case HttpStatus.ACCEPTED_202 -> Status.PENDING;
+                        case HttpStatus.ACCEPTED_202 ->
+                            UploadHeaders.TRUE.equals(response.getHeaders().get(UploadHeaders.COMPLETE))
+                                    ? Status.WAITING
+                                    : Status.PENDING;
                         default -> Status.DONE;
                     });
         } catch (IllegalArgumentException e) {

@@ -40,6 +40,7 @@ final class OutboundSnapshot extends BufferingResponseListener implements Snapsh
     private final RequestBodies.Streamed body = new RequestBodies.Streamed(Protocol.OCTETS, -1);
     private final CompletableFuture<Void> outcome = new CompletableFuture<>();
     private final AtomicReference<@Nullable RaftTransportException> endCause = new AtomicReference<>();
+    private volatile boolean isConnected;
 
     /** @param request the fully configured request, without a body */
     OutboundSnapshot(ClusterId cluster, MemberId peer, BodyWriter writer, SnapshotDelivery delivery, Request request) {
@@ -50,10 +51,15 @@ final class OutboundSnapshot extends BufferingResponseListener implements Snapsh
         this.delivery = delivery;
         // WIRE: like etcd, use chunked encoding even if the size is known. If the data turns out to have the wrong
         // size, the request can then be aborted before the receiver sees a complete body.
-        this.request = new AbortableRequest(request.onRequestBegin(begun -> delivery.begun())
+        this.request = new AbortableRequest(request.onRequestBegin(begun -> onConnected())
                 .headers(fields -> fields.put(HttpHeader.TRANSFER_ENCODING, "chunked"))
                 .onRequestSuccess(sent -> delivery.meter().enter(SnapshotProgress.State.COMPLETING))
                 .body(body));
+    }
+
+    private void onConnected() {
+        isConnected = true;
+        delivery.begun();
     }
 
     @Override
@@ -100,6 +106,9 @@ final class OutboundSnapshot extends BufferingResponseListener implements Snapsh
             if (isRejection(result.getResponse())) {
                 delivery.rejected(failure);
             } else {
+                if (!isConnected && endCause.get() == null) {
+                    delivery.unreachable(failure);
+                }
                 delivery.failed(failure);
             }
             outcome.completeExceptionally(failure);

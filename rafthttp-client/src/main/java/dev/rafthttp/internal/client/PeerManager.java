@@ -159,14 +159,15 @@ public class PeerManager implements RaftTransport {
 
     @Override
     public CompletionStage<Void> sendSnapshot(Envelope snapshot, SnapshotSource data) {
-        return sendSnapshot(snapshot, data, false).thenAccept(sent -> {});
+        return sendSnapshot(snapshot, data, false, () -> {}).thenAccept(sent -> {});
     }
 
-    public CompletionStage<Boolean> sendInlineSnapshot(Envelope snapshot, SnapshotSource data) {
-        return sendSnapshot(snapshot, data, true);
+    public Optional<PeerUnreachableException> outage(MemberId id) {
+        return peers.find(id).flatMap(peer -> peer.health().outage());
     }
 
-    private CompletionStage<Boolean> sendSnapshot(Envelope snapshot, SnapshotSource data, boolean inline) {
+    public CompletionStage<Boolean> sendSnapshot(
+            Envelope snapshot, SnapshotSource data, boolean inline, Runnable onWaiting) {
         Message message = snapshot.message();
         if (message.getType() != MessageType.MsgSnap) {
             throw new IllegalArgumentException(
@@ -174,7 +175,7 @@ public class PeerManager implements RaftTransport {
         }
         PeerConnections peer = peers.get(snapshot.peer());
         if (peer != null) {
-            return peer.snapshots().send(snapshot.group(), message, data, inline);
+            return peer.snapshots().send(snapshot.group(), message, data, inline, onWaiting);
         }
         droppedForUnknown(snapshot);
         return SnapshotSender.unsent(

@@ -2,6 +2,7 @@ package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.config.SnapshotFileCallback;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Tracks the Raft node that is attached to a transport, and the transport's {@link Incarnation}. Thread-safe. */
@@ -33,7 +34,12 @@ public final class LocalNode {
         /** Returns whether a node is attached that cannot read a message's {@code snapshot.data} from a file. */
         public boolean declinesInlineSnapshots() {
             RaftCallback attached = node;
-            return attached != null && !(attached instanceof SnapshotFileCallback);
+            return attached != null && !(attached instanceof SnapshotFileCallback files && files.acceptsInline());
+        }
+
+        /** Returns the node, if it is attached and reads snapshot files itself. */
+        public Optional<SnapshotFileCallback> fileReader() {
+            return node instanceof SnapshotFileCallback reader ? Optional.of(reader) : Optional.empty();
         }
 
         @Nullable RaftCallback node() {

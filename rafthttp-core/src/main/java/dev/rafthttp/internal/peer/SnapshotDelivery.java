@@ -5,6 +5,7 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
@@ -34,6 +35,12 @@ public final class SnapshotDelivery {
     /** Maximum number of concurrent snapshots per peer, including queued ones. Each snapshot may hold a file open. */
     public static final int MAX_PER_PEER = 4096;
 
+    /**
+     * Maximum number of snapshots per peer that wait for its node, or are being transferred and will. The sender polls
+     * for each about once per second.
+     */
+    public static final int MAX_WAITS = 128;
+
     private final long group;
     private final Message message;
     private final UrlPicker urls;
@@ -59,6 +66,16 @@ public final class SnapshotDelivery {
         DropReason reason = peer.rejection(new Envelope(peer.id(), group, m), Lane.PIPELINE, MessageSize.of(m));
         if (reason == null && (inGroup >= MAX_PER_GROUP || total >= MAX_PER_PEER)) {
             reason = DropReason.QUEUE_FULL;
+        }
+        Optional<PeerUnreachableException> outage =
+                reason == null ? peer.health().outage() : Optional.empty();
+        if (outage.isPresent()) {
+            Envelope snapshot = new Envelope(peer.id(), group, m);
+            String detail = String.valueOf(outage.get().getMessage());
+            peer.events()
+                    .emit(new PeerEvent.Dropped(
+                            Direction.OUTBOUND, Lane.PIPELINE, snapshot, DropReason.UNREACHABLE, detail));
+            throw outage.get();
         }
         if (reason == null) {
             Quota.Charge charge = peer.memory().snapshots().open();
@@ -107,7 +124,7 @@ public final class SnapshotDelivery {
     }
 
     /**
-     * Charges a buffer to the memory budget until the delivery ends. The caller must choose a size that fits in the
+     * Charges a buffer to the memory budget until the transfer is over. The caller must choose a size that fits in the
      * budget.
      */
     public void chargeBuffer(int size) {
@@ -116,6 +133,17 @@ public final class SnapshotDelivery {
         if (ended.get()) {
             memory.release(bufferBytes.getAndSet(0));
         }
+    }
+
+    /** Records that the transfer is over, and that the peer's node holds the snapshot. */
+    public void waiting() {
+        memory.release(bufferBytes.getAndSet(0));
+        meter.enter(SnapshotProgress.State.WAITING);
+    }
+
+    /** Records that the peer could not be reached to begin the transfer. */
+    public void unreachable(RaftTransportException cause) {
+        events.health().attemptFailed(cause);
     }
 
     /** Marks the delivery as ended and releases its memory. Returns false if it had already ended. */

@@ -37,6 +37,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -44,7 +45,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -63,17 +63,22 @@ final class InboundUpload {
      */
     private static final long HOLD_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
+    /** The same while the node holds the snapshot. It is short, because each held request occupies a connection. */
+    private static final long WAIT_HOLD_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
     private enum Phase {
         LOADING,
         OPEN,
+        /** A background thread syncs and renames the file. */
         COMPLETING,
+        /** The node holds the snapshot. */
+        WAITING,
         ENDED
     }
 
     private final PeerEnvironment environment;
     private final Executor owner;
     private final StagingDirectory directory;
-    private final Supplier<StagedSnapshot> staging;
     private final Peer sender;
     private final long group;
     private final long term;
@@ -103,6 +108,9 @@ final class InboundUpload {
     private boolean isSyncing;
     private long lastRequestNanos;
 
+    /** The snapshot that the node holds. A node that cannot be canceled holds it even after the upload has ended. */
+    private @Nullable StagedSnapshot delivered;
+
     /** The request that is waiting for the current phase to end. */
     private @Nullable HeldRequest held;
 
@@ -112,18 +120,11 @@ final class InboundUpload {
     private record HeldRequest(Runnable repeat, Consumer<UploadResponse> responder) {}
 
     /** Opens the partial file and starts hashing its existing content. */
-    InboundUpload(
-            PeerEnvironment environment,
-            Executor owner,
-            StagingDirectory directory,
-            Supplier<StagedSnapshot> staging,
-            Peer sender,
-            Offer offer)
+    InboundUpload(PeerEnvironment environment, Executor owner, StagingDirectory directory, Peer sender, Offer offer)
             throws IOException {
         this.environment = environment;
         this.owner = owner;
         this.directory = directory;
-        this.staging = staging;
         this.sender = sender;
         group = offer.group();
         term = offer.term();
@@ -151,17 +152,27 @@ final class InboundUpload {
         return sender;
     }
 
-    /** Returns whether the upload still owns its file. */
-    boolean isActive() {
-        return phase != Phase.ENDED;
+    /** Returns whether the upload still owns its partial file. */
+    boolean isTransferring() {
+        return phase != Phase.WAITING && phase != Phase.ENDED;
     }
 
+    /** Returns whether the node holds the snapshot, and the sender is presumed to be waiting for the outcome. */
+    boolean isWaiting() {
+        return phase == Phase.WAITING;
+    }
+
+    boolean isHeldByNode() {
+        return delivered != null;
+    }
+
+    /** Returns whether the upload has not ended, and was offered for this partial file. */
     boolean uses(Path other) {
-        return isActive() && path.equals(other);
+        return phase != Phase.ENDED && path.equals(other);
     }
 
     /**
-     * Returns the time since the last request. Returns -1 while the snapshot is being delivered, because the idle
+     * Returns the time since the last request. Returns -1 while the upload is being completed, because the idle
      * timeout does not apply in that phase.
      */
     long idleNanos() {
@@ -207,7 +218,7 @@ final class InboundUpload {
         }
         announced = offer.length();
         inline = offer.inline();
-        directory.reserve(announced - file.length());
+        directory.reserve(Math.max(0, announced - file.length()));
         // The ID must be unguessable: without TLS, any client that knows the ID can write to the upload.
         id = UUID.randomUUID().toString();
         meter.setTotal(announced);
@@ -338,16 +349,18 @@ final class InboundUpload {
         // Charge the memory to the quota for unauthenticated clients, because without TLS any client can impersonate
         // the sender.
         Quota.Charge charge = environment.memory().unauthenticatedRequests().open();
-        StagedSnapshot staged = staging.get();
+        StagedSnapshot staged = directory.stage();
         CompletionStage<Void> outcome;
         try {
             Message message = extract(charge, staged.file());
             sender.inbox().acceptPost(message);
+            owner.execute(() -> beginWait(staged));
             outcome = staged.deliver(sender.inbox(), recipient, new Envelope(sender.id(), group, message), inline);
         } catch (IOException | RuntimeException | Error e) {
             outcome = CompletableFuture.failedStage(e);
         }
         outcome.whenComplete((done, failure) -> owner.execute(() -> {
+            delivered = null;
             staged.discard();
             charge.close();
             if (failure == null) {
@@ -356,6 +369,12 @@ final class InboundUpload {
                 fail(Failures.cause(failure));
             }
         }));
+    }
+
+    private void beginWait(StagedSnapshot staged) {
+        delivered = staged;
+        meter.enter(State.WAITING);
+        enter(Phase.WAITING);
     }
 
     /**
@@ -412,10 +431,23 @@ final class InboundUpload {
         return message;
     }
 
-    /** Ends the upload unless it is being delivered. The file is kept for a later attempt. */
+    /** Ends the upload unless it is complete. The file is kept for a later attempt. */
     void suspend() {
-        if (phase != Phase.COMPLETING) {
+        if (isIncomplete()) {
             end(lost(), false);
+        }
+    }
+
+    private boolean isIncomplete() {
+        return phase == Phase.LOADING || phase == Phase.OPEN;
+    }
+
+    /** Ends the upload because its sender has gone. If the node holds the snapshot, withdraws it. */
+    void abandon() {
+        suspend();
+        if (isWaiting()) {
+            end(lost(), false);
+            Objects.requireNonNull(delivered).abandon();
         }
     }
 
@@ -424,7 +456,7 @@ final class InboundUpload {
      * resume.
      */
     void abortIfNodeDetached() {
-        if (isActive() && phase != Phase.COMPLETING && !recipient.isAttached()) {
+        if (isIncomplete() && !recipient.isAttached()) {
             end(rejectionFor(new NodeDetachedException()), false);
         }
     }
@@ -481,17 +513,18 @@ final class InboundUpload {
     // Deferred requests.
 
     private void hold(HeldRequest request) {
-        respondToHeld(Status.PENDING);
+        Status status = isWaiting() ? Status.WAITING : Status.PENDING;
+        respondToHeld(status);
         held = request;
         environment
                 .scheduler()
                 .schedule(
                         () -> owner.execute(() -> {
                             if (request.equals(held)) {
-                                respondToHeld(Status.PENDING);
+                                respondToHeld(status);
                             }
                         }),
-                        HOLD_NANOS);
+                        isWaiting() ? WAIT_HOLD_NANOS : HOLD_NANOS);
     }
 
     private void respondToHeld(UploadResponse response) {
@@ -521,14 +554,14 @@ final class InboundUpload {
             try {
                 work.run();
                 owner.execute(() -> {
-                    if (isActive()) {
+                    if (isTransferring()) {
                         then.run();
                     }
                 });
             } catch (IOException | RuntimeException | Error e) {
                 // If the upload is completing, handOver() detects and reports the sync failure.
                 owner.execute(() -> {
-                    if (phase != Phase.COMPLETING) {
+                    if (isIncomplete()) {
                         failOnDisk(e);
                     }
                 });

@@ -30,8 +30,12 @@ public interface SnapshotClient {
         /** Called if the peer, rather than a proxy, rejected the request. */
         void rejected(RejectionReason rejection, RaftTransportException cause);
 
-        /** Called if the server does not support the path or method. */
-        void unsupported(RaftTransportException cause);
+        /**
+         * Called if the server does not support the path or method.
+         *
+         * @param isFromPeer false if the response does not name this cluster, and may be a proxy's
+         */
+        void unsupported(boolean isFromPeer, RaftTransportException cause);
 
         /**
          * Called if the peer did not respond.

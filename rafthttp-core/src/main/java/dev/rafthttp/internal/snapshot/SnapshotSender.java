@@ -16,6 +16,7 @@ import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.SnapshotMetadata;
+import dev.rafthttp.spi.FileSnapshotStore;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -32,7 +33,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends snapshots and their data to one peer. Corresponds to etcd's {@code snapshotSender}. Each snapshot is queued,
- * then sent as a resumable upload, or as a single post if the peer does not support uploads. Thread-safe.
+ * then transferred as a resumable upload, or as a single post if the peer does not support uploads. After an upload, it
+ * waits for the peer's node without occupying a transfer slot. Thread-safe.
  */
 public final class SnapshotSender {
 
@@ -54,12 +56,15 @@ public final class SnapshotSender {
     private final List<Long> reserved = new ArrayList<>();
 
     /**
-     * The running snapshots by group. Each group sends one at a time, so that it cannot occupy all of the peer's slots.
-     * The map's monitor also guards {@link #waiting}.
+     * The running transfers by group. Each group has one at a time, so that it cannot occupy all of the peer's slots.
+     * The map's monitor also guards {@link #queued} and {@link #waiting}.
      */
     private final Map<Long, Job> running = new HashMap<>();
 
-    private final Set<Job> waiting = new LinkedHashSet<>();
+    private final Set<Job> queued = new LinkedHashSet<>();
+
+    /** The snapshots that the peer's node holds. */
+    private final Map<FileSnapshotStore.Key, Job> waiting = new HashMap<>();
 
     public SnapshotSender(PeerEnvironment environment, Peer peer, SnapshotRateLimiter rate, SnapshotClient client) {
         this.environment = environment;
@@ -69,8 +74,9 @@ public final class SnapshotSender {
         this.client = client;
     }
 
-    /** Implements {@code RaftTransport.sendSnapshot} or, if {@code inline}, {@code sendInlineSnapshot}. */
-    public CompletionStage<Boolean> send(long group, Message message, SnapshotSource source, boolean inline) {
+    /** Implements {@code TransportInternals.sendSnapshot}. */
+    public CompletionStage<Boolean> send(
+            long group, Message message, SnapshotSource source, boolean inline, Runnable onWaiting) {
         int ofGroup;
         int ofAll;
         synchronized (reserved) {
@@ -80,16 +86,22 @@ public final class SnapshotSender {
         }
         Job job;
         try {
-            job = new Job(message, source, inline, SnapshotDelivery.begin(peer, group, message, ofGroup, ofAll));
+            job = new Job(
+                    message, source, inline, onWaiting, SnapshotDelivery.begin(peer, group, message, ofGroup, ofAll));
         } catch (RaftTransportException e) {
             unreserve(group);
-            return unsent(source, e);
+            // Closing the source may block, and a peer that is down must not block the caller.
+            return peer.isClosed()
+                    ? unsent(source, e)
+                    : CompletableFuture.supplyAsync(
+                                    () -> SnapshotSender.<Boolean>unsent(source, e), environment.executor())
+                            .thenCompose(failed -> failed);
         } catch (RuntimeException e) {
             unreserve(group);
             throw e;
         }
         synchronized (running) {
-            waiting.add(job);
+            queued.add(job);
             inFlight.add(job);
         }
         startNext();
@@ -114,23 +126,34 @@ public final class SnapshotSender {
     private void startNext() {
         Optional<Job> next;
         synchronized (running) {
-            if (running.size() >= slots()) {
+            if (running.size() >= slots() || running.size() + waiting.size() >= SnapshotDelivery.MAX_WAITS) {
                 return;
             }
-            next = waiting.stream()
-                    .filter(job -> !running.containsKey(job.group()))
+            // WIRE: another offer of a waiting snapshot would withdraw it.
+            next = queued.stream()
+                    .filter(job -> !running.containsKey(job.group()) && !waiting.containsKey(job.key))
                     .findFirst();
             next.ifPresent(job -> {
-                waiting.remove(job);
+                queued.remove(job);
                 running.put(job.group(), job);
             });
         }
         next.ifPresent(Job::start);
     }
 
+    private void beginWait(Job job) {
+        synchronized (running) {
+            running.remove(job.group(), job);
+            waiting.put(job.key, job);
+        }
+        job.onWaiting.run();
+        startNext();
+    }
+
     private void release(Job job) {
         synchronized (running) {
-            waiting.remove(job);
+            queued.remove(job);
+            waiting.remove(job.key, job);
             running.remove(job.group(), job);
         }
         startNext();
@@ -150,7 +173,6 @@ public final class SnapshotSender {
 
     /** Fails the snapshots in flight. Call after closing the peer, so that no new ones start. */
     public void close() {
-
         inFlight.forEach(job -> job.end(
                 new PeerUnreachableException("peer " + peer.id() + " was removed, or the transport was closed")));
     }
@@ -168,7 +190,9 @@ public final class SnapshotSender {
         private final Message message;
         private final SourceReader data;
         private final SnapshotDelivery delivery;
+        private final FileSnapshotStore.Key key;
         private final boolean inline;
+        private final Runnable onWaiting;
         private final @Nullable Incarnation addressee = peer.incarnation();
         private final CompletableFuture<Boolean> outcome = new CompletableFuture<>();
 
@@ -176,8 +200,11 @@ public final class SnapshotSender {
         private @Nullable SnapshotTransfer transfer;
         private @Nullable RaftTransportException endCause;
 
-        Job(Message message, SnapshotSource source, boolean inline, SnapshotDelivery delivery) {
+        Job(Message message, SnapshotSource source, boolean inline, Runnable onWaiting, SnapshotDelivery delivery) {
+            SnapshotMetadata metadata = message.getSnapshot().getMetadata();
+            this.key = new FileSnapshotStore.Key(delivery.group(), metadata.getTerm(), metadata.getIndex());
             this.inline = inline;
+            this.onWaiting = onWaiting;
             this.message = message;
             this.delivery = delivery;
             this.data = new SourceReader(
@@ -211,9 +238,9 @@ public final class SnapshotSender {
 
         private SnapshotTransfer newUpload() {
             SnapshotContent content = SnapshotContent.ofUpload(message, data);
-            SnapshotMetadata metadata = message.getSnapshot().getMetadata();
-            Offer offer = new Offer(group(), metadata.getTerm(), metadata.getIndex(), content.length(), inline);
-            return new SnapshotUpload(environment, peer, rate, client, content, offer, delivery, this::fallBack);
+            Offer offer = new Offer(group(), key.term(), key.index(), content.length(), inline);
+            return new SnapshotUpload(
+                    environment, peer, rate, client, content, offer, delivery, () -> beginWait(this), this::fallBack);
         }
 
         /** Handles a peer or proxy that does not support uploads. */

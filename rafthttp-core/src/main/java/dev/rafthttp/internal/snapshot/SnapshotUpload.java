@@ -41,6 +41,7 @@ import org.slf4j.event.Level;
 /**
  * Drives one resumable upload, one request at a time: offers the snapshot to learn the receiver's offset, sends parts
  * from there, and requests completion. After any failure it offers again, with backoff, until the deadline passes.
+ * Once the receiver's node holds the snapshot, it polls for the outcome for as long as the receiver confirms that.
  *
  * <p>Thread-safe. The {@link #owner} executor owns the state.
  */
@@ -56,7 +57,7 @@ final class SnapshotUpload implements SnapshotTransfer {
 
     /**
      * The maximum deadline extension, as a multiple of the snapshot timeout. The deadline is extended while the
-     * receiver reports that it is still working, and while the sender verifies the stored bytes.
+     * receiver reports that it is reading or syncing its file, and while the sender verifies the stored bytes.
      */
     private static final int MAX_EXTENSIONS = 19;
 
@@ -73,12 +74,17 @@ final class SnapshotUpload implements SnapshotTransfer {
     /** The minimum interval between polls while the receiver is still working. */
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
+    /** The maximum interval between polls while the receiver's node holds the snapshot. */
+    static final long MAX_WAIT_POLL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     private static final int LENGTH_REQUIRED = 411;
     private static final int CONTENT_TOO_LARGE = 413;
 
     private enum State {
         SENDING,
         COMPLETING,
+        /** The receiver's node holds the snapshot. The content is not read again. */
+        WAITING,
         DONE
     }
 
@@ -96,10 +102,12 @@ final class SnapshotUpload implements SnapshotTransfer {
     private final SnapshotContent content;
     private final Offer offer;
     private final SnapshotDelivery delivery;
+    private final Runnable onWaiting;
     private final Consumer<RaftTransportException> fallback;
     private final Executor owner;
     private final PartSize partSize = new PartSize();
     private final Backoff backoff;
+    private final Backoff waitPolls;
     private final CompletableFuture<Void> outcome = new CompletableFuture<>();
 
     private State state = State.SENDING;
@@ -135,6 +143,7 @@ final class SnapshotUpload implements SnapshotTransfer {
     private @Nullable RaftTransportException lastError;
 
     /**
+     * @param onWaiting called when the transfer is over, unless the outcome is known by then
      * @param fallback called if the peer does not support uploads. In that case, no data has been read and this
      *     transfer never completes
      */
@@ -146,6 +155,7 @@ final class SnapshotUpload implements SnapshotTransfer {
             SnapshotContent content,
             Offer offer,
             SnapshotDelivery delivery,
+            Runnable onWaiting,
             Consumer<RaftTransportException> fallback) {
         this.environment = environment;
         this.peer = peer;
@@ -154,9 +164,12 @@ final class SnapshotUpload implements SnapshotTransfer {
         this.content = content;
         this.offer = offer;
         this.delivery = delivery;
+        this.onWaiting = onWaiting;
         this.fallback = fallback;
         owner = new LimitedExecutor(environment.executor(), 1);
         backoff = new Backoff(MIN_BACKOFF_NANOS, MAX_BACKOFF_NANOS, environment.random());
+        long maxPollNanos = Math.min(MAX_WAIT_POLL_NANOS, timeoutNanos() / 4);
+        waitPolls = new Backoff(Math.min(MIN_BACKOFF_NANOS, maxPollNanos), maxPollNanos, environment.random());
     }
 
     @Override
@@ -277,6 +290,8 @@ final class SnapshotUpload implements SnapshotTransfer {
         if (offset < content.length()) {
             sendPart();
         } else {
+            state = State.COMPLETING;
+            delivery.meter().enter(SnapshotProgress.State.COMPLETING);
             complete();
         }
     }
@@ -310,16 +325,31 @@ final class SnapshotUpload implements SnapshotTransfer {
     }
 
     private void complete() {
-        state = State.COMPLETING;
         if (completion == Completion.NOT_REQUESTED) {
             completion = Completion.REQUESTED;
         }
-        delivery.meter().enter(SnapshotProgress.State.COMPLETING);
         request(new Complete(id(), offset, Sha256.peek(digest)), response -> {
-            stop();
-            delivery.delivered();
-            outcome.complete(null);
+            if (response == Status.WAITING) {
+                keepWaiting();
+            } else {
+                stop();
+                delivery.delivered();
+                outcome.complete(null);
+            }
         });
+    }
+
+    private void keepWaiting() {
+        completion = Completion.REQUESTED;
+        lastError = null;
+        backoff.reset();
+        resetDeadline();
+        schedule(waitPolls.nextNanos(), this::complete);
+        if (state != State.WAITING) {
+            state = State.WAITING;
+            delivery.waiting();
+            onWaiting.run();
+        }
     }
 
     // Deadline handling.
@@ -355,7 +385,11 @@ final class SnapshotUpload implements SnapshotTransfer {
             }
         }
         if (now() - deadlineNanos > 0) {
-            giveUp("upload stalled and timed out at byte " + offset);
+            giveUp(
+                    state == State.WAITING
+                            ? "the peer has not confirmed for " + TimeUnit.NANOSECONDS.toMillis(timeoutNanos())
+                                    + " ms that its node holds the snapshot"
+                            : "upload stalled and timed out at byte " + offset);
         } else if (now() - lastActivityNanos > responseTimeoutNanos()) {
             timeoutMultiplier = 2;
             retry(RetryReason.TIMEOUT, error("timed out waiting for a response", null));
@@ -371,13 +405,9 @@ final class SnapshotUpload implements SnapshotTransfer {
             case CHECKSUM_MISMATCH -> retry(RetryReason.DAMAGED, cause);
             case DIGEST_MISMATCH -> {
                 completion = Completion.NOT_REQUESTED;
-                state = State.SENDING;
-                retry(RetryReason.DAMAGED, cause);
+                offerAgain(RetryReason.DAMAGED, cause);
             }
-            case UNKNOWN_UPLOAD, OFFSET_MISMATCH -> {
-                state = State.SENDING;
-                retry(RetryReason.UPLOAD_LOST, cause);
-            }
+            case UNKNOWN_UPLOAD, OFFSET_MISMATCH -> offerAgain(RetryReason.UPLOAD_LOST, cause);
             case NOT_RUNNING, NO_NODE, SENDER_NOT_FOUND, TOO_MANY_CONNECTIONS, POST_OUT_OF_MEMORY, SNAPSHOTS_TOO_MANY ->
                 retry(RetryReason.BUSY, cause);
             case OUTCOME_UNKNOWN -> {
@@ -400,15 +430,32 @@ final class SnapshotUpload implements SnapshotTransfer {
         }
     }
 
-    private void onUnsupported(RaftTransportException cause) {
-        if (accepted == null) {
+    private void offerAgain(RetryReason reason, RaftTransportException cause) {
+        if (state == State.WAITING) {
+            fail(error("outcome unknown: the peer lost the snapshot while its node held it", cause));
+        } else {
+            state = State.SENDING;
+            retry(reason, cause);
+        }
+    }
+
+    /**
+     * A proxy also responds like this while it has no route to the peer, so only the peer's own response is believed
+     * at once. If a proxy keeps blocking uploads, separate data can still be posted. Inline data has no such fallback,
+     * because the proxy cannot tell whether the peer is a sidecar.
+     */
+    private void onUnsupported(boolean isFromPeer, RaftTransportException cause) {
+        if (accepted == null && (isFromPeer || (isLastAttempt() && !offer.inline()))) {
             stop();
             fallback.accept(cause);
         } else {
-            // The peer has already accepted an offer, so this response probably came from a proxy that has no route
-            // while the peer restarts.
             retry(RetryReason.CONNECTION, cause);
         }
+    }
+
+    private boolean isLastAttempt() {
+        return accepted == null
+                && failures + 1 >= MAX_INITIAL_ATTEMPTS * peer.urls().urls().size();
     }
 
     private void onFailed(int status, RaftTransportException cause) {
@@ -417,8 +464,8 @@ final class SnapshotUpload implements SnapshotTransfer {
     }
 
     private void retry(RetryReason reason, RaftTransportException cause) {
-        if (accepted == null
-                && failures + 1 >= MAX_INITIAL_ATTEMPTS * peer.urls().urls().size()) {
+        if (isLastAttempt()) {
+            delivery.unreachable(cause);
             fail(cause);
             return;
         }
@@ -429,7 +476,7 @@ final class SnapshotUpload implements SnapshotTransfer {
             }
             delivery.changeUrl();
         }
-        schedule(backoff.nextNanos(), state == State.COMPLETING ? this::complete : this::offer);
+        schedule(backoff.nextNanos(), state == State.SENDING ? this::offer : this::complete);
     }
 
     private void interrupt(RetryReason reason, RaftTransportException cause) {
@@ -443,7 +490,7 @@ final class SnapshotUpload implements SnapshotTransfer {
             }
         }
         abandonStep();
-        if (state != State.COMPLETING) {
+        if (state == State.SENDING) {
             delivery.meter().enter(SnapshotProgress.State.RESUMING);
         }
         delivery.meter().retried(reason, String.valueOf(cause.getMessage()));
@@ -533,7 +580,7 @@ final class SnapshotUpload implements SnapshotTransfer {
         public void responded(UploadResponse response) {
             events.execute(() -> {
                 endExchange();
-                if (response == Status.PENDING) {
+                if (response == Status.PENDING || (response == Status.WAITING && !(request instanceof Complete))) {
                     extendDeadline();
                     schedule(Math.max(0, startNanos + POLL_NANOS - now()), () -> request(request, onSuccess));
                 } else {
@@ -548,8 +595,8 @@ final class SnapshotUpload implements SnapshotTransfer {
         }
 
         @Override
-        public void unsupported(RaftTransportException cause) {
-            events.execute(() -> onUnsupported(cause));
+        public void unsupported(boolean isFromPeer, RaftTransportException cause) {
+            events.execute(() -> onUnsupported(isFromPeer, cause));
         }
 
         @Override

@@ -1,11 +1,12 @@
 package dev.rafthttp.internal.snapshot;
 
 import dev.rafthttp.Envelope;
+import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.internal.config.SnapshotFileCallback;
 import dev.rafthttp.internal.peer.Inbox;
 import dev.rafthttp.internal.peer.LocalNode.Recipient;
+import dev.rafthttp.internal.util.Buffers;
 import dev.rafthttp.internal.util.Failures;
-import dev.rafthttp.internal.util.SafeFiles;
 import dev.rafthttp.spi.SnapshotReceiver;
 import java.io.IOException;
 import java.io.InputStream;
@@ -16,12 +17,14 @@ import java.nio.file.Path;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A temporary file that holds snapshot data until it is passed to the {@link SnapshotReceiver}. Used for both resumable
- * uploads and etcd's single-request transfers. Not thread-safe; all methods block.
+ * A temporary file in the {@link StagingDirectory} that holds the data of a snapshot in transit: a received one until
+ * the node has responded, or one that a sidecar is sending. One thread writes the data, and any thread may then read,
+ * abandon or discard it. Methods block unless noted otherwise.
  */
 public final class StagedSnapshot {
     private static final Logger LOG = LoggerFactory.getLogger(StagedSnapshot.class);
@@ -30,6 +33,13 @@ public final class StagedSnapshot {
     private final StagingDirectory directory;
     private final SnapshotReceiver receiver;
     private final Path file;
+    private final CompletableFuture<Void> abandoned = new CompletableFuture<>();
+    private volatile @Nullable FileChannel channel;
+
+    // Accessed only by the writing thread.
+    private long expectedBytes;
+    private long size;
+    private long allowance;
 
     StagedSnapshot(StagingDirectory directory, SnapshotReceiver receiver) {
         this.directory = directory;
@@ -41,32 +51,90 @@ public final class StagedSnapshot {
         return file;
     }
 
-    /** Writes the data to the file, within the receiver's limits, and syncs it. */
+    /**
+     * Creates the file.
+     *
+     * @param expectedBytes the final size, unsigned, or 0 if it is unknown
+     * @throws SnapshotRejectedException if that size does not fit
+     */
+    public void create(long expectedBytes) throws IOException {
+        this.expectedBytes = expectedBytes;
+        allowance = directory.reserve(expectedBytes);
+        channel = StagingDirectory.open(file);
+    }
+
+    /** Appends to the {@linkplain #create created} file, within the directory's limit. */
+    public void append(ByteBuffer bytes) throws IOException {
+        if (bytes.remaining() > allowance) {
+            allowance = directory.reserve(Math.max(bytes.remaining(), expectedBytes - size));
+        }
+        allowance -= bytes.remaining();
+        for (ByteBuffer piece : Buffers.split(bytes)) {
+            while (piece.hasRemaining()) {
+                size += channel().write(piece);
+            }
+        }
+    }
+
+    private FileChannel channel() {
+        return Objects.requireNonNull(channel);
+    }
+
+    /** Creates the file, writes the data to it, and syncs it. */
     public void write(InputStream data) throws IOException {
         byte[] buffer = new byte[BUFFER_BYTES];
-        long allowance = 0;
-        SafeFiles.createDirectories(receiver.directory());
-        try (FileChannel out = StagingDirectory.open(file)) {
+        create(0);
+        try (FileChannel out = channel()) {
             for (int count = data.read(buffer); count >= 0; count = data.read(buffer)) {
                 if (count > allowance) {
                     // Sync periodically, because the sender would time out during a long final sync.
                     out.force(false);
-                    allowance = directory.reserve(count);
                 }
-                allowance -= count;
-                for (ByteBuffer piece = ByteBuffer.wrap(buffer, 0, count); piece.hasRemaining(); ) {
-                    out.write(piece);
-                }
+                append(ByteBuffer.wrap(buffer, 0, count));
             }
             out.force(true);
         }
+    }
+
+    /**
+     * Returns the complete data, which can be read until {@link #discard}. Closing the source has no effect. Every
+     * action passed to its {@code cancelWith} runs when the snapshot is {@linkplain #abandon abandoned}.
+     */
+    public SnapshotSource source() throws IOException {
+        FileChannel data = channel();
+        long bytes = data.size();
+        return new SnapshotSource() {
+            @Override
+            public long size() {
+                return bytes;
+            }
+
+            @Override
+            public int read(long position, ByteBuffer target) throws IOException {
+                return data.read(target, position);
+            }
+
+            @Override
+            public void cancelWith(Runnable cancel) {
+                abandoned.thenRun(cancel);
+            }
+
+            @Override
+            public void close() {}
+        };
+    }
+
+    /** Cancels the work of the data's readers, because the snapshot's sender has gone. Does not block. */
+    public void abandon() {
+        abandoned.complete(null);
     }
 
     /** Passes the complete file to the receiver. Never throws. Call {@link #discard} when the stage completes. */
     public CompletionStage<Void> deliver(Inbox inbox, Recipient recipient, Envelope snapshot, boolean inline) {
         try {
             if (inbox.requireNode(recipient, snapshot) instanceof SnapshotFileCallback node) {
-                return node.processFile(snapshot, file, inline);
+                channel = FileChannel.open(file);
+                return node.processFile(snapshot, source(), inline);
             }
             return Objects.requireNonNull(
                     receiver.receive(snapshot, file, stored -> process(inbox, recipient, stored)),
@@ -87,10 +155,11 @@ public final class StagedSnapshot {
         }
     }
 
-    /** Deletes the file, unless the receiver has moved it. */
+    /** Deletes the file, unless the receiver has moved it. Idempotent. */
     public void discard() {
         directory.release(file);
-        try {
+        FileChannel open = channel;
+        try (open) {
             Files.deleteIfExists(file);
         } catch (IOException e) {
             LOG.warn("cannot delete {}: {}", file, Failures.brief(e));

@@ -31,13 +31,14 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * Manages the files of inbound snapshots in the directory of a {@link SnapshotReceiver}, and enforces the receiver's
- * space limit. An unused partial file is kept so that its upload can resume. It is deleted when it expires, when its
- * space is needed, or when a later snapshot supersedes it.
+ * Owns the directory of a {@link SnapshotReceiver}: creates it when needed, and enforces its space limit for all
+ * snapshots in transit, incoming and outgoing. An unused partial file is kept so that its upload can resume. It is
+ * deleted when it expires, when its space is needed, or when a later snapshot supersedes it. The transports of a relay
+ * share one instance.
  *
  * <p>Thread-safe; all methods block. The only purpose of the lock is to prevent the deletion of files that are in use.
  */
-final class StagingDirectory {
+public final class StagingDirectory {
     /**
      * How long an unused partial file is kept. Raft retries a snapshot within seconds, or within minutes if the leader
      * restarts.
@@ -59,8 +60,13 @@ final class StagingDirectory {
 
     private record Unused(Path path, long sender, long group, long index, long bytes, Instant modified) {}
 
-    StagingDirectory(SnapshotReceiver receiver) {
+    public StagingDirectory(SnapshotReceiver receiver) {
         this.receiver = receiver;
+    }
+
+    /** Returns a new temporary file, which the caller must discard. Does not block. */
+    public StagedSnapshot stage() {
+        return new StagedSnapshot(this, receiver);
     }
 
     /**
@@ -101,6 +107,7 @@ final class StagingDirectory {
 
     /** Opens or creates a file that only its owner can read. */
     static FileChannel open(Path file) throws IOException {
+        SafeFiles.createDirectories(file.toAbsolutePath().resolveSibling(""));
         Set<StandardOpenOption> options =
                 EnumSet.of(StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
         return file.getFileSystem().supportedFileAttributeViews().contains("posix")
@@ -141,24 +148,27 @@ final class StagingDirectory {
     /**
      * Ensures that there is space for the given number of bytes. If necessary, deletes the oldest unused files.
      *
+     * @param bytes unsigned
      * @return the number of bytes that may be written before the next call, at most {@link #STRIDE_BYTES}
      * @throws SnapshotRejectedException if deleting all unused files would not free enough space. No files are deleted
      *     in that case
      */
     long reserve(long bytes) throws IOException {
+        SafeFiles.createDirectories(receiver.directory());
+        long needed = bytes < 0 ? Long.MAX_VALUE : bytes;
         long free = receiver.freeBytes();
-        if (free < bytes) {
+        if (free < needed) {
             List<Unused> files = unused();
             long reclaimable = files.stream().mapToLong(Unused::bytes).sum();
-            boolean isEnough = free + reclaimable >= bytes;
-            for (Iterator<Unused> oldest = files.iterator(); isEnough && free < bytes && oldest.hasNext(); ) {
+            boolean isEnough = free + reclaimable >= needed;
+            for (Iterator<Unused> oldest = files.iterator(); isEnough && free < needed && oldest.hasNext(); ) {
                 deleteIfUnused(oldest.next().path);
                 free = receiver.freeBytes();
             }
-            if (free < bytes) {
+            if (free < needed) {
                 throw new SnapshotRejectedException(
                         RejectionReason.INSUFFICIENT_STORAGE,
-                        "not enough disk space or quota: " + bytes + " more bytes needed, "
+                        "not enough disk space or quota: " + Long.toUnsignedString(bytes) + " more bytes needed, "
                                 + (isEnough ? free : free + reclaimable) + " available");
             }
         }
@@ -168,6 +178,9 @@ final class StagingDirectory {
     /** Returns the unused partial files, oldest first. */
     private List<Unused> unused() throws IOException {
         List<Unused> unused = new ArrayList<>();
+        if (Files.notExists(receiver.directory())) {
+            return unused;
+        }
         SafeFiles.list(receiver.directory()).forEach((file, attributes) -> {
             Matcher name = PARTIAL.matcher(file.getFileName().toString());
             if (name.matches() && !isInUse(file)) {

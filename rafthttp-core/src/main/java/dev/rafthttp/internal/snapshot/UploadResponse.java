@@ -20,7 +20,9 @@ public sealed interface UploadResponse {
         /** The part was stored, the snapshot was accepted, or the upload was deleted. */
         DONE,
         /** The receiver is still working, and the sender should repeat the request. */
-        PENDING
+        PENDING,
+        /** The receiver's node holds the snapshot, and the sender should repeat the completion to learn the outcome. */
+        WAITING
     }
 
     /** A rejection with a human-readable explanation. */

@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.snapshot;
 
 import dev.rafthttp.Envelope;
+import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
@@ -12,9 +13,7 @@ import dev.rafthttp.internal.snapshot.UploadResponse.Rejected;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LimitedExecutor;
 import dev.rafthttp.internal.util.LogText;
-import dev.rafthttp.internal.util.SafeFiles;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
-import dev.rafthttp.spi.SnapshotReceiver;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -44,7 +43,6 @@ public final class Uploads {
     private static final long EXPIRY_PERIOD_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final PeerEnvironment environment;
-    private final SnapshotReceiver receiver;
     private final Executor owner;
     private final StagingDirectory directory;
     private final List<InboundUpload> uploads = new ArrayList<>();
@@ -56,16 +54,15 @@ public final class Uploads {
     private boolean closed;
 
     /** Creates an instance that is inactive until {@link #start}. */
-    public Uploads(PeerEnvironment environment, SnapshotReceiver receiver) {
+    public Uploads(PeerEnvironment environment, StagingDirectory directory) {
         this.environment = environment;
-        this.receiver = receiver;
         owner = new LimitedExecutor(environment.executor(), 1);
-        directory = new StagingDirectory(receiver);
+        this.directory = directory;
     }
 
     /** Returns a new temporary file for snapshot data. */
     public StagedSnapshot stage() {
-        return new StagedSnapshot(directory, receiver);
+        return directory.stage();
     }
 
     /** Cleans up the directory now and periodically. Call once, before the first request. */
@@ -161,12 +158,21 @@ public final class Uploads {
                     RejectionReason.NOT_FOUND, "this member does not accept inline snapshot uploads");
         }
         Path path = directory.pathOf(sender.id(), offer);
+        // A sender offers a snapshot again only after it has stopped waiting for the earlier copy.
+        uploads.stream()
+                .filter(upload -> upload.isWaiting() && upload.uses(path))
+                .forEach(InboundUpload::abandon);
         Optional<InboundUpload> active =
                 uploads.stream().filter(upload -> upload.uses(path)).findAny();
         return active.isPresent() ? active.get() : begin(sender, offer);
     }
 
     private InboundUpload begin(Peer sender, Offer offer) throws IOException {
+        Optional<PeerUnreachableException> outage =
+                sender.inbox().recipient().fileReader().flatMap(node -> node.outage(sender.id()));
+        if (outage.isPresent()) {
+            throw new SnapshotRejectedException(RejectionReason.NO_NODE, Failures.brief(outage.get()));
+        }
         List<InboundUpload> own = uploads.stream()
                 .filter(upload -> upload.sender().id().equals(sender.id()))
                 .toList();
@@ -179,7 +185,13 @@ public final class Uploads {
                     "too many recent uploads from peer " + sender.id() + " (limit " + maxUploads
                             + ", based on the heap size)");
         }
-        freeSlot(sender, own.stream().filter(InboundUpload::isActive).toList());
+        if (own.stream().filter(InboundUpload::isWaiting).count() >= SnapshotDelivery.MAX_WAITS) {
+            throw new SnapshotRejectedException(
+                    RejectionReason.SNAPSHOTS_TOO_MANY,
+                    "too many snapshots from peer " + sender.id() + " are waiting for the node (limit "
+                            + SnapshotDelivery.MAX_WAITS + ")");
+        }
+        freeSlot(sender, own.stream().filter(InboundUpload::isTransferring).toList());
         // Log group snapshots at DEBUG, because a rejoining member may receive thousands of them.
         LOG.atLevel(offer.group() == Envelope.NO_GROUP ? Level.INFO : Level.DEBUG)
                 .log(
@@ -188,9 +200,8 @@ public final class Uploads {
                         Long.toUnsignedString(offer.term()),
                         Long.toUnsignedString(offer.index()),
                         sender.id());
-        SafeFiles.createDirectories(receiver.directory());
         directory.deleteExcess(sender.id());
-        InboundUpload upload = new InboundUpload(environment, owner, directory, this::stage, sender, offer);
+        InboundUpload upload = new InboundUpload(environment, owner, directory, sender, offer);
         uploads.add(upload);
         return upload;
     }
@@ -207,17 +218,22 @@ public final class Uploads {
                     .orElseThrow(() -> new SnapshotRejectedException(
                             RejectionReason.SNAPSHOTS_TOO_MANY,
                             "too many pending snapshots from peer " + sender.id() + " (" + active.size()
-                                    + " waiting to be processed by Raft)"))
+                                    + " are being synced)"))
                     .suspend();
         }
     }
 
     private void dropIdle() {
         for (InboundUpload upload : List.copyOf(uploads)) {
-            if (upload.idleNanos() > timeoutNanos()) {
-                upload.suspend();
-                uploads.remove(upload);
-                byId.remove(upload.id());
+            // A waiting sender is silent between its polls, however short this member's timeout is.
+            long silenceNanos = upload.isWaiting() ? 2 * SnapshotUpload.MAX_WAIT_POLL_NANOS : 0;
+            if (upload.idleNanos() > timeoutNanos() + silenceNanos) {
+                upload.abandon();
+                // Until the node lets go of the snapshot, it counts toward the sender's limit of recent uploads.
+                if (!upload.isHeldByNode()) {
+                    uploads.remove(upload);
+                    byId.remove(upload.id());
+                }
             }
         }
     }

@@ -50,7 +50,7 @@ public final class PeerEvents {
         this.local = config.memberId();
         this.peer = peer;
         this.stats = new PeerStats(scheduler);
-        this.health = new PeerHealth(config, dialed, scheduler, this::emit);
+        this.health = new PeerHealth(config, dialed, scheduler, stats::received, this::emit);
         this.log = new PeerLog(local, peer, health, scheduler, outageLevel);
         this.listeners = listeners.forPeer(peer);
         this.reports = reports.forPeer(peer, health, this::emit);

@@ -1,12 +1,18 @@
 package dev.rafthttp.internal.stats;
 
+import dev.rafthttp.ClusterId;
 import dev.rafthttp.Direction;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.PeerStatus.ProbeStatus;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.protocol.RejectionReason;
+import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.internal.util.Clock;
+import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -14,7 +20,9 @@ import java.util.HashSet;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -26,8 +34,13 @@ import org.jspecify.annotations.Nullable;
  * one, that thread also emits the next.
  */
 public final class PeerHealth {
+    /** How long a failed attempt counts as evidence of an outage. A peer that is down is dialed more often. */
+    private static final long OUTAGE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    private final ClusterId cluster;
     private final Direction dialed;
     private final Clock clock;
+    private final LongSupplier received;
     private final Consumer<PeerEvent> events;
     private final SlowPeerDetector delay;
     private final FailureDetector detector;
@@ -35,22 +48,35 @@ public final class PeerHealth {
     private volatile boolean hasStreamRoundTrips;
     private volatile boolean closed;
 
+    /** The last attempt to reach the peer, if it failed and no stream or response has arrived since. */
+    private volatile @Nullable FailedAttempt failedAttempt;
+
     // Guarded by this.
     private final Set<PeerEvent.StreamOpened> streams = new HashSet<>();
     private final Queue<PeerEvent> changes = new ArrayDeque<>();
     private boolean isEmitting;
     private @Nullable Instant activeSince;
 
-    /** @param dialed the direction of the streams that this member dials */
-    PeerHealth(TransportConfig config, Direction dialed, Clock clock, Consumer<PeerEvent> events) {
+    /** @param received the number of messages that had arrived by then */
+    private record FailedAttempt(long nanos, long received, String error) {}
+
+    /**
+     * @param dialed the direction of the streams that this member dials
+     * @param received supplies the number of messages that have arrived from the peer
+     */
+    PeerHealth(
+            TransportConfig config, Direction dialed, Clock clock, LongSupplier received, Consumer<PeerEvent> events) {
+        this.cluster = config.clusterId();
         this.dialed = dialed;
         this.clock = clock;
+        this.received = received;
         this.events = events;
         this.delay = new SlowPeerDetector(config, clock.nanoTime());
         this.detector = new FailureDetector(config);
     }
 
     void onEvent(PeerEvent event) {
+        trackAttempts(event);
         if (event instanceof PeerEvent.RoundTrip trip) {
             measured(trip.lane(), trip.nanos());
         } else if (event instanceof PeerEvent.InDoubt doubt && doubt.lane() != Lane.PIPELINE) {
@@ -77,6 +103,53 @@ public final class PeerHealth {
             closed = true;
             updateActive(active -> false);
         }
+    }
+
+    private void trackAttempts(PeerEvent event) {
+        if (event instanceof PeerEvent.DialFailed dial && !dial.canceled() && meansDown(dial.cause())) {
+            attemptFailed(dial.cause());
+        } else if (event instanceof PeerEvent.PostFailed post) {
+            // A snapshot also fails for local reasons, so its sender decides whether the peer was unreachable.
+            if (post.envelope().message().getType() != MessageType.MsgSnap && meansDown(post.cause())) {
+                attemptFailed(post.cause());
+            }
+        } else if (event instanceof PeerEvent.StreamOpened
+                || event instanceof PeerEvent.Posted
+                || event instanceof PeerEvent.Responsive
+                // A probe proves nothing: a sidecar responds to it without a node.
+                || (event instanceof PeerEvent.RoundTrip trip && trip.lane() != Lane.PIPELINE)) {
+            failedAttempt = null;
+        }
+    }
+
+    /** Returns false for a response that concerns only its request, such as a proxy's rejection of streams. */
+    private boolean meansDown(Throwable failure) {
+        if (!(failure.getCause() instanceof RejectionResponse response)) {
+            return true;
+        }
+        return RejectionReason.isFromMember(cluster, response::header)
+                ? RejectionReason.statedBy(response.status(), response.body().strip())
+                        .filter(stated -> stated == RejectionReason.NO_NODE || stated == RejectionReason.NOT_RUNNING)
+                        .isPresent()
+                : RejectionReason.meansUnavailable(response.status());
+    }
+
+    /** Records a failed attempt to reach the peer. */
+    public void attemptFailed(Throwable cause) {
+        failedAttempt = new FailedAttempt(clock.nanoTime(), received.getAsLong(), Failures.brief(cause));
+    }
+
+    /**
+     * Returns the error for a new snapshot if the peer is known to be down: it is inactive, the last attempt to reach it
+     * failed within five seconds, and nothing has arrived from it since.
+     */
+    public Optional<PeerUnreachableException> outage() {
+        return Optional.ofNullable(failedAttempt)
+                .filter(last -> clock.nanoTime() - last.nanos < OUTAGE_NANOS
+                        && received.getAsLong() == last.received
+                        && activeSince().isEmpty())
+                .map(last ->
+                        new PeerUnreachableException("cannot send snapshot to an unreachable peer: " + last.error));
     }
 
     /** Returns whether this member dials the streams in a direction. */

@@ -86,7 +86,7 @@ final class Link implements PeerListener {
         offered(message);
         snapshotsInFlight++;
         return snapshots
-                .send(0, message, data, false)
+                .send(0, message, data, false, () -> {})
                 .thenAccept(sent -> {})
                 .whenComplete((done, failure) -> snapshotsInFlight--);
     }

@@ -15,6 +15,7 @@ import dev.rafthttp.internal.peer.RequestHistory;
 import dev.rafthttp.internal.peer.RequestId;
 import dev.rafthttp.internal.peer.WriteScheduler;
 import dev.rafthttp.internal.snapshot.SnapshotRateLimiter;
+import dev.rafthttp.internal.snapshot.StagingDirectory;
 import dev.rafthttp.internal.snapshot.Uploads;
 import dev.rafthttp.internal.stats.Listeners;
 import dev.rafthttp.internal.stats.RaftReports;
@@ -109,7 +110,7 @@ final class Member implements RaftCallback {
     }
 
     Uploads startUploads() {
-        Uploads started = new Uploads(environment(TransportListener.NONE), disk().store);
+        Uploads started = new Uploads(environment(TransportListener.NONE), new StagingDirectory(disk().store));
         started.start();
         return started;
     }

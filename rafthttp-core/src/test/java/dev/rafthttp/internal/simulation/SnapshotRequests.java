@@ -162,7 +162,7 @@ final class SnapshotRequests implements SnapshotClient {
             Uploads uploads = member.uploads;
             Peer sender = member.peer(client.id);
             if (uploads == null) {
-                send.accept(() -> end(() -> outcome.unsupported(new PeerUnreachableException("404"))));
+                send.accept(() -> end(() -> outcome.unsupported(true, new PeerUnreachableException("404"))));
             } else if (sender == null) {
                 respond(send, new Rejected(RejectionReason.SENDER_NOT_FOUND, "not a peer"));
             } else {

@@ -7,31 +7,41 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.rafthttp.Direction;
+import dev.rafthttp.Lane;
+import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.SnapshotProgress.RetryReason;
 import dev.rafthttp.SnapshotProgress.State;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Incarnation;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.internal.snapshot.UploadRequest.Complete;
 import dev.rafthttp.internal.snapshot.UploadRequest.Part;
 import dev.rafthttp.internal.snapshot.UploadRequest.PartData;
 import dev.rafthttp.internal.snapshot.UploadResponse.Rejected;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
+import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.FileSnapshotStore.Key;
+import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -40,6 +50,7 @@ import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -64,6 +75,9 @@ class SnapshotUploadTest {
     private boolean isAlwaysPending;
     private int requests;
 
+    /** The number of requests to which a proxy will respond with 404. */
+    private int unroutedRequests;
+
     /** Returns true to keep a part from the receiver, like a proxy. */
     private BiPredicate<Part, SnapshotClient.Outcome> intercepts = (part, outcome) -> false;
 
@@ -77,6 +91,10 @@ class SnapshotUploadTest {
         @Override
         public Cancellable request(URI url, UploadRequest request, Outcome outcome) {
             requests++;
+            if (unroutedRequests-- > 0) {
+                return receiver.member.scheduler.schedule(
+                        () -> outcome.unsupported(false, new PeerUnreachableException("404")), 1_000_000);
+            }
             if (isAlwaysPending) {
                 return receiver.member.scheduler.schedule(
                         () -> outcome.responded(UploadResponse.Status.PENDING), 1_000_000);
@@ -131,9 +149,37 @@ class SnapshotUploadTest {
     }
 
     private CompletableFuture<Void> send(long index, SnapshotSource data) {
-        return sender.send(0, UploadFixture.message(index), data, false)
+        return sender.send(0, UploadFixture.message(index), data, false, () -> {})
                 .thenAccept(sent -> {})
                 .toCompletableFuture();
+    }
+
+    private CompletableFuture<Boolean> sendInGroup(long group) {
+        return sender.send(group, UploadFixture.message(1), SnapshotSource.of(data(1, 100)), false, () -> {})
+                .toCompletableFuture();
+    }
+
+    /** Returns a source that passes the action that cancels its transfer to a consumer. */
+    private static SnapshotSource cancelable(Consumer<Runnable> canceler) {
+        return new SnapshotSource() {
+            @Override
+            public long size() {
+                return 0;
+            }
+
+            @Override
+            public int read(long position, ByteBuffer target) {
+                return -1;
+            }
+
+            @Override
+            public void cancelWith(Runnable cancel) {
+                canceler.accept(cancel);
+            }
+
+            @Override
+            public void close() {}
+        };
     }
 
     private CompletableFuture<Void> send(long index, ByteString data) {
@@ -180,16 +226,17 @@ class SnapshotUploadTest {
     }
 
     @Test
-    void shouldSucceedWhenProcessingOutlastsSnapshotTimeout() {
+    void shouldWaitWithoutLimitWhileNodeHoldsSnapshot() {
         CompletableFuture<Void> accepted = new CompletableFuture<>();
         receiver.accepted = accepted;
         CompletableFuture<Void> outcome = send(1, data(1, 100));
 
-        receiver.pass(ofMinutes(5));
-        assertThat(progress().state()).isEqualTo(State.COMPLETING);
+        receiver.pass(ofMinutes(60));
+        assertThat(progress().state()).isEqualTo(State.WAITING);
+        assertThat(receiver.sender.status().snapshots().get(0).state()).isEqualTo(State.WAITING);
         assertThat(progress().retries()).isEmpty();
         accepted.complete(null);
-        receiver.pass(ofSeconds(1));
+        receiver.pass(ofSeconds(2));
 
         assertThat(outcome).isCompleted();
         assertThat(receiver.received).hasSize(1);
@@ -197,14 +244,195 @@ class SnapshotUploadTest {
     }
 
     @Test
-    void shouldFailWhenProcessingNeverCompletes() {
-        receiver.accepted = new CompletableFuture<>();
+    void shouldFailWhenReceiverNeverFinishesItsOwnWork() {
+        isAlwaysPending = true;
         CompletableFuture<Void> outcome = send(1, data(1, 100));
 
         receiver.pass(ofMinutes(11));
 
         assertFailed(outcome, "upload stalled and timed out");
         assertReported(FAILURE);
+    }
+
+    @Test
+    void shouldFailWaitOnlyWhenConfirmationsStopForSnapshotTimeout() {
+        receiver.accepted = new CompletableFuture<>();
+        CompletableFuture<Void> outcome = send(1, data(1, 100));
+        receiver.pass(ofSeconds(5));
+        losesResponse = request -> true;
+        receiver.pass(ofSeconds(25));
+        losesResponse = request -> false;
+        receiver.pass(ofSeconds(5));
+
+        losesResponse = request -> true;
+        receiver.pass(ofSeconds(28));
+        assertThat(outcome).isNotDone();
+        receiver.pass(ofSeconds(3));
+
+        assertFailed(outcome, "has not confirmed for 30000 ms that its node holds the snapshot; last error: reset");
+        assertReported(FAILURE);
+    }
+
+    @Test
+    void shouldFailWaitWhenReceiverRestarts() {
+        receiver.accepted = new CompletableFuture<>();
+        CompletableFuture<Void> outcome = send(1, data(1, 100));
+        receiver.pass(ofSeconds(5));
+
+        receiver.restart();
+        receiver.pass(ofSeconds(2));
+
+        assertFailed(outcome, "outcome unknown");
+        assertThat(receiver.received).hasSize(1);
+    }
+
+    @Test
+    void shouldQueueSnapshotOnlyWhenWaitsReachTheirLimit() {
+        CompletableFuture<Void> first = new CompletableFuture<>();
+        receiver.accepted = first;
+        sendInGroup(1);
+        receiver.pass(ofSeconds(1));
+        receiver.accepted = new CompletableFuture<>();
+        LongStream.rangeClosed(2, SnapshotDelivery.MAX_WAITS).forEach(this::sendInGroup);
+        receiver.pass(ofSeconds(5));
+        assertThat(receiver.received).hasSize(SnapshotDelivery.MAX_WAITS);
+
+        receiver.accepted = RaftCallback.ACCEPTED;
+        CompletableFuture<Boolean> surplus = sendInGroup(1000);
+        List<UploadResponse> responses = new ArrayList<>();
+        receiver.uploads.handle(receiver.sender, new UploadRequest.Offer(1001, 1, 1, 0, false), responses::add);
+        receiver.pass(ofSeconds(2));
+        assertThat(surplus).isNotDone();
+        assertThat(responses).singleElement().asString().contains("are waiting for the node (limit 128)");
+        first.complete(null);
+        receiver.pass(ofSeconds(2));
+
+        assertThat(surplus).isCompleted();
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {1, 2})
+    void shouldDeliverLaterSnapshotWhenWaitWasCanceled(long laterIndex) {
+        receiver.accepted = new CompletableFuture<>();
+        List<Runnable> cancel = new ArrayList<>();
+        CompletableFuture<Void> canceled = send(1, cancelable(cancel::add));
+        receiver.pass(ofSeconds(1));
+        receiver.accepted = RaftCallback.ACCEPTED;
+
+        cancel.get(0).run();
+        CompletableFuture<Void> later = send(laterIndex, data(1, 100));
+        receiver.pass(ofSeconds(1));
+
+        assertFailed(canceled, "was canceled");
+        assertThat(later).isCompleted();
+        receiver.pass(ofSeconds(40));
+        assertThat(receiver.sender.status().snapshots()).isEmpty();
+    }
+
+    @Test
+    void shouldNotOfferSnapshotAgainWhileWaitingForIt() {
+        CompletableFuture<Void> accepted = new CompletableFuture<>();
+        receiver.accepted = accepted;
+        List<CompletableFuture<Boolean>> outcomes = List.of(sendInGroup(1), sendInGroup(1));
+        receiver.pass(ofSeconds(5));
+        assertThat(receiver.received).hasSize(1);
+
+        accepted.complete(null);
+        receiver.pass(ofSeconds(2));
+
+        assertThat(outcomes).allSatisfy(outcome -> assertThat(outcome).isCompleted());
+    }
+
+    private void failDial() {
+        peer.events()
+                .emit(new PeerEvent.DialFailed(StreamType.MESSAGE, new PeerUnreachableException("refused"), false));
+    }
+
+    @Test
+    void shouldFailNewSnapshotAtOnceForFiveSecondsAfterFailedAttempt() {
+        failDial();
+        receiver.pass(ofSeconds(4));
+        peer.events().emit(new PeerEvent.RoundTrip(Lane.PIPELINE, 1));
+
+        CompletableFuture<Void> outcome = send(1, data(1, 100));
+        receiver.pass(ofSeconds(1));
+        assertFailed(outcome, "unreachable peer: refused");
+        assertThat(requests).isZero();
+
+        send(1, data(1, 100));
+        receiver.pass(ofSeconds(1));
+        assertReported(FAILURE, FINISH);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldSendSnapshotWhenAnythingArrivedAfterFailedAttempt(boolean isMessage) {
+        failDial();
+        if (isMessage) {
+            peer.events().received(Lane.MESSAGE, MessageType.MsgHeartbeatResp, 1, 10);
+        } else {
+            peer.events().emit(new PeerEvent.StreamOpened(StreamType.MESSAGE, Direction.INBOUND));
+        }
+
+        CompletableFuture<Void> outcome = send(1, data(1, 100));
+        receiver.pass(ofSeconds(1));
+
+        assertThat(outcome).isCompleted();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"502, false, true", "403, false, false", "503, true, false"})
+    void shouldFailNewSnapshotOnlyWhenResponseToDialMeansThatPeerIsDown(
+            int status, boolean isFromPeer, boolean isDown) {
+        String cluster = receiver.environment.config().clusterId().toString();
+        RejectionResponse response = new RejectionResponse(
+                status, isFromPeer ? Map.of(Protocol.CLUSTER_ID, List.of(cluster)) : Map.of(), "peer unreachable");
+        peer.events()
+                .emit(new PeerEvent.DialFailed(
+                        StreamType.MESSAGE, new PeerUnreachableException("rejected", response), false));
+
+        send(1, data(1, 100));
+        receiver.pass(ofSeconds(1));
+
+        assertReported(isDown ? FAILURE : FINISH);
+    }
+
+    @Test
+    void shouldKeepTransferRunningWhenDialsFail() {
+        pacing.setRate(SLOW);
+        CompletableFuture<Void> outcome = send(1, data(1, 3 * SLOW));
+        receiver.pass(ofSeconds(1));
+
+        failDial();
+        receiver.pass(ofSeconds(4));
+
+        assertThat(outcome).isCompleted();
+    }
+
+    @Test
+    void shouldUploadWhenProxyBrieflyHasNoRoute() {
+        unroutedRequests = 2;
+
+        CompletableFuture<Void> outcome = send(1, data(1, 100));
+        receiver.pass(ofSeconds(1));
+
+        assertThat(outcome).isCompleted();
+    }
+
+    @Test
+    void shouldReclaimPartialFileAndRecreateDirectoryForOutgoingSnapshot() throws IOException {
+        Path partial = writePartialFile(1, data(1, QUOTA / 2 + 1));
+        StagedSnapshot outgoing = receiver.directory.stage();
+        outgoing.create(QUOTA / 2);
+        assertThat(partial).doesNotExist();
+        outgoing.discard();
+
+        Files.delete(receiver.store.directory());
+        StagedSnapshot next = receiver.directory.stage();
+        next.create(1);
+
+        assertThat(receiver.files()).hasSize(1);
+        next.discard();
     }
 
     @Test
@@ -278,19 +506,17 @@ class SnapshotUploadTest {
 
     @Test
     void shouldNotSendQueuedSnapshotToLaterNode() {
-        CompletableFuture<Void> accepted = new CompletableFuture<>();
-        receiver.accepted = accepted;
+        pacing.setRate(SLOW);
         peer.incarnationAnnounced(new Incarnation("process", 0));
-        CompletableFuture<Void> running = send(1, data(1, 100));
+        CompletableFuture<Void> running = send(1, data(1, 2 * SLOW));
         CompletableFuture<Void> queued = send(2, data(2, 100));
         receiver.pass(ofSeconds(1));
 
         peer.incarnationAnnounced(new Incarnation("process", 1));
         CompletableFuture<Void> later = send(3, data(3, 100));
-        accepted.complete(null);
-        receiver.pass(ofSeconds(1));
+        receiver.pass(ofSeconds(3));
 
-        assertThat(receiver.received).containsExactly(data(1, 100), data(3, 100));
+        assertThat(receiver.received).containsExactly(data(1, 2 * SLOW), data(3, 100));
         assertThat(running).isCompleted();
         assertFailed(queued, "restarted while the snapshot was queued");
         assertThat(later).isCompleted();
@@ -381,11 +607,11 @@ class SnapshotUploadTest {
         Peer healthy = receiver.newPeer();
 
         for (int i = 0; i < 20; i++) {
-            sender.send(i / 5, UploadFixture.message(1), SnapshotSource.of(ByteString.EMPTY), false);
+            sender.send(i / 5, UploadFixture.message(1), SnapshotSource.of(ByteString.EMPTY), false, () -> {});
         }
-        sender.send(9, UploadFixture.message(1), SnapshotSource.of(ByteString.EMPTY), false);
+        sender.send(9, UploadFixture.message(1), SnapshotSource.of(ByteString.EMPTY), false, () -> {});
         new SnapshotSender(receiver.environment, healthy, pacing, new Client())
-                .send(0, UploadFixture.message(1), SnapshotSource.of(ByteString.EMPTY), false);
+                .send(0, UploadFixture.message(1), SnapshotSource.of(ByteString.EMPTY), false, () -> {});
         receiver.pass(ofSeconds(1));
 
         assertThat(peer.status().snapshots())
@@ -505,7 +731,7 @@ class SnapshotUploadTest {
     void shouldLogOnlyUngroupedSnapshotsAtInfoLevel(long group, int lines) {
         try (LogLines log = LogLines.named("dev.rafthttp.internal.snapshot")) {
             CompletionStage<Boolean> outcome =
-                    sender.send(group, UploadFixture.message(1), SnapshotSource.of(data(1, 100)), false);
+                    sender.send(group, UploadFixture.message(1), SnapshotSource.of(data(1, 100)), false, () -> {});
             receiver.pass(ofSeconds(1));
 
             assertThat(outcome).isCompleted();

@@ -43,6 +43,7 @@ final class UploadFixture implements AutoCloseable {
     final List<ByteString> received = new ArrayList<>();
 
     CompletionStage<Void> accepted = RaftCallback.ACCEPTED;
+    StagingDirectory directory;
     Uploads uploads;
 
     UploadFixture(long quota) {
@@ -76,7 +77,7 @@ final class UploadFixture implements AutoCloseable {
     }
 
     private Uploads start() {
-        Uploads started = new Uploads(environment, new SnapshotReceiver() {
+        directory = new StagingDirectory(new SnapshotReceiver() {
             @Override
             public Path directory() {
                 return store.directory();
@@ -94,6 +95,7 @@ final class UploadFixture implements AutoCloseable {
                 return accepted;
             }
         });
+        Uploads started = new Uploads(environment, directory);
         started.start();
         return started;
     }

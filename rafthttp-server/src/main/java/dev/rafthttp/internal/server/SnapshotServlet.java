@@ -6,6 +6,7 @@ import dev.rafthttp.Direction;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.error.CustomResponse;
+import dev.rafthttp.internal.http.ConnectionWatch;
 import dev.rafthttp.internal.jetty.MinDataRate;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.LocalNode.Recipient;
@@ -27,14 +28,19 @@ import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.eclipse.jetty.http.HttpVersion;
+import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.server.ConnectionMetaData;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Serves {@code POST /raft/snapshot}, responding once the data is stored and Raft accepts the message. Corresponds to
- * etcd's {@code snapshotHandler}. Blocks a thread while reading the data, but not while waiting for Raft.
+ * etcd's {@code snapshotHandler}. Blocks a thread while reading the data, but not while waiting for Raft. A sender
+ * that disconnects during that wait abandons the snapshot.
  */
 final class SnapshotServlet extends HttpServlet {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotServlet.class);
@@ -55,11 +61,29 @@ final class SnapshotServlet extends HttpServlet {
         try {
             Recipient recipient = guard.bind(request, response);
             Optional<Peer> sender = guard.checkPost(recipient, request, response);
-            CompletionStage<Void> delivery = receive(recipient, request, sender);
+            CompletableFuture<Void> senderGone = new CompletableFuture<>();
+            CompletionStage<Void> delivery = receive(recipient, request, sender, senderGone);
             AsyncContext exchange = Exchanges.open(request);
-            delivery.whenComplete((done, failure) -> respond(exchange, failure));
+            ConnectionMetaData connection = Exchanges.metaData(request);
+            EndPoint endPoint = connection.getConnection().getEndPoint();
+            ConnectionWatch watch = new ConnectionWatch(endPoint, () -> {
+                senderGone.complete(null);
+                endPoint.close();
+            });
+            if (!delivery.toCompletableFuture().isDone()
+                    && connection.getHttpVersion().getVersion() < HttpVersion.HTTP_2.getVersion()) {
+                // The watch discards input, so the connection cannot be reused.
+                response.setHeader("Connection", "close");
+                watch.start();
+            }
+            delivery.whenComplete((done, failure) -> {
+                watch.stop();
+                respond(exchange, failure);
+            });
         } catch (RejectedException e) {
             new RejectedBody(environment, guard).rejectPost(request, e);
+        } catch (CustomResponse e) {
+            Exchanges.respond(Exchanges.open(request), e);
         }
     }
 
@@ -75,7 +99,8 @@ final class SnapshotServlet extends HttpServlet {
     }
 
     /** Stores the snapshot data and delivers the message to Raft. */
-    private CompletionStage<Void> receive(Recipient recipient, HttpServletRequest request, Optional<Peer> sender)
+    private CompletionStage<Void> receive(
+            Recipient recipient, HttpServletRequest request, Optional<Peer> sender, CompletionStage<Void> senderGone)
             throws RejectedException, IOException {
         Optional<MemberId> peer = sender.map(Peer::id);
         Optional<String> noSlot = slots.acquire(peer);
@@ -90,7 +115,7 @@ final class SnapshotServlet extends HttpServlet {
             slots.release(peer);
         };
         try {
-            return receive(recipient, newBody(request), charge, sender, request)
+            return receive(recipient, newBody(request), charge, sender, request, senderGone)
                     .whenComplete((done, failure) -> release.run());
         } catch (Throwable e) {
             release.run();
@@ -109,7 +134,8 @@ final class SnapshotServlet extends HttpServlet {
             SnapshotBody body,
             Quota.Charge charge,
             Optional<Peer> sender,
-            HttpServletRequest request)
+            HttpServletRequest request,
+            CompletionStage<Void> senderGone)
             throws RejectedException {
         Message message = body.readMessage(environment.config().maxMessageBytes(), charge);
         Peer peer = guard.checkSnapshot(message, sender, request);
@@ -121,12 +147,18 @@ final class SnapshotServlet extends HttpServlet {
         if (uploads.isEmpty()) {
             throw notSaved(new IOException("no snapshot receiver is configured"));
         }
+        recipient
+                .fileReader()
+                .ifPresent(node -> node.outage(peer.id()).ifPresent(outage -> {
+                    node.aborted(snapshot, outage);
+                    throw CustomResponse.abort(outage);
+                }));
         SnapshotMeter meter = begin(message, peer);
         CompletionStage<Void> delivery;
         try {
             meter.setTotal(request.getContentLengthLong());
             body.reportTo(meter::add);
-            delivery = store(recipient, snapshot, body, peer, sender, request);
+            delivery = store(recipient, snapshot, body, peer, sender, request, senderGone);
         } catch (RejectedException | RuntimeException | Error e) {
             meter.end(false, body.bytes());
             throw e;
@@ -145,9 +177,11 @@ final class SnapshotServlet extends HttpServlet {
             SnapshotBody body,
             Peer peer,
             Optional<Peer> sender,
-            HttpServletRequest request)
+            HttpServletRequest request,
+            CompletionStage<Void> senderGone)
             throws RejectedException {
         StagedSnapshot staged = uploads.orElseThrow().stage();
+        senderGone.thenRun(staged::abandon);
         try {
             staged.write(body);
             // Validate the sender again, because it may have been removed or updated while the data was being read.

@@ -10,12 +10,15 @@ import dev.rafthttp.RaftTransport;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.config.TransportHooks;
+import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.http.ConnectorFactory;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.protocol.RejectionResponse;
+import dev.rafthttp.internal.snapshot.StagingDirectory;
 import java.net.URI;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -33,6 +36,9 @@ public interface TransportInternals extends RaftTransport {
 
         /** Replaces Jetty's connectors, for example to share a selector with other ports. */
         void connectors(ConnectorFactory factory);
+
+        /** Replaces the snapshot receiver with a directory that the application also uses. */
+        void snapshotDirectory(StagingDirectory directory);
 
         /** Returns the message size limit that results from the current settings. */
         int messageLimit();
@@ -84,15 +90,19 @@ public interface TransportInternals extends RaftTransport {
     CompletionStage<Void> post(Envelope envelope, Runnable writing);
 
     /**
-     * Uploads a MsgSnap whose {@code snapshot.data} field is too large for memory. Behaves like {@link #sendSnapshot},
-     * but the peer's node must be a {@code SnapshotFileCallback}.
+     * Sends a snapshot like {@link #sendSnapshot(Envelope, SnapshotSource)}.
      *
-     * @param snapshot the message without its data
-     * @param data the contents of the {@code snapshot.data} field
+     * @param inline whether the data is the {@code snapshot.data} field, which the message omits. The peer's node must
+     *     then be a {@code SnapshotFileCallback} that accepts this
+     * @param onWaiting called when the peer's node holds the snapshot and has not responded yet. The data is not read
+     *     afterward. Must not block
      * @return completes with false if the peer does not support inline snapshots, in which case nothing was sent,
      *     counted or reported
      */
-    CompletionStage<Boolean> sendInlineSnapshot(Envelope snapshot, SnapshotSource data);
+    CompletionStage<Boolean> sendSnapshot(Envelope snapshot, SnapshotSource data, boolean inline, Runnable onWaiting);
+
+    /** Returns the error with which a new snapshot would fail now, because the peer is known to be down. */
+    Optional<PeerUnreachableException> outage(MemberId peer);
 
     /**
      * Replaces the set of peers like {@link #setPeers(Map)}, but uses {@code dialects} to choose each member's dialect.

@@ -134,6 +134,9 @@ final class UploadServlet extends HttpServlet {
             } else {
                 response.setStatus(
                         result == Status.DONE ? HttpServletResponse.SC_NO_CONTENT : HttpServletResponse.SC_ACCEPTED);
+                if (result == Status.WAITING) {
+                    response.setHeader(UploadHeaders.COMPLETE, UploadHeaders.TRUE);
+                }
             }
             Exchanges.complete(exchange);
         } catch (RuntimeException e) {

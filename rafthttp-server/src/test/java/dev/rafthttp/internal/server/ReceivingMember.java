@@ -20,6 +20,7 @@ import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.PeerRegistry;
+import dev.rafthttp.internal.snapshot.StagingDirectory;
 import dev.rafthttp.internal.snapshot.Uploads;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.PeerEvent;
@@ -158,7 +159,11 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
                 return Objects.requireNonNull(snapshots).receive(snapshot, data, next);
             }
         };
-        return new RaftServlets(environment, this, Optional.of(new Uploads(environment, current)), Optional.empty());
+        return new RaftServlets(
+                environment,
+                this,
+                Optional.of(new Uploads(environment, new StagingDirectory(current))),
+                Optional.empty());
     }
 
     URI url() {

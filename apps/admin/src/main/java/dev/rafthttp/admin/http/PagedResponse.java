@@ -1,5 +1,6 @@
 package dev.rafthttp.admin.http;
 
+import dev.rafthttp.internal.http.ConnectionWatch;
 import java.nio.ByteBuffer;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;

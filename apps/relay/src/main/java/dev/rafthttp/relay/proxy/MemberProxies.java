@@ -14,6 +14,7 @@ import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.internal.server.TransportInternals;
+import dev.rafthttp.internal.snapshot.StagingDirectory;
 import dev.rafthttp.internal.util.SystemScheduler;
 import dev.rafthttp.relay.threads.RelayThreads;
 import dev.rafthttp.relay.traffic.Traffic;
@@ -66,7 +67,7 @@ public final class MemberProxies implements AutoCloseable {
     private final SystemScheduler timer = new SystemScheduler("relay-timer");
     private final Map<MemberId, Removal> removed = new ConcurrentSkipListMap<>();
     private final Optional<FaultInjector> faults;
-    private final SnapshotSpool spool;
+    private final StagingDirectory snapshots;
     private final TargetVerifier verifier;
     private final AtomicReference<@Nullable MemberId> unknownSender = new AtomicReference<>();
 
@@ -75,7 +76,7 @@ public final class MemberProxies implements AutoCloseable {
      * @param grace the close timeout
      * @param settings the settings for every transport
      * @param faults the fault injector, if enabled
-     * @param spool stores snapshots until they are forwarded
+     * @param snapshots stores snapshots until they are forwarded
      */
     public MemberProxies(
             Topology topology,
@@ -85,7 +86,7 @@ public final class MemberProxies implements AutoCloseable {
             Duration grace,
             TransportSettings settings,
             Optional<FaultInjector> faults,
-            SnapshotSpool spool,
+            StagingDirectory snapshots,
             TargetVerifier verifier) {
         this.topology = topology;
         this.verifier = verifier;
@@ -94,7 +95,7 @@ public final class MemberProxies implements AutoCloseable {
         this.grace = grace;
         this.settings = settings;
         this.faults = faults;
-        this.spool = spool;
+        this.snapshots = snapshots;
 
         this.events = new RelayEvents(
                 log, topology, (task, millis) -> timer.schedule(task, TimeUnit.MILLISECONDS.toNanos(millis)));
@@ -246,7 +247,7 @@ public final class MemberProxies implements AutoCloseable {
                 topology,
                 traffic,
                 messages,
-                spool.receiverFor(member.id(), messages),
+                snapshots,
                 sender -> all().stream().anyMatch(each -> sender.isSameProcessAs(each.incarnation())),
                 couplings,
                 events,

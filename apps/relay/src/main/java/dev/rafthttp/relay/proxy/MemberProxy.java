@@ -16,12 +16,12 @@ import dev.rafthttp.admin.http.CannotListenException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Incarnation;
 import dev.rafthttp.internal.server.TransportInternals;
+import dev.rafthttp.internal.snapshot.StagingDirectory;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.relay.forwarding.Forwarder;
 import dev.rafthttp.relay.forwarding.PeerPaths;
 import dev.rafthttp.relay.threads.RelayThreads;
 import dev.rafthttp.relay.traffic.Traffic;
-import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.net.URI;
 import java.time.Duration;
@@ -64,7 +64,7 @@ public final class MemberProxy implements AutoCloseable {
     /**
      * @param member the proxied member
      * @param messages receives inbound messages
-     * @param snapshots receives inbound snapshots
+     * @param snapshots stores inbound snapshots
      * @param isOwn tests whether an incarnation belongs to one of this relay's transports
      * @param couplings controls when streams open and close
      * @param events notified of rejected requests and finished snapshots
@@ -77,7 +77,7 @@ public final class MemberProxy implements AutoCloseable {
             Topology topology,
             Traffic traffic,
             MessageForwarder messages,
-            SnapshotReceiver snapshots,
+            StagingDirectory snapshots,
             Predicate<Incarnation> isOwn,
             Couplings couplings,
             RelayEvents events,
@@ -96,7 +96,7 @@ public final class MemberProxy implements AutoCloseable {
         Couplings.ProxyHooks hooks = couplings.of(member.id(), messages::forwardPost);
         ((TransportInternals.Builder) builder).hooks(hooks);
         builder.listener(hooks);
-        builder.snapshotReceiver(snapshots);
+        ((TransportInternals.Builder) builder).snapshotDirectory(snapshots);
         EventLoop loop = new EventLoop(threads.pool());
         ((TransportInternals.Builder) builder).connectors(loop);
         traffic.streamsOf(member.id()).forEach(builder::listener);

@@ -4,13 +4,13 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LinkStatus;
-import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.admin.faults.FaultInjector;
 import dev.rafthttp.admin.faults.FaultsApi;
+import dev.rafthttp.internal.config.SnapshotFileCallback;
 import dev.rafthttp.internal.error.CustomResponse;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.protocol.RejectionReason;
@@ -25,7 +25,6 @@ import dev.rafthttp.relay.faults.RelayFaults;
 import dev.rafthttp.relay.forwarding.WireTypes;
 import dev.rafthttp.relay.traffic.DirectionCounts;
 import dev.rafthttp.relay.traffic.Traffic;
-import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -44,7 +43,7 @@ import org.slf4j.event.Level;
  * <p>The inbound transport validates each message, and the outbound transport re-encodes it with new headers, so the
  * member receives exactly what was validated. Thread-safe.
  */
-final class MessageForwarder implements RaftCallback {
+final class MessageForwarder implements SnapshotFileCallback {
     private static final String MALFORMED = "a field has the wrong wire type";
 
     private final MemberId proxied;
@@ -172,14 +171,33 @@ final class MessageForwarder implements RaftCallback {
         }
     }
 
-    /** Forwards a snapshot whose data has been stored completely. */
-    CompletionStage<Void> forwardSnapshot(Envelope snapshot, Path data) {
+    @Override
+    public boolean acceptsInline() {
+        return false;
+    }
+
+    @Override
+    public Optional<PeerUnreachableException> outage(MemberId sender) {
+        return Optional.ofNullable(proxies.apply(sender))
+                .flatMap(proxy -> proxy.internals().outage(proxied));
+    }
+
+    @Override
+    public void aborted(Envelope snapshot, PeerUnreachableException outage) {
+        if (validate(snapshot)) {
+            countPost(snapshot, false, outage);
+        }
+    }
+
+    /** Forwards a snapshot whose data has been stored completely, until its sender goes. */
+    @Override
+    public CompletionStage<Void> processFile(Envelope snapshot, SnapshotSource data, boolean inline) {
         if (!validate(snapshot)) {
             RejectionReason reason = RejectionReason.SNAPSHOT_NO_MESSAGE;
             return rejectSnapshot(
                     reason, ErrorResponses.of(reason, MALFORMED, new IllegalArgumentException(MALFORMED)));
         }
-        return sendSnapshot(snapshot, SnapshotSource.of(data)).exceptionallyCompose(MessageForwarder::snapshotFailure);
+        return sendSnapshot(snapshot, data).exceptionallyCompose(MessageForwarder::snapshotFailure);
     }
 
     private CompletionStage<Void> sendSnapshot(Envelope snapshot, SnapshotSource data) {

@@ -5,10 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.RaftCallback;
 import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.admin.events.EventLog;
+import dev.rafthttp.fixture.TestReceiver;
+import dev.rafthttp.internal.snapshot.StagingDirectory;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.threads.RelayThreads;
 import dev.rafthttp.relay.traffic.Traffic;
@@ -70,7 +73,7 @@ class MemberProxiesTest {
                 Duration.ofSeconds(2),
                 TransportSettings.DEFAULT,
                 Optional.empty(),
-                new SnapshotSpool(Path.of("unused"), 0),
+                new StagingDirectory(new TestReceiver(Path.of("unused"), (snapshot, data) -> RaftCallback.ACCEPTED)),
                 Relays.trustingVerifier());
     }
 

@@ -86,8 +86,10 @@ public final class Attachment {
                 new Offers(connection, threads.disk(), threads.scheduler()),
                 threads.pool(),
                 clock);
-        Welcome.Builder welcome =
-                Welcome.newBuilder().setSession(session.id()).setMaxMessageBytes(outgoing.maxMessageBytes());
+        Welcome.Builder welcome = Welcome.newBuilder()
+                .setSession(session.id())
+                .setMaxMessageBytes(outgoing.maxMessageBytes())
+                .setReportsProgress(true);
         session.write(ToNode.newBuilder().setWelcome(welcome).build());
         if (hello.hasMembership()) {
             session.apply(hello.getMembership());

@@ -17,8 +17,6 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecar.peers.Peers;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
-import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -52,8 +50,13 @@ public final class Incoming {
             }
 
             @Override
-            public CompletionStage<Void> processFile(Envelope snapshot, Path data, boolean inline) throws IOException {
-                return offer(session, snapshot, SnapshotSource.of(FileChannel.open(data)), inline);
+            public boolean acceptsInline() {
+                return true;
+            }
+
+            @Override
+            public CompletionStage<Void> processFile(Envelope snapshot, SnapshotSource data, boolean inline) {
+                return offer(session, snapshot, data, inline);
             }
         };
     }

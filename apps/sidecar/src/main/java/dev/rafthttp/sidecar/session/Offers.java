@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The received snapshots that wait for the node of one session. Each is announced on the session and fetched on a
- * connection of its own. Its sender waits until the node has accepted or rejected it. Thread-safe.
+ * connection of its own. Its sender waits until the node has accepted or rejected it, and the offer is withdrawn if
+ * the sender goes. Thread-safe.
  */
 final class Offers {
     /** The maximum number of offers. Each can hold a file and a connection. */
@@ -40,6 +41,8 @@ final class Offers {
 
     /** How long the node has to start a fetch. The limit covers a node that cannot connect. */
     static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+    private static final String WITHDRAWN = "the sender has stopped waiting for the snapshot";
 
     private final NodeConnection session;
     private final Executor disk;
@@ -90,6 +93,7 @@ final class Offers {
         if (rejection != null) {
             offer.result.completeExceptionally(rejection);
         }
+        data.cancelWith(() -> offer.fail(WITHDRAWN));
         session.signal();
         return result;
     }
@@ -113,6 +117,7 @@ final class Offers {
         }
         if (offer != null && offer.isClaimed.compareAndSet(false, true)) {
             connection.switchTo(new Fetch(offer, connection));
+            offer.data.cancelWith(() -> connection.goodbye(Goodbye.Reason.REASON_UNSPECIFIED, WITHDRAWN));
         } else {
             connection.goodbye(
                     Goodbye.Reason.REASON_UNSPECIFIED,

@@ -1,44 +1,53 @@
 package dev.rafthttp.sidecar.session;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.internal.error.MemoryLimitException;
+import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.server.TransportInternals;
+import dev.rafthttp.internal.snapshot.SnapshotRejectedException;
+import dev.rafthttp.internal.snapshot.StagedSnapshot;
+import dev.rafthttp.internal.snapshot.StagingDirectory;
+import dev.rafthttp.internal.util.Buffers;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LimitedExecutor;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.session.FromNode;
+import dev.rafthttp.session.Ready;
 import dev.rafthttp.session.Result;
 import dev.rafthttp.session.SendSnapshot;
 import dev.rafthttp.session.ToNode;
+import dev.rafthttp.session.Waiting;
 import dev.rafthttp.sidecar.events.SnapshotEvents;
 import dev.rafthttp.spi.FileSnapshotStore;
+import java.io.EOFException;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.ProtocolException;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * Sends the node's snapshots. Each arrives on a connection of its own, is written to a {@link Spool} and then passed to
- * the transport. The result is the connection's only response. Thread-safe.
+ * Sends the node's snapshots. Each arrives on a connection of its own, is written to a {@link StagedSnapshot} and then
+ * passed to the transport, which needs to read it at any offset. Thread-safe.
  */
 public final class OutgoingSnapshots {
-    private static final Logger LOG = LoggerFactory.getLogger(OutgoingSnapshots.class);
-
     /** The limit on transfers, each of which holds a connection and a file. A peer's first transfer is exempt. */
     private static final int MAX_TRANSFERS = ApiSettings.MAX_CONNECTIONS / 2;
 
@@ -47,14 +56,14 @@ public final class OutgoingSnapshots {
 
     private final TransportInternals transport;
     private final Outgoing outgoing;
-    private final FileSnapshotStore store;
+    private final StagingDirectory directory;
     private final SnapshotEvents events;
     private final Executor disk;
 
     /** Loads one snapshot at a time into memory, for peers that accept it only as one message. */
     private final Executor loader;
 
-    /** Holds each MsgSnap until its connection closes. The transport charges for it only after the data is spooled. */
+    /** Holds each MsgSnap until its connection closes. The transport charges for it only after the data is stored. */
     private final Quota messages = new Quota(
             MemoryBudget.ofProcess(),
             "MsgSnap messages from the node",
@@ -63,24 +72,18 @@ public final class OutgoingSnapshots {
     /** The transfers whose connection is open, oldest first. Guarded by this. */
     private final Set<Transfer> transfers = new LinkedHashSet<>();
 
-    /** @throws UncheckedIOException if files that an earlier process left in the store's directory cannot be deleted */
     public OutgoingSnapshots(
             TransportInternals transport,
             Outgoing outgoing,
-            FileSnapshotStore store,
+            StagingDirectory directory,
             SnapshotEvents events,
             SessionThreads threads) {
         this.transport = transport;
         this.outgoing = outgoing;
-        this.store = store;
+        this.directory = directory;
         this.events = events;
         this.disk = threads.disk();
         this.loader = new LimitedExecutor(threads.pool(), 1);
-        try {
-            Spool.deleteAll(store.directory());
-        } catch (IOException e) {
-            throw new UncheckedIOException("cannot clean up " + store.directory() + ": " + Failures.brief(e), e);
-        }
     }
 
     /** Starts a transfer on the connection's reading thread. Blocks. */
@@ -151,6 +154,22 @@ public final class OutgoingSnapshots {
                 .findFirst();
     }
 
+    /** Reads data into memory, in pieces because the JDK caches a direct buffer as large as a thread's largest read. */
+    private static ByteString readAll(SnapshotSource data) throws IOException {
+        ByteBuffer all = ByteBuffer.allocate(Math.toIntExact(data.size()));
+        long position = 0;
+        for (ByteBuffer piece : Buffers.split(all)) {
+            while (piece.hasRemaining()) {
+                int count = data.read(position, piece);
+                if (count < 0) {
+                    throw new EOFException("the file has " + position + " of " + data.size() + " bytes");
+                }
+                position += count;
+            }
+        }
+        return UnsafeByteOperations.unsafeWrap(all.array());
+    }
+
     private final class Transfer implements NodeConnection.Exchange {
         private final SendSnapshot request;
         private final RoutedMessage routed;
@@ -158,11 +177,12 @@ public final class OutgoingSnapshots {
         private final NodeConnection connection;
         private final SnapshotEvents.Sending progress;
         private final AtomicBoolean awaitsReport = new AtomicBoolean();
+        private final Queue<ToNode> unwritten = new ConcurrentLinkedQueue<>();
         private final AtomicBoolean isComplete = new AtomicBoolean();
         private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
         /** Set while data is expected. Accessed only by the reading thread. */
-        private @Nullable Spool receiving;
+        private @Nullable StagedSnapshot receiving;
 
         Transfer(SendSnapshot request, RoutedMessage routed, NodeConnection connection) {
             this.request = request;
@@ -173,32 +193,32 @@ public final class OutgoingSnapshots {
         }
 
         void open() {
+            Optional<PeerUnreachableException> outage = transport.outage(snapshot.peer());
             if (request.getInline()
                     && !snapshot.message().getSnapshot().getData().isEmpty()) {
                 complete("the data is inline, but the message still contains snapshot.data");
             } else if (!outgoing.admitSnapshot(routed)) {
                 complete("snapshot dropped by fault injection");
+            } else if (outage.isPresent()) {
+                complete(Failures.brief(outage.get()));
             } else {
+                StagedSnapshot staged = directory.stage();
                 try {
-                    Spool spool = new Spool(store, request.getSize());
-                    ended.thenRunAsync(() -> delete(spool), disk);
-                    receiving = spool;
+                    staged.create(request.getSize());
+                    receiving = staged;
+                    report(ToNode.newBuilder().setReady(Ready.getDefaultInstance()));
                 } catch (IOException e) {
-                    cannotSpool(e);
+                    cannotStore(e);
                 }
+                ended.thenRun(staged::abandon).thenRunAsync(staged::discard, disk);
             }
         }
 
-        private void delete(Spool spool) {
-            try {
-                spool.close();
-            } catch (IOException e) {
-                LOG.warn("cannot delete the data of a sent snapshot: {}", Failures.brief(e));
-            }
-        }
-
-        private void cannotSpool(IOException cause) {
-            complete("cannot store the snapshot in --snapshot-dir: " + Failures.brief(cause));
+        private void cannotStore(IOException cause) {
+            complete("cannot store the snapshot in --snapshot-dir: "
+                    + (cause instanceof SnapshotRejectedException
+                            ? cause.getMessage() + "; free disk space or raise --max-snapshot-dir-bytes"
+                            : Failures.brief(cause)));
         }
 
         @Override
@@ -213,18 +233,33 @@ public final class OutgoingSnapshots {
 
         @Override
         public void onFrame(FromNode frame) throws ProtocolException {
-            Spool spool = receiving;
-            if (spool != null && frame.hasChunk()) {
+            StagedSnapshot staged = receiving;
+            if (staged != null && (frame.hasChunk() || frame.hasEnd())) {
                 try {
-                    spool.append(frame.getChunk());
+                    if (frame.hasChunk()) {
+                        staged.append(frame.getChunk().asReadOnlyByteBuffer());
+                    } else {
+                        receiving = null;
+                        send(staged, staged.source());
+                    }
                 } catch (IOException e) {
-                    cannotSpool(e);
+                    cannotStore(e);
                 }
-            } else if (spool != null && frame.hasEnd()) {
-                receiving = null;
-                send(spool);
             } else if (!frame.hasPing() && frame.getFrameCase() != FromNode.FrameCase.FRAME_NOT_SET) {
-                throw NodeConnection.unexpected(frame, spool == null ? "no frame after the end" : "chunk or end");
+                throw NodeConnection.unexpected(frame, staged == null ? "no frame after the end" : "chunk or end");
+            }
+        }
+
+        @Override
+        public NodeConnection.@Nullable Output poll() {
+            ToNode frame = unwritten.poll();
+            return frame == null ? null : out -> FrameEncoder.put(out, frame);
+        }
+
+        private void report(ToNode.Builder progress) {
+            if (request.getReportProgress()) {
+                unwritten.add(progress.build());
+                connection.signal();
             }
         }
 
@@ -233,29 +268,31 @@ public final class OutgoingSnapshots {
             complete(frame.error());
         }
 
-        private void send(Spool spool) {
-            if (request.hasSize() && spool.size() != request.getSize()) {
-                complete("the data has " + spool.size() + " bytes, but " + request.getSize() + " were announced");
+        private void send(StagedSnapshot staged, SnapshotSource data) {
+            if (request.hasSize() && data.size() != request.getSize()) {
+                complete("the data has " + data.size() + " bytes, but " + request.getSize() + " were announced");
                 return;
             }
-            progress.setTotal(spool.size());
-            CompletionStage<Boolean> uploaded = request.getInline()
-                    ? transport.sendInlineSnapshot(snapshot, spool.source())
-                    : transport.sendSnapshot(snapshot, spool.source()).thenApply(sent -> true);
+            progress.setTotal(data.size());
+            CompletionStage<Boolean> uploaded = transport.sendSnapshot(snapshot, data, request.getInline(), () -> {
+                // The data is no longer needed, and a slow node must not use up the space of other groups.
+                disk.execute(staged::discard);
+                report(ToNode.newBuilder().setWaiting(Waiting.getDefaultInstance()));
+            });
             uploaded.whenComplete((isSupported, failure) -> {
                 if (failure != null) {
                     complete(Failures.brief(failure));
                 } else if (isSupported) {
                     complete("");
                 } else {
-                    loader.execute(() -> sendAsMessage(spool));
+                    loader.execute(() -> sendAsMessage(data));
                 }
             });
         }
 
         /** Puts the data back into the message, for a peer that is not a sidecar. */
-        private void sendAsMessage(Spool spool) {
-            long bytes = spool.size() + snapshot.message().getSerializedSize();
+        private void sendAsMessage(SnapshotSource data) {
+            long bytes = data.size() + snapshot.message().getSerializedSize();
             if (bytes > outgoing.maxMessageBytes()) {
                 complete("MsgSnap of " + bytes + " bytes exceeds the limit of " + outgoing.maxMessageBytes()
                         + " bytes for a peer that is not a sidecar; send the data separately");
@@ -263,8 +300,8 @@ public final class OutgoingSnapshots {
             }
             Message.Builder message = snapshot.message().toBuilder();
             try {
-                if (spool.size() > 0) {
-                    message.getSnapshotBuilder().setData(spool.readAll());
+                if (data.size() > 0) {
+                    message.getSnapshotBuilder().setData(readAll(data));
                 }
             } catch (IOException e) {
                 complete("cannot read the snapshot from --snapshot-dir: " + Failures.brief(e));
@@ -275,7 +312,7 @@ public final class OutgoingSnapshots {
             }
         }
 
-        /** Cancels the transfer. Closing the spool stops the upload. */
+        /** Cancels the transfer. Abandoning the data stops the upload. */
         @Override
         public void onEnd(String reason) {
             complete("the transfer was canceled: " + reason);

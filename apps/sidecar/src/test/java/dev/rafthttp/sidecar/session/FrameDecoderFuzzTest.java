@@ -2,7 +2,6 @@ package dev.rafthttp.sidecar.session;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.Arrays;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.internal.memory.MemoryBudget;
@@ -18,6 +17,7 @@ import java.io.IOException;
 import java.net.ProtocolException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ArgumentsSource;

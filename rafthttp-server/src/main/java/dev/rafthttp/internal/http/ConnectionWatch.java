@@ -1,4 +1,4 @@
-package dev.rafthttp.admin.http;
+package dev.rafthttp.internal.http;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -10,15 +10,15 @@ import org.eclipse.jetty.util.BufferUtil;
 import org.eclipse.jetty.util.Callback;
 
 /**
- * Detects that a client has closed its connection while the response is idle. Jetty notices a closed connection only on
- * the next write, and until then the client would count against the reader limit.
+ * Detects that an HTTP/1 client has closed its connection while the response is idle. Jetty notices a closed connection
+ * only on the next write, and until then the server would work for nobody.
  *
  * <p>An endpoint allows only one read interest at a time, and Jetty registers its own after the exchange. The watch
  * must therefore be stopped before the exchange completes.
  *
  * <p>Thread-safe. {@link #onDisconnect} is invoked without holding the lock.
  */
-final class ConnectionWatch implements Callback {
+public final class ConnectionWatch implements Callback {
     private static final int DISCARD_BUFFER_BYTES = 1 << 10;
 
     private final EndPoint connection;
@@ -30,13 +30,13 @@ final class ConnectionWatch implements Callback {
     private boolean stopped;
 
     /** @param onDisconnect called once when the client closes the connection; must not block */
-    ConnectionWatch(EndPoint connection, Runnable onDisconnect) {
+    public ConnectionWatch(EndPoint connection, Runnable onDisconnect) {
         this.connection = connection;
         this.onDisconnect = onDisconnect;
     }
 
     /** Starts watching, unless already stopped. The connection must not be reused for another request. */
-    synchronized void start() {
+    public synchronized void start() {
         if (!stopped) {
             started = true;
             idleMillis = connection.getIdleTimeout();
@@ -46,7 +46,7 @@ final class ConnectionWatch implements Callback {
     }
 
     /** Stops watching and returns control of the connection to Jetty. Must be called before the exchange completes. */
-    synchronized void stop() {
+    public synchronized void stop() {
         if (stopped) {
             return;
         }
