@@ -94,7 +94,7 @@ func (r *rig) accept() *script {
 func (r *rig) open() (*script, fields, context.Context) {
 	s := r.accept()
 	hello := s.expect(fromNodeHello)
-	s.send(toNodeWelcome, appendUint(appendUint(nil, 1, 7), 2, 1000))
+	s.send(toNodeWelcome, appendBool(appendUint(appendUint(nil, 1, 7), 2, 1000), 3, true))
 	return s, hello, next(r.t, r.sessions)
 }
 
@@ -331,6 +331,7 @@ func TestSnapshotWaitsForMembership(t *testing.T) {
 	s.send(toNodeMembershipResult, nil)
 	transfer := r.accept()
 	equal(t, transfer.expect(fromNodeSendSnapshot)[1].uint, 7)
+	transfer.send(toNodeReady, nil)
 	_, chunk := transfer.read()
 	equal(t, string(chunk), "data")
 	transfer.expect(fromNodeEnd)
@@ -342,12 +343,21 @@ func TestSnapshotFailsBeforeEndOfData(t *testing.T) {
 	r := newRig(t)
 	r.open()
 	result := r.sendSnapshot(context.Background(), stalledReader(t))
-	r.accept().send(toNodeResult, appendBytes(nil, 1, []byte("disk full")))
+	transfer := r.accept()
+	transfer.send(toNodeReady, nil)
+	transfer.send(toNodeResult, appendBytes(nil, 1, []byte("disk full")))
 	contains(t, next(t, result), "disk full")
 
 	result = r.sendSnapshot(context.Background(), iotest.ErrReader(errors.New("bad sector")))
-	r.accept()
+	r.accept().send(toNodeReady, nil)
 	contains(t, next(t, result), "bad sector")
+
+	// Until the sidecar is ready, the data is not read.
+	result = r.sendSnapshot(context.Background(), iotest.ErrReader(errors.New("bad sector")))
+	transfer = r.accept()
+	transfer.expect(fromNodeSendSnapshot)
+	transfer.send(toNodeResult, appendBytes(nil, 1, []byte("peer is down")))
+	contains(t, next(t, result), "peer is down")
 
 	ctx, cancel := context.WithCancel(context.Background())
 	result = r.sendSnapshot(ctx, stalledReader(t))
@@ -359,10 +369,10 @@ func TestSnapshotFailsBeforeEndOfData(t *testing.T) {
 func TestSurplusSnapshotsWaitWithoutDelayingOtherMembers(t *testing.T) {
 	r := newRig(t)
 	r.open()
-	var transfer *script
+	var transfers []*script
 	for range maxTransfersPerMember {
 		r.sendSnapshot(context.Background(), stalledReader(t))
-		transfer = r.accept()
+		transfers = append(transfers, r.accept())
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 200*time.Millisecond)
 	defer cancel()
@@ -376,7 +386,13 @@ func TestSurplusSnapshotsWaitWithoutDelayingOtherMembers(t *testing.T) {
 	r.sendSnapshot(context.Background(), stalledReader(t))
 	go r.SendSnapshot(context.Background(), Snapshot{Message: Message{Member: 3}, Data: stalledReader(t)})
 	equal(t, recipient(), 3)
-	transfer.send(toNodeResult, nil)
+	transfers[0].send(toNodeResult, nil)
+	equal(t, recipient(), 2)
+
+	// A snapshot that waits for the recipient's node is no longer a transfer.
+	r.sendSnapshot(context.Background(), stalledReader(t))
+	equal(t, transfers[1].expect(fromNodeSendSnapshot)[5].uint, 1)
+	transfers[1].send(toNodeWaiting, nil)
 	equal(t, recipient(), 2)
 }
 

@@ -33,6 +33,7 @@ type session struct {
 	client   *Client
 	conn     *conn
 	id       uint64
+	progress bool          // whether the sidecar reports the progress of snapshots
 	wake     chan struct{} // wakes the writer
 	closing  atomic.Bool   // set by Client.Close
 	lastTick atomic.Pointer[time.Time]
@@ -59,7 +60,7 @@ func (c *Client) connect() (*session, error) {
 		c.session = nil
 		return nil, err
 	}
-	s.id, c.maxMessage = welcome[1].uint, int(welcome[2].uint)
+	s.id, c.maxMessage, s.progress = welcome[1].uint, int(welcome[2].uint), welcome[3].uint != 0
 	close(c.connected)
 	return s, nil
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"sync"
 	"time"
 )
 
@@ -36,7 +37,7 @@ type Snapshot struct {
 // SendSnapshot sends a snapshot on a connection of its own, and returns nil once the recipient's node has accepted it.
 // The transfer has no timeout, but is canceled when ctx is done or the session ends. A failure is returned without
 // waiting for Data.Read, so the caller must not reuse Data, but may close it. At most 32 transfers to a member run at
-// once; further calls wait.
+// once; further calls wait. A snapshot that the recipient's node holds no longer counts.
 func (c *Client) SendSnapshot(ctx context.Context, snapshot Snapshot) error {
 	c.mu.Lock()
 	s := c.established()
@@ -63,29 +64,41 @@ func (c *Client) SendSnapshot(ctx context.Context, snapshot Snapshot) error {
 	}
 	select {
 	case transfers <- struct{}{}:
-		defer func() { <-transfers }()
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
+	endTransfer := sync.OnceFunc(func() { <-transfers })
+	defer endTransfer()
 	conn, err := s.openTransfer(ctx, encodeSendSnapshot(s.id, snapshot))
 	if err != nil {
 		return cmp.Or(context.Cause(ctx), err)
 	}
 	// Write in the background, because a failure can arrive before the end of the data, and Read can block. A write
 	// error needs no handling: reading then fails too, or returns the sidecar's reason.
-	go func() {
+	upload := sync.OnceFunc(func() {
 		w := &chunkWriter{conn: conn}
 		if _, err := io.Copy(w, snapshot.Data); err == nil {
 			conn.send(endFrame)
 		} else if w.err == nil {
 			cancel(fmt.Errorf("cannot read the snapshot data: %w", err))
 		}
-	}()
-	result, err := conn.await(toNodeResult)
-	if err != nil {
-		return cmp.Or(context.Cause(ctx), err)
+	})
+	if !s.progress {
+		go upload()
 	}
-	return result.asResult()
+	for {
+		switch kind, body, err := conn.readFrame(); {
+		case err != nil:
+			return cmp.Or(context.Cause(ctx), err)
+		case kind == toNodeReady:
+			go upload()
+		case kind == toNodeWaiting:
+			endTransfer()
+		case kind == toNodeResult:
+			result, err := decode(body)
+			return cmp.Or(err, result.asResult())
+		}
+	}
 }
 
 // openTransfer opens a snapshot connection, which is closed when ctx is done.

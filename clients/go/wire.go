@@ -33,6 +33,8 @@ const (
 	toNodeResult           = 9
 	toNodeDraining         = 10
 	toNodeGoodbye          = 11
+	toNodeReady            = 12
+	toNodeWaiting          = 13
 )
 
 // The values of Member.Status, and those of Goodbye.Reason that stop the node.
@@ -134,7 +136,8 @@ func encodeMembership(members map[uint64][]byte, complete bool) []byte {
 func encodeSendSnapshot(session uint64, s Snapshot) []byte {
 	message := append(appendRoute(nil, s.Message), s.Raftpb...)
 	b := appendBytes(appendUint(nil, 1, session), 2, message)
-	return encodeFrame(fromNodeSendSnapshot, appendUint(appendBool(b, 3, s.Inline), 4, uint64(max(s.Size, 0))))
+	b = appendUint(appendBool(b, 3, s.Inline), 4, uint64(max(s.Size, 0)))
+	return encodeFrame(fromNodeSendSnapshot, appendBool(b, 5, true))
 }
 
 func encodeFetchSnapshot(session, id uint64) []byte {
@@ -151,7 +154,7 @@ func encodeResult(err error) []byte {
 }
 
 // fields is a decoded protobuf message, indexed by field number. The bytes of a field are nil if it is absent.
-type fields [toNodeGoodbye + 1]struct {
+type fields [toNodeWaiting + 1]struct {
 	uint  uint64
 	bytes []byte
 }

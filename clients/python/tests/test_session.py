@@ -33,7 +33,7 @@ class SessionTest(unittest.IsolatedAsyncioTestCase):
         self.client = self.node.client
         self.addCleanup(self.node.running.cancel)
         await self.accept()
-        self.writer.write(delimited(pb.ToNode(welcome=pb.Welcome(session=1))))
+        self.writer.write(delimited(pb.ToNode(welcome=pb.Welcome(session=1, reports_progress=True))))
         await self.client.wait_connected()
 
     async def accept(self) -> pb.FromNode:
@@ -113,23 +113,29 @@ class SessionTest(unittest.IsolatedAsyncioTestCase):
 
         self.assertEqual((await self.accept()).send_snapshot.size, 4)
         sending.cancel()
-        await self.reader.read()  # Canceling closes the connection.
+        # Canceling closes the connection, and no data was sent because the sidecar was not ready.
+        self.assertEqual(await self.reader.read(), b"")
 
     async def test_should_queue_surplus_snapshots_without_delaying_other_members(self) -> None:
         def send(member: int) -> None:
             sending = asyncio.create_task(self.client.send_snapshot(Message(member, b""), b"", inline=True))
             self.addCleanup(sending.cancel)
 
+        transfers = []
         for _ in range(32):
             send(2)
-            await self.accept()
-        transfer = self.writer
+            self.assertTrue((await self.accept()).send_snapshot.report_progress)
+            transfers.append(self.writer)
 
         send(2)
         send(3)
 
         self.assertEqual((await self.accept()).send_snapshot.message.member, 3)
-        transfer.write(delimited(pb.ToNode(result=pb.Result())))
+        transfers[0].write(delimited(pb.ToNode(result=pb.Result())))
+        self.assertEqual((await self.accept()).send_snapshot.message.member, 2)
+
+        send(2)  # A snapshot that waits for the recipient's node is no longer a transfer.
+        transfers[1].write(delimited(pb.ToNode(waiting=pb.Waiting())))
         self.assertEqual((await self.accept()).send_snapshot.message.member, 2)
 
     async def test_should_warn_when_session_ends(self) -> None:

@@ -51,6 +51,7 @@ impl Client {
 
     /// Sends a snapshot of any size, and returns when the recipient's node has accepted it. Dropping the future
     /// cancels the transfer. There is no timeout. At most 32 transfers to a member run at once; further calls wait.
+    /// A snapshot that the recipient's node holds no longer counts.
     ///
     /// # Errors
     ///
@@ -64,8 +65,8 @@ impl Client {
         let transfer = async {
             // The sidecar must know the recipient first. An error may concern another member, so it is ignored.
             let _ = barrier.await;
-            let _permit = transfers.acquire().await.expect("the semaphore is never closed");
-            snapshot::send(&self.shared.connector, session.id, snapshot, data).await
+            let slot = transfers.acquire().await.expect("the semaphore is never closed");
+            snapshot::send(&self.shared.connector, &session, snapshot, data, slot).await
         };
         session.run(transfer).await
     }

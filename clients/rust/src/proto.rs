@@ -30,7 +30,10 @@ pub mod from_node {
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ToNode {
-    #[prost(oneof = "to_node::Frame", tags = "1, 2, 3, 4, 5, 6, 10, 7, 8, 9, 11")]
+    #[prost(
+        oneof = "to_node::Frame",
+        tags = "1, 2, 3, 4, 5, 6, 10, 7, 8, 12, 13, 9, 11"
+    )]
     pub frame: ::core::option::Option<to_node::Frame>,
 }
 /// Nested message and enum types in `ToNode`.
@@ -55,6 +58,10 @@ pub mod to_node {
         Chunk(::prost::bytes::Bytes),
         #[prost(message, tag = "8")]
         End(super::End),
+        #[prost(message, tag = "12")]
+        Ready(super::Ready),
+        #[prost(message, tag = "13")]
+        Waiting(super::Waiting),
         #[prost(message, tag = "9")]
         Result(super::Result),
         #[prost(message, tag = "11")]
@@ -76,6 +83,8 @@ pub struct Welcome {
     pub session: u64,
     #[prost(uint64, tag = "2")]
     pub max_message_bytes: u64,
+    #[prost(bool, tag = "3")]
+    pub reports_progress: bool,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct RaftMessage {
@@ -277,7 +286,13 @@ pub struct SendSnapshot {
     pub inline: bool,
     #[prost(uint64, optional, tag = "4")]
     pub size: ::core::option::Option<u64>,
+    #[prost(bool, tag = "5")]
+    pub report_progress: bool,
 }
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Ready {}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Waiting {}
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct SnapshotOffer {
     #[prost(uint64, tag = "1")]

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use bytes::{Bytes, BytesMut};
 use tokio::io::{AsyncRead, AsyncReadExt};
 use tokio::select;
+use tokio::sync::{Notify, SemaphorePermit};
 
 use crate::connection::{Connector, Reader, Writer};
 use crate::proto::from_node::Frame;
@@ -26,28 +27,44 @@ pub struct Snapshot {
     pub size: Option<u64>,
 }
 
-pub(crate) async fn send(connector: &Connector, session: u64, snapshot: Snapshot, data: impl AsyncRead) -> Result<()> {
+/// Sends a snapshot, and releases `slot` when the transfer is over and only the recipient's node has yet to respond.
+pub(crate) async fn send(
+    connector: &Connector,
+    session: &SessionHandle,
+    snapshot: Snapshot,
+    data: impl AsyncRead,
+    slot: SemaphorePermit<'_>,
+) -> Result<()> {
     let (mut reader, mut writer) = connector.connect().await?;
     let Snapshot { message, inline, size } = snapshot;
+    let request =
+        SendSnapshot { session: session.id, message: Some(message.into_proto()), inline, size, report_progress: true };
+    let ready = Notify::new();
+    // A failed write only ends the upload. The reader then finds the result or the reason.
     let upload = async {
         let mut data = pin!(data);
-        let mut frame =
-            Frame::SendSnapshot(SendSnapshot { session, message: Some(message.into_proto()), inline, size });
-        // A failed write only ends the upload. The reader then finds the result or the reason.
-        while writer.write([frame]).await.is_ok() {
+        let mut written = writer.write([Frame::SendSnapshot(request)]).await;
+        if session.reports_progress {
+            ready.notified().await;
+        }
+        while written.is_ok() {
             let mut chunk = BytesMut::with_capacity(CHUNK_BYTES);
             if data.read_buf(&mut chunk).await? == 0 {
                 let _ = writer.write([Frame::End(End {})]).await;
                 break;
             }
-            frame = Frame::Chunk(chunk.freeze());
+            written = writer.write([Frame::Chunk(chunk.freeze())]).await;
         }
         Ok(())
     };
     let result = async {
+        let mut slot = Some(slot);
         loop {
-            if let to_node::Frame::Result(result) = reader.read().await? {
-                return result.into_result();
+            match reader.read().await? {
+                to_node::Frame::Ready(_) => ready.notify_one(),
+                to_node::Frame::Waiting(_) => drop(slot.take()),
+                to_node::Frame::Result(result) => return result.into_result(),
+                _ => {}
             }
         }
     };
@@ -57,7 +74,8 @@ pub(crate) async fn send(connector: &Connector, session: u64, snapshot: Snapshot
     }
 }
 
-/// A snapshot that waits at the sidecar. It expires with its session, or if it is not fetched within 30 seconds.
+/// A snapshot that waits at the sidecar. It expires with its session or its sender, or if it is not fetched within 30
+/// seconds.
 #[derive(Debug)]
 pub struct Offer {
     id: u64,

@@ -85,6 +85,7 @@ impl Shared {
 #[derive(Clone, Debug)]
 pub(crate) struct SessionHandle {
     pub(crate) id: u64,
+    pub(crate) reports_progress: bool,
     pub(crate) ended: CancellationToken,
 }
 
@@ -206,7 +207,11 @@ impl State {
 
     /// Counts the Hello as the first ping, so that a suspension during the handshake ends the session too.
     pub(crate) fn start_session(&mut self, welcome: Welcome, hello_sent: Instant) -> SessionHandle {
-        let handle = SessionHandle { id: welcome.session, ended: CancellationToken::new() };
+        let handle = SessionHandle {
+            id: welcome.session,
+            reports_progress: welcome.reports_progress,
+            ended: CancellationToken::new(),
+        };
         self.session = Some(Session {
             handle: handle.clone(),
             max_message_bytes: welcome.max_message_bytes,

@@ -67,6 +67,7 @@ class _Session:
     def __init__(self, connection: Connection) -> None:
         self.connection = connection
         self.id = 0
+        self.reports_progress = False
         self.urgent, self.bulk = _Queue(URGENT_QUEUE_BYTES), _Queue(BULK_QUEUE_BYTES)
         self.recipients = set[int]()
         self.transfers = defaultdict[int, asyncio.Semaphore](lambda: asyncio.Semaphore(MAX_TRANSFERS_PER_MEMBER))
@@ -188,27 +189,42 @@ class Client:
 
         Set `inline` if the data was taken out of the message's snapshot.data. `size`, in bytes, lets the sidecar reject
         an iterable that does not fit before reading it. Raises SidecarError on failure. Canceling ends the transfer.
-        At most 32 transfers to a member run at once; further calls wait.
+        At most 32 transfers to a member run at once; further calls wait. A snapshot that the recipient's node holds no
+        longer counts.
         """
         session = self._session
         if not session or not self.connected:
             raise SidecarError("not connected to the sidecar")
         if not isinstance(data, AsyncIterable):
             size = len(data)
-        request = pb.SendSnapshot(session=session.id, message=_to_proto(message), inline=inline, size=size)
+        request = pb.SendSnapshot(session=session.id, message=_to_proto(message), inline=inline, size=size,
+                                  report_progress=True)
+        ready = asyncio.Event()
 
         async def upload(connection: Connection) -> NoReturn:
             await connection.write(encode(pb.FromNode(send_snapshot=request)))
+            if session.reports_progress:
+                await ready.wait()
             async for part in _parts(data):
                 for start in range(0, len(part), CHUNK_BYTES):
                     await connection.write(encode(pb.FromNode(chunk=bytes(part[start:start + CHUNK_BYTES]))))
             await connection.write(encode(pb.FromNode(end=pb.End())))
             await session.until_ended()
 
+        async def result(connection: Connection, slot: contextlib.AsyncExitStack) -> str:
+            while not (frame := await connection.expect("ready", "waiting", "result")).HasField("result"):
+                if frame.HasField("ready"):
+                    ready.set()
+                else:
+                    await slot.aclose()
+            return frame.result.error
+
         async def transfer() -> str:
             await session.membership_applied.wait()
-            async with session.transfers[message.member], self._dialer.connect() as connection:
-                return (await _race(connection.expect("result"), upload(connection))).result.error
+            async with contextlib.AsyncExitStack() as slot:
+                await slot.enter_async_context(session.transfers[message.member])
+                async with self._dialer.connect() as connection:
+                    return await _race(result(connection, slot), upload(connection))
 
         if error := await _race(transfer(), session.until_ended()):
             raise SidecarError(error)
@@ -302,6 +318,7 @@ class Client:
         except TimeoutError:
             raise SidecarError(f"no welcome within {CONNECT_SECONDS} s") from None
         session.id, self._max_message_bytes = welcome.session, welcome.max_message_bytes
+        session.reports_progress = welcome.reports_progress
         log.info("connected to the sidecar at %s", self._url)
         self._connected.set()
         self._handler.on_connect()

@@ -29,7 +29,7 @@ class FromNode(_message.Message):
     def __init__(self, hello: _Optional[_Union[Hello, _Mapping]] = ..., send_snapshot: _Optional[_Union[SendSnapshot, _Mapping]] = ..., fetch_snapshot: _Optional[_Union[FetchSnapshot, _Mapping]] = ..., message: _Optional[_Union[RaftMessage, _Mapping]] = ..., membership: _Optional[_Union[Membership, _Mapping]] = ..., ping: _Optional[_Union[Ping, _Mapping]] = ..., chunk: _Optional[bytes] = ..., end: _Optional[_Union[End, _Mapping]] = ..., result: _Optional[_Union[Result, _Mapping]] = ...) -> None: ...
 
 class ToNode(_message.Message):
-    __slots__ = ("welcome", "loss", "snapshot_offer", "message", "membership_result", "ping", "draining", "chunk", "end", "result", "goodbye")
+    __slots__ = ("welcome", "loss", "snapshot_offer", "message", "membership_result", "ping", "draining", "chunk", "end", "ready", "waiting", "result", "goodbye")
     WELCOME_FIELD_NUMBER: _ClassVar[int]
     LOSS_FIELD_NUMBER: _ClassVar[int]
     SNAPSHOT_OFFER_FIELD_NUMBER: _ClassVar[int]
@@ -39,6 +39,8 @@ class ToNode(_message.Message):
     DRAINING_FIELD_NUMBER: _ClassVar[int]
     CHUNK_FIELD_NUMBER: _ClassVar[int]
     END_FIELD_NUMBER: _ClassVar[int]
+    READY_FIELD_NUMBER: _ClassVar[int]
+    WAITING_FIELD_NUMBER: _ClassVar[int]
     RESULT_FIELD_NUMBER: _ClassVar[int]
     GOODBYE_FIELD_NUMBER: _ClassVar[int]
     welcome: Welcome
@@ -50,9 +52,11 @@ class ToNode(_message.Message):
     draining: Draining
     chunk: bytes
     end: End
+    ready: Ready
+    waiting: Waiting
     result: Result
     goodbye: Goodbye
-    def __init__(self, welcome: _Optional[_Union[Welcome, _Mapping]] = ..., loss: _Optional[_Union[Loss, _Mapping]] = ..., snapshot_offer: _Optional[_Union[SnapshotOffer, _Mapping]] = ..., message: _Optional[_Union[RaftMessage, _Mapping]] = ..., membership_result: _Optional[_Union[Result, _Mapping]] = ..., ping: _Optional[_Union[Ping, _Mapping]] = ..., draining: _Optional[_Union[Draining, _Mapping]] = ..., chunk: _Optional[bytes] = ..., end: _Optional[_Union[End, _Mapping]] = ..., result: _Optional[_Union[Result, _Mapping]] = ..., goodbye: _Optional[_Union[Goodbye, _Mapping]] = ...) -> None: ...
+    def __init__(self, welcome: _Optional[_Union[Welcome, _Mapping]] = ..., loss: _Optional[_Union[Loss, _Mapping]] = ..., snapshot_offer: _Optional[_Union[SnapshotOffer, _Mapping]] = ..., message: _Optional[_Union[RaftMessage, _Mapping]] = ..., membership_result: _Optional[_Union[Result, _Mapping]] = ..., ping: _Optional[_Union[Ping, _Mapping]] = ..., draining: _Optional[_Union[Draining, _Mapping]] = ..., chunk: _Optional[bytes] = ..., end: _Optional[_Union[End, _Mapping]] = ..., ready: _Optional[_Union[Ready, _Mapping]] = ..., waiting: _Optional[_Union[Waiting, _Mapping]] = ..., result: _Optional[_Union[Result, _Mapping]] = ..., goodbye: _Optional[_Union[Goodbye, _Mapping]] = ...) -> None: ...
 
 class Hello(_message.Message):
     __slots__ = ("member", "cluster", "membership")
@@ -65,12 +69,14 @@ class Hello(_message.Message):
     def __init__(self, member: _Optional[int] = ..., cluster: _Optional[int] = ..., membership: _Optional[_Union[Membership, _Mapping]] = ...) -> None: ...
 
 class Welcome(_message.Message):
-    __slots__ = ("session", "max_message_bytes")
+    __slots__ = ("session", "max_message_bytes", "reports_progress")
     SESSION_FIELD_NUMBER: _ClassVar[int]
     MAX_MESSAGE_BYTES_FIELD_NUMBER: _ClassVar[int]
+    REPORTS_PROGRESS_FIELD_NUMBER: _ClassVar[int]
     session: int
     max_message_bytes: int
-    def __init__(self, session: _Optional[int] = ..., max_message_bytes: _Optional[int] = ...) -> None: ...
+    reports_progress: bool
+    def __init__(self, session: _Optional[int] = ..., max_message_bytes: _Optional[int] = ..., reports_progress: bool = ...) -> None: ...
 
 class RaftMessage(_message.Message):
     __slots__ = ("member", "group", "raftpb")
@@ -167,16 +173,26 @@ class Goodbye(_message.Message):
     def __init__(self, reason: _Optional[_Union[Goodbye.Reason, str]] = ..., detail: _Optional[str] = ...) -> None: ...
 
 class SendSnapshot(_message.Message):
-    __slots__ = ("session", "message", "inline", "size")
+    __slots__ = ("session", "message", "inline", "size", "report_progress")
     SESSION_FIELD_NUMBER: _ClassVar[int]
     MESSAGE_FIELD_NUMBER: _ClassVar[int]
     INLINE_FIELD_NUMBER: _ClassVar[int]
     SIZE_FIELD_NUMBER: _ClassVar[int]
+    REPORT_PROGRESS_FIELD_NUMBER: _ClassVar[int]
     session: int
     message: RaftMessage
     inline: bool
     size: int
-    def __init__(self, session: _Optional[int] = ..., message: _Optional[_Union[RaftMessage, _Mapping]] = ..., inline: bool = ..., size: _Optional[int] = ...) -> None: ...
+    report_progress: bool
+    def __init__(self, session: _Optional[int] = ..., message: _Optional[_Union[RaftMessage, _Mapping]] = ..., inline: bool = ..., size: _Optional[int] = ..., report_progress: bool = ...) -> None: ...
+
+class Ready(_message.Message):
+    __slots__ = ()
+    def __init__(self) -> None: ...
+
+class Waiting(_message.Message):
+    __slots__ = ()
+    def __init__(self) -> None: ...
 
 class SnapshotOffer(_message.Message):
     __slots__ = ("id", "message", "inline", "size")

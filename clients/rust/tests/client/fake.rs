@@ -10,7 +10,7 @@ pub use crate::proto::to_node::Frame as Out;
 use crate::proto::{self, FromNode, Hello, ToNode, Welcome};
 use crate::soon;
 
-pub const WELCOME: Out = Out::Welcome(Welcome { session: 7, max_message_bytes: 1000 });
+pub const WELCOME: Out = Out::Welcome(Welcome { session: 7, max_message_bytes: 1000, reports_progress: true });
 
 pub struct Sidecar(TcpListener);
 

@@ -149,6 +149,7 @@ async fn reports_each_snapshot_once() {
         let (mut transfer, In::SendSnapshot(start)) = sidecar.accept().await else { panic!("expected a snapshot") };
         assert_eq!((start.session, start.inline, start.size), (7, true, Some(4)));
         assert_eq!(start.message.unwrap().raftpb, routed(&snapshot("")).raftpb);
+        transfer.write(Out::Ready(Default::default())).await;
         assert_eq!(transfer.read().await, Some(In::Chunk("data".into())));
         assert_eq!(transfer.read().await, Some(In::End(End {})));
         transfer.write(Out::Result(result(error))).await;

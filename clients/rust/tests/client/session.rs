@@ -193,6 +193,7 @@ async fn queues_surplus_snapshots_without_delaying_other_members() {
     let mut accept = async || {
         session.write(Out::Ping(Ping {})).await;
         let (transfer, In::SendSnapshot(request)) = sidecar.accept().await else { panic!("expected a snapshot") };
+        assert!(request.report_progress);
         (transfer, request.message.unwrap().member)
     };
     let mut transfers = Vec::new();
@@ -205,6 +206,12 @@ async fn queues_surplus_snapshots_without_delaying_other_members() {
     upload(3);
     assert_eq!(accept().await.1, 3);
     transfers[0].write(Out::Result(result(""))).await;
+    let (_transfer, member) = accept().await;
+    assert_eq!(member, 2);
+
+    // A snapshot that waits for the recipient's node is no longer a transfer.
+    upload(2);
+    transfers[1].write(Out::Waiting(Default::default())).await;
     assert_eq!(accept().await.1, 2);
 }
 
@@ -213,6 +220,7 @@ async fn cancels_snapshot_when_future_is_dropped() {
     let (sidecar, _session, client, _events) = connect().await;
     let upload = upload_forever(&client);
     let (mut transfer, _) = sidecar.accept().await;
+    transfer.write(Out::Ready(Default::default())).await;
     upload.abort();
     while let Some(frame) = transfer.read().await {
         assert!(matches!(frame, In::Chunk(_)));
@@ -225,8 +233,18 @@ async fn returns_snapshot_failure_before_end_of_data() {
     let (sidecar, _session, client, _events) = connect().await;
     let upload = upload_forever(&client);
     let (mut transfer, _) = sidecar.accept().await;
+    transfer.write(Out::Ready(Default::default())).await;
     transfer.write(Out::Result(result("too large"))).await;
     assert!(matches!(soon(upload).await.unwrap(), Err(Error::Rejected(error)) if error == "too large"));
+}
+
+#[tokio::test]
+async fn sends_no_snapshot_data_before_sidecar_is_ready() {
+    let (sidecar, _session, client, _events) = connect().await;
+    let _upload = upload_forever(&client);
+    let (mut transfer, _) = sidecar.accept().await;
+    transfer.write(Out::Result(result("peer is down"))).await;
+    assert_eq!(transfer.read().await, None);
 }
 
 #[tokio::test]

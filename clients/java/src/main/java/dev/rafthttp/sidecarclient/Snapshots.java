@@ -2,7 +2,9 @@ package dev.rafthttp.sidecarclient;
 
 import static dev.rafthttp.session.ToNode.FrameCase.CHUNK;
 import static dev.rafthttp.session.ToNode.FrameCase.END;
+import static dev.rafthttp.session.ToNode.FrameCase.READY;
 import static dev.rafthttp.session.ToNode.FrameCase.RESULT;
+import static dev.rafthttp.session.ToNode.FrameCase.WAITING;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
@@ -58,7 +60,7 @@ final class Snapshots {
     private final Session.Context context;
     private final @Nullable SnapshotHandler handler;
 
-    /** For each member, a future per unfinished snapshot, oldest first. It completes when the transfer may start. */
+    /** For each member, a future per unfinished transfer, oldest first. It completes when the transfer may start. */
     private final Map<MemberId, Set<CompletableFuture<Void>>> turns = new HashMap<>();
 
     Snapshots(Session.Context context, @Nullable SnapshotHandler handler) {
@@ -103,16 +105,27 @@ final class Snapshots {
                 SendSnapshot.Builder request = SendSnapshot.newBuilder()
                         .setSession(session.welcome().getSession())
                         .setMessage(Session.encode(inline ? withData(snapshot, ByteString.EMPTY) : snapshot))
-                        .setInline(inline);
+                        .setInline(inline)
+                        .setReportProgress(true);
                 if (size >= 0) {
                     request.setSize(size);
                 }
                 membership.join();
                 connection.open();
                 connection.writeAndFlush(FromNode.newBuilder().setSendSnapshot(request));
-                // A second thread writes the data, because a failure may be reported before its end.
-                start(transfer, () -> upload(data, connection, transfer));
-                String error = session.read(connection, RESULT).getResult().getError();
+                ToNode response = session.welcome().getReportsProgress()
+                        ? session.read(connection, READY, RESULT)
+                        : ToNode.getDefaultInstance();
+                if (!response.hasResult()) {
+                    // A second thread writes the data, because a failure may be reported before its end.
+                    start(transfer, () -> upload(data, connection, transfer));
+                    response = session.read(connection, WAITING, RESULT);
+                }
+                if (response.hasWaiting()) {
+                    updateTurns(snapshot.peer(), queue -> queue.remove(turn));
+                    response = session.read(connection, RESULT);
+                }
+                String error = response.getResult().getError();
                 Session.complete(transfer, error.isEmpty() ? null : new IOException(error));
             };
             unused = turn.thenRun(() -> start(transfer, exchange));

@@ -29,13 +29,16 @@ import dev.rafthttp.session.Goodbye;
 import dev.rafthttp.session.Member;
 import dev.rafthttp.session.Membership;
 import dev.rafthttp.session.Ping;
+import dev.rafthttp.session.Ready;
 import dev.rafthttp.session.Result;
 import dev.rafthttp.session.SnapshotOffer;
 import dev.rafthttp.session.ToNode;
+import dev.rafthttp.session.Waiting;
 import dev.rafthttp.session.Welcome;
 import dev.rafthttp.testkit.GeneratedData;
 import dev.rafthttp.testkit.SocketServer;
 import java.io.BufferedInputStream;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.Socket;
@@ -312,8 +315,10 @@ class SidecarClientTest {
         assertThat(added).succeedsWithin(TIMEOUT);
     }
 
-    @Test
-    void shouldQueueSurplusSnapshotsWithoutDelayingOtherMembers() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldQueueSurplusSnapshotsUntilTransferIsOverWithoutDelayingOtherMembers(boolean waitsForNode)
+            throws Exception {
         Wire sidecar = connect();
         for (int i = 0; i < 33; i++) {
             client.send(message(MsgSnap, i));
@@ -327,7 +332,12 @@ class SidecarClientTest {
         client.send(message(MsgSnap, 1).toBuilder().setTo(0xc).build());
 
         assertThat(new Wire().first.getSendSnapshot().getMessage().getMember()).isEqualTo(0xc);
-        transfer.write(ToNode.newBuilder().setResult(Result.getDefaultInstance()));
+        assertThat(transfer.first.getSendSnapshot().getReportProgress()).isTrue();
+        transfer.ready();
+        transfer.write(
+                waitsForNode
+                        ? ToNode.newBuilder().setWaiting(Waiting.getDefaultInstance())
+                        : ToNode.newBuilder().setResult(Result.getDefaultInstance()));
         assertThat(Session.decode(new Wire().first.getSendSnapshot().getMessage()))
                 .isEqualTo(Envelope.of(message(MsgSnap, 32)));
     }
@@ -338,7 +348,7 @@ class SidecarClientTest {
         Wire sidecar = connect();
         GeneratedData endless = new GeneratedData(1, Long.MAX_VALUE);
         CompletableFuture<Void> sent = client.sendSnapshot(Envelope.of(message(MsgSnap, 1)), endless, -1);
-        Wire transfer = new Wire();
+        Wire transfer = new Wire().ready();
 
         switch (how) {
             case "rejected" ->
@@ -361,8 +371,20 @@ class SidecarClientTest {
 
         CompletableFuture<Void> sent = client.sendSnapshot(Envelope.of(message(MsgSnap, 1)), unreadable, 1);
 
-        assertThat(new Wire().in.read()).as("end of stream").isEqualTo(-1);
+        assertThat(new Wire().ready().in.read()).as("end of stream").isEqualTo(-1);
         assertThatThrownBy(sent::join).hasRootCauseMessage("Stream closed");
+    }
+
+    @Test
+    void shouldNotReadDataWhenSnapshotFailsBeforeSidecarIsReady() throws Exception {
+        connect();
+        InputStream data = new ByteArrayInputStream(new byte[1]);
+
+        CompletableFuture<Void> sent = client.sendSnapshot(Envelope.of(message(MsgSnap, 1)), data, 1);
+        new Wire().write(ToNode.newBuilder().setResult(Result.newBuilder().setError("peer is down")));
+
+        assertThatThrownBy(sent::join).hasRootCauseMessage("peer is down");
+        assertThat(data.available()).isOne();
     }
 
     @Test
@@ -444,8 +466,14 @@ class SidecarClientTest {
             first = FromNode.parseDelimitedFrom(in);
         }
 
+        Wire ready() throws IOException {
+            write(ToNode.newBuilder().setReady(Ready.getDefaultInstance()));
+            return this;
+        }
+
         Wire welcome() throws IOException {
-            write(ToNode.newBuilder().setWelcome(Welcome.newBuilder().setSession(1)));
+            write(ToNode.newBuilder()
+                    .setWelcome(Welcome.newBuilder().setSession(1).setReportsProgress(true)));
             return this;
         }
 
