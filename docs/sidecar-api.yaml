@@ -714,7 +714,7 @@ components:
               description: The length of the snapshot data, once it is known.
               $ref: "#/components/schemas/Count"
             phase:
-              enum: [queued, resuming, transferring, completing]
+              enum: [queued, resuming, transferring, completing, waiting]
             bytesPerSecond: {$ref: "#/components/schemas/Count"}
             remainingSeconds:
               description: The estimated remaining time when the event was emitted.
@@ -739,7 +739,7 @@ components:
             bytes: {$ref: "#/components/schemas/Count"}
             totalBytes: {$ref: "#/components/schemas/Count"}
             phase:
-              enum: [queued, resuming, transferring, completing]
+              enum: [queued, resuming, transferring, completing, waiting]
             bytesPerSecond: {$ref: "#/components/schemas/Count"}
             remainingSeconds:
               description: The estimated remaining time when the event was emitted.
@@ -1129,8 +1129,8 @@ components:
         state:
           description: |
             `queued`: waiting for a transfer slot. `resuming`: negotiating the offset with the receiver.
-            `completing`: the receiver is syncing the data and delivering the message to Raft.
-          enum: [queued, resuming, transferring, completing]
+            `completing`: the receiver is syncing the data. `waiting`: its node holds the snapshot.
+          enum: [queued, resuming, transferring, completing, waiting]
         bytes:
           description: The bytes stored by the receiver, including earlier attempts. For an etcd peer, the bytes written.
           $ref: "#/components/schemas/Count"
