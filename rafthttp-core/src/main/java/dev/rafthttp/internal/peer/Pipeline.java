@@ -252,7 +252,7 @@ final class Pipeline {
             mailbox.execute(() -> {
                 if (!ended) {
                     ended = true;
-                    appendAborted = aborted.equals(appendAborted) ? null : appendAborted;
+                    appendAborted = aborted == appendAborted ? null : appendAborted;
                     dequeued.release();
                     bulkInFlight -= isBulk ? 1 : 0;
                     flusher.signal();
