@@ -587,7 +587,7 @@ components:
       examples: [200ms]
     SafetyReport:
       type: object
-      required: [messages, checked, count, violations]
+      required: [messages, checked, skipped, count, violations]
       additionalProperties: false
       properties:
         messages:
@@ -595,6 +595,9 @@ components:
           $ref: "#/components/schemas/Count"
         checked:
           description: The number of messages to which a rule applied. If it is 0, the absence of violations proves nothing.
+          $ref: "#/components/schemas/Count"
+        skipped:
+          description: The number of messages that their sender marked as unchecked.
           $ref: "#/components/schemas/Count"
         count:
           description: The number of violations.

@@ -112,6 +112,10 @@ final class GroupChecker {
         long index = append.getIndex();
         for (int i = 0; i < checksums.length; i++) {
             Entry entry = append.getEntries(i);
+            if (entry.getIndex() == 0) {
+                // WIRE: openraft's log starts at 0, and its adapter sends the fragments of an entry without an index.
+                continue;
+            }
             if (entry.getIndex() != index + 1 || entry.getTerm() <= 0) {
                 return;
             }

@@ -1,5 +1,6 @@
 package dev.rafthttp.safety;
 
+import com.google.protobuf.ByteString;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -16,11 +17,17 @@ import java.util.function.Consumer;
  * between two such facts. No rule depends on the timing, order or absence of messages, so loss, delay, duplication and
  * reordering cannot cause false positives. Memory is bounded, and evicting facts can only cause false negatives.
  *
+ * <p>A message whose {@code context} ends with {@code Unchecked} is only counted. An adapter marks a message that way if
+ * its Raft library has sent it under a term that it does not belong to.
+ *
  * <p>Pass messages exactly as they were sent, before any modification. Thread-safe.
  */
 public final class SafetyChecker {
     /** The default number of recent log entries to retain for comparison. The default requires about 16 MB. */
     public static final int DEFAULT_ENTRIES = 1_000_000;
+
+    // WIRE: an adapter appends this to the context of a message that misstates what its sender knows.
+    private static final ByteString UNCHECKED = ByteString.copyFromUtf8("Unchecked");
 
     private final GroupChecker.Limits singleLimits;
 
@@ -44,6 +51,7 @@ public final class SafetyChecker {
 
     private long messages;
     private long checked;
+    private long skipped;
 
     /**
      * Creates a checker with an empty history.
@@ -93,8 +101,10 @@ public final class SafetyChecker {
         List<SafetyViolation> pending;
         synchronized (this) {
             messages++;
-            // Skip messages without a term, such as forwarded proposals, which reveal nothing about the sender's state.
-            if (message.getFrom() != 0 && message.getTo() != 0 && message.getTerm() > 0) {
+            if (message.getContext().endsWith(UNCHECKED)) {
+                skipped++;
+            } else if (message.getFrom() != 0 && message.getTo() != 0 && message.getTerm() > 0) {
+                // A message without a term, such as a forwarded proposal, reveals nothing about the sender's state.
                 violations.enterGroup(group);
                 if (check(group, message, checksums, Seen.of(message, timeMillis))) {
                     checked++;
@@ -128,7 +138,7 @@ public final class SafetyChecker {
 
     /** Returns the violations found so far. */
     public synchronized SafetyReport report() {
-        return violations.report(messages, checked);
+        return violations.report(messages, checked, skipped);
     }
 
     /**
@@ -142,6 +152,7 @@ public final class SafetyChecker {
         groupBytes = 0;
         messages = 0;
         checked = 0;
+        skipped = 0;
     }
 
     @Override

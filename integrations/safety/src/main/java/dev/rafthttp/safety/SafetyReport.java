@@ -7,10 +7,11 @@ import java.util.List;
  *
  * @param messages the number of messages observed
  * @param checked the number of those messages to which a rule applied
+ * @param skipped the number of those messages that their sender marked as {@linkplain SafetyChecker unchecked}
  * @param count the number of distinct violations
  * @param violations the earliest violations, in detection order
  */
-public record SafetyReport(long messages, long checked, long count, List<SafetyViolation> violations) {
+public record SafetyReport(long messages, long checked, long skipped, long count, List<SafetyViolation> violations) {
     /**
      * Returns whether messages were observed but none could be checked, for example because they only wrap the messages
      * of another protocol. In that case, the absence of violations proves nothing.

@@ -74,7 +74,7 @@ final class Violations {
         return drained;
     }
 
-    SafetyReport report(long messages, long checked) {
-        return new SafetyReport(messages, checked, count, List.copyOf(kept));
+    SafetyReport report(long messages, long checked, long skipped) {
+        return new SafetyReport(messages, checked, skipped, count, List.copyOf(kept));
     }
 }

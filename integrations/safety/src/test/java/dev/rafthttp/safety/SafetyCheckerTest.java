@@ -253,6 +253,25 @@ class SafetyCheckerTest {
                 .containsExactly(SafetyProperty.LEADER_COMPLETENESS);
     }
 
+    @Test
+    void shouldSkipAndCountOnlyMarkedMessages() {
+        saw(grant(C, A, 5));
+        saw(grant(C, B, 5).setContext(ByteString.copyFromUtf8("call 7 Unchecked")));
+        assertThat(checker.report()).isEqualTo(new SafetyReport(2, 1, 1, 0, List.of()));
+
+        saw(grant(C, B, 5));
+
+        assertViolation(SafetyProperty.SINGLE_VOTE, "member c voted twice in term 5, for a and for b");
+    }
+
+    @Test
+    void shouldCompareLaterEntriesWhenLogStartsAtZero() {
+        saw(append(A, B, 1, 0, 0, entry(0, 0, "members"), entry(1, 1, "x")));
+        saw(append(A, C, 1, 0, 0, entry(1, 1, "y")));
+
+        assertViolation(SafetyProperty.LOG_MATCHING, "conflicting contents for entry 1 in term 1");
+    }
+
     private static Message.Builder snapshot(long from, long to, long term, long index, long logTerm) {
         return message(MessageType.MsgSnap, from, to, term)
                 .setSnapshot(Snapshot.newBuilder()
@@ -352,7 +371,7 @@ class SafetyCheckerTest {
         checker.forget();
         saw(heartbeat(B, C, 2, 0));
 
-        assertThat(checker.report()).isEqualTo(new SafetyReport(1, 1, 0, List.of()));
+        assertThat(checker.report()).isEqualTo(new SafetyReport(1, 1, 0, 0, List.of()));
         assertThat(violations).hasSize(1);
     }
 

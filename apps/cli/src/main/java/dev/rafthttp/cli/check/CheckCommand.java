@@ -79,7 +79,9 @@ public final class CheckCommand implements Callable<Integer> {
                     + " read); only append, heartbeat, vote and snapshot messages with a term can be checked");
             return EXIT_INCONCLUSIVE;
         }
-        out.println("messages checked: " + report.messages() + ", safety violations: " + report.count());
+        String skipped = report.skipped() == 0 ? "" : ", skipped: " + report.skipped();
+        out.println("messages checked: " + (report.messages() - report.skipped()) + skipped + ", safety violations: "
+                + report.count());
         return report.count() == 0 ? 0 : EXIT_VIOLATION;
     }
 }
