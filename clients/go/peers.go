@@ -6,6 +6,9 @@ import "slices"
 type Peer struct {
 	ID uint64
 
+	// Name is optional. The sidecar's tools show it in place of the ID.
+	Name string
+
 	// URLs have the form http(s)://HOST:PORT, and are tried in order.
 	URLs []string
 

@@ -122,6 +122,9 @@ func encodeMember(p Peer, status uint64) []byte {
 	for _, url := range p.URLs {
 		b = appendBytes(b, 2, []byte(url))
 	}
+	if p.Name != "" {
+		b = appendBytes(b, 5, bytes.ToValidUTF8([]byte(p.Name), []byte("?")))
+	}
 	return appendUint(appendUint(b, 3, status), 4, uint64(p.Dialect))
 }
 

@@ -30,6 +30,13 @@ impl Peer {
         self
     }
 
+    /// Sets the name that the sidecar's tools show in place of the ID.
+    #[must_use]
+    pub fn name(mut self, name: impl Into<String>) -> Peer {
+        self.0.name = name.into();
+        self
+    }
+
     /// Overrides the sidecar's `--peer-dialect` for this peer.
     #[must_use]
     pub fn dialect(mut self, dialect: Dialect) -> Peer {

@@ -112,6 +112,8 @@ pub struct Member {
     pub status: i32,
     #[prost(enumeration = "member::Dialect", tag = "4")]
     pub dialect: i32,
+    #[prost(string, tag = "5")]
+    pub name: ::prost::alloc::string::String,
 }
 /// Nested message and enum types in `Member`.
 pub mod member {

@@ -402,7 +402,7 @@ class Client:
 
 def _member(peer: Peer) -> pb.Member:
     return pb.Member(id=peer.id, urls=peer.urls, status="STATUS_LEARNER" if peer.learner else "STATUS_VOTER",
-                     dialect=f"DIALECT_{peer.dialect.name}")
+                     dialect=f"DIALECT_{peer.dialect.name}", name=peer.name)
 
 
 def _to_proto(message: Message) -> pb.RaftMessage:

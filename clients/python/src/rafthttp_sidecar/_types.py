@@ -30,6 +30,7 @@ class Peer:
     urls: list[str]  # http(s)://HOST:PORT, tried in order.
     learner: bool = False
     dialect: Dialect = Dialect.DEFAULT
+    name: str = ""  # The sidecar's tools show it in place of the ID.
 
 
 @dataclass(frozen=True)

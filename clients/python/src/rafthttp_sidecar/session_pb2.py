@@ -14,7 +14,7 @@ _sym_db = _symbol_database.Default()
 
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1erafthttp_sidecar/session.proto\x12\x13rafthttp.session.v1\"\xba\x03\n\x08\x46romNode\x12+\n\x05hello\x18\x01 \x01(\x0b\x32\x1a.rafthttp.session.v1.HelloH\x00\x12:\n\rsend_snapshot\x18\x02 \x01(\x0b\x32!.rafthttp.session.v1.SendSnapshotH\x00\x12<\n\x0e\x66\x65tch_snapshot\x18\x03 \x01(\x0b\x32\".rafthttp.session.v1.FetchSnapshotH\x00\x12\x33\n\x07message\x18\x04 \x01(\x0b\x32 .rafthttp.session.v1.RaftMessageH\x00\x12\x35\n\nmembership\x18\x05 \x01(\x0b\x32\x1f.rafthttp.session.v1.MembershipH\x00\x12)\n\x04ping\x18\x06 \x01(\x0b\x32\x19.rafthttp.session.v1.PingH\x00\x12\x0f\n\x05\x63hunk\x18\x07 \x01(\x0cH\x00\x12\'\n\x03\x65nd\x18\x08 \x01(\x0b\x32\x18.rafthttp.session.v1.EndH\x00\x12-\n\x06result\x18\t \x01(\x0b\x32\x1b.rafthttp.session.v1.ResultH\x00\x42\x07\n\x05\x66rame\"\xf0\x04\n\x06ToNode\x12/\n\x07welcome\x18\x01 \x01(\x0b\x32\x1c.rafthttp.session.v1.WelcomeH\x00\x12)\n\x04loss\x18\x02 \x01(\x0b\x32\x19.rafthttp.session.v1.LossH\x00\x12<\n\x0esnapshot_offer\x18\x03 \x01(\x0b\x32\".rafthttp.session.v1.SnapshotOfferH\x00\x12\x33\n\x07message\x18\x04 \x01(\x0b\x32 .rafthttp.session.v1.RaftMessageH\x00\x12\x38\n\x11membership_result\x18\x05 \x01(\x0b\x32\x1b.rafthttp.session.v1.ResultH\x00\x12)\n\x04ping\x18\x06 \x01(\x0b\x32\x19.rafthttp.session.v1.PingH\x00\x12\x31\n\x08\x64raining\x18\n \x01(\x0b\x32\x1d.rafthttp.session.v1.DrainingH\x00\x12\x0f\n\x05\x63hunk\x18\x07 \x01(\x0cH\x00\x12\'\n\x03\x65nd\x18\x08 \x01(\x0b\x32\x18.rafthttp.session.v1.EndH\x00\x12+\n\x05ready\x18\x0c \x01(\x0b\x32\x1a.rafthttp.session.v1.ReadyH\x00\x12/\n\x07waiting\x18\r \x01(\x0b\x32\x1c.rafthttp.session.v1.WaitingH\x00\x12-\n\x06result\x18\t \x01(\x0b\x32\x1b.rafthttp.session.v1.ResultH\x00\x12/\n\x07goodbye\x18\x0b \x01(\x0b\x32\x1c.rafthttp.session.v1.GoodbyeH\x00\x42\x07\n\x05\x66rame\"]\n\x05Hello\x12\x0e\n\x06member\x18\x01 \x01(\x04\x12\x0f\n\x07\x63luster\x18\x02 \x01(\x04\x12\x33\n\nmembership\x18\x03 \x01(\x0b\x32\x1f.rafthttp.session.v1.Membership\"O\n\x07Welcome\x12\x0f\n\x07session\x18\x01 \x01(\x04\x12\x19\n\x11max_message_bytes\x18\x02 \x01(\x04\x12\x18\n\x10reports_progress\x18\x03 \x01(\x08\"<\n\x0bRaftMessage\x12\x0e\n\x06member\x18\x01 \x01(\x04\x12\r\n\x05group\x18\x02 \x01(\x04\x12\x0e\n\x06raftpb\x18\x03 \x01(\x0c\"L\n\nMembership\x12,\n\x07members\x18\x01 \x03(\x0b\x32\x1b.rafthttp.session.v1.Member\x12\x10\n\x08\x63omplete\x18\x02 \x01(\x08\"\xaa\x02\n\x06Member\x12\n\n\x02id\x18\x01 \x01(\x04\x12\x0c\n\x04urls\x18\x02 \x03(\t\x12\x32\n\x06status\x18\x03 \x01(\x0e\x32\".rafthttp.session.v1.Member.Status\x12\x34\n\x07\x64ialect\x18\x04 \x01(\x0e\x32#.rafthttp.session.v1.Member.Dialect\"X\n\x06Status\x12\x10\n\x0cSTATUS_VOTER\x10\x00\x12\x12\n\x0eSTATUS_LEARNER\x10\x01\x12\x14\n\x10STATUS_FORGOTTEN\x10\x02\x12\x12\n\x0eSTATUS_REMOVED\x10\x03\"B\n\x07\x44ialect\x12\x13\n\x0f\x44IALECT_DEFAULT\x10\x00\x12\x10\n\x0c\x44IALECT_PUSH\x10\x01\x12\x10\n\x0c\x44IALECT_ETCD\x10\x02\"F\n\x04Loss\x12\x0e\n\x06member\x18\x01 \x01(\x04\x12\x0e\n\x06groups\x18\x02 \x03(\x04\x12\x0e\n\x06reason\x18\x03 \x01(\t\x12\x0e\n\x06\x64\x65tail\x18\x04 \x01(\t\"\x06\n\x04Ping\" \n\x08\x44raining\x12\x14\n\x0cgrace_millis\x18\x01 \x01(\x04\"\xf7\x01\n\x07Goodbye\x12\x33\n\x06reason\x18\x01 \x01(\x0e\x32#.rafthttp.session.v1.Goodbye.Reason\x12\x0e\n\x06\x64\x65tail\x18\x02 \x01(\t\"\xa6\x01\n\x06Reason\x12\x16\n\x12REASON_UNSPECIFIED\x10\x00\x12\x19\n\x15REASON_PROTOCOL_ERROR\x10\x01\x12\x12\n\x0eREASON_TIMEOUT\x10\x02\x12\x13\n\x0fREASON_REPLACED\x10\x03\x12\x13\n\x0fREASON_SHUTDOWN\x10\x04\x12\x17\n\x13REASON_WRONG_MEMBER\x10\x05\x12\x12\n\x0eREASON_REMOVED\x10\x06\"\x97\x01\n\x0cSendSnapshot\x12\x0f\n\x07session\x18\x01 \x01(\x04\x12\x31\n\x07message\x18\x02 \x01(\x0b\x32 .rafthttp.session.v1.RaftMessage\x12\x0e\n\x06inline\x18\x03 \x01(\x08\x12\x11\n\x04size\x18\x04 \x01(\x04H\x00\x88\x01\x01\x12\x17\n\x0freport_progress\x18\x05 \x01(\x08\x42\x07\n\x05_size\"\x07\n\x05Ready\"\t\n\x07Waiting\"l\n\rSnapshotOffer\x12\n\n\x02id\x18\x01 \x01(\x04\x12\x31\n\x07message\x18\x02 \x01(\x0b\x32 .rafthttp.session.v1.RaftMessage\x12\x0e\n\x06inline\x18\x03 \x01(\x08\x12\x0c\n\x04size\x18\x04 \x01(\x04\",\n\rFetchSnapshot\x12\x0f\n\x07session\x18\x01 \x01(\x04\x12\n\n\x02id\x18\x02 \x01(\x04\"\x05\n\x03\x45nd\"\x17\n\x06Result\x12\r\n\x05\x65rror\x18\x01 \x01(\tB&\n\x14\x64\x65v.rafthttp.sessionB\x0cSessionProtoP\x01\x62\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1erafthttp_sidecar/session.proto\x12\x13rafthttp.session.v1\"\xba\x03\n\x08\x46romNode\x12+\n\x05hello\x18\x01 \x01(\x0b\x32\x1a.rafthttp.session.v1.HelloH\x00\x12:\n\rsend_snapshot\x18\x02 \x01(\x0b\x32!.rafthttp.session.v1.SendSnapshotH\x00\x12<\n\x0e\x66\x65tch_snapshot\x18\x03 \x01(\x0b\x32\".rafthttp.session.v1.FetchSnapshotH\x00\x12\x33\n\x07message\x18\x04 \x01(\x0b\x32 .rafthttp.session.v1.RaftMessageH\x00\x12\x35\n\nmembership\x18\x05 \x01(\x0b\x32\x1f.rafthttp.session.v1.MembershipH\x00\x12)\n\x04ping\x18\x06 \x01(\x0b\x32\x19.rafthttp.session.v1.PingH\x00\x12\x0f\n\x05\x63hunk\x18\x07 \x01(\x0cH\x00\x12\'\n\x03\x65nd\x18\x08 \x01(\x0b\x32\x18.rafthttp.session.v1.EndH\x00\x12-\n\x06result\x18\t \x01(\x0b\x32\x1b.rafthttp.session.v1.ResultH\x00\x42\x07\n\x05\x66rame\"\xf0\x04\n\x06ToNode\x12/\n\x07welcome\x18\x01 \x01(\x0b\x32\x1c.rafthttp.session.v1.WelcomeH\x00\x12)\n\x04loss\x18\x02 \x01(\x0b\x32\x19.rafthttp.session.v1.LossH\x00\x12<\n\x0esnapshot_offer\x18\x03 \x01(\x0b\x32\".rafthttp.session.v1.SnapshotOfferH\x00\x12\x33\n\x07message\x18\x04 \x01(\x0b\x32 .rafthttp.session.v1.RaftMessageH\x00\x12\x38\n\x11membership_result\x18\x05 \x01(\x0b\x32\x1b.rafthttp.session.v1.ResultH\x00\x12)\n\x04ping\x18\x06 \x01(\x0b\x32\x19.rafthttp.session.v1.PingH\x00\x12\x31\n\x08\x64raining\x18\n \x01(\x0b\x32\x1d.rafthttp.session.v1.DrainingH\x00\x12\x0f\n\x05\x63hunk\x18\x07 \x01(\x0cH\x00\x12\'\n\x03\x65nd\x18\x08 \x01(\x0b\x32\x18.rafthttp.session.v1.EndH\x00\x12+\n\x05ready\x18\x0c \x01(\x0b\x32\x1a.rafthttp.session.v1.ReadyH\x00\x12/\n\x07waiting\x18\r \x01(\x0b\x32\x1c.rafthttp.session.v1.WaitingH\x00\x12-\n\x06result\x18\t \x01(\x0b\x32\x1b.rafthttp.session.v1.ResultH\x00\x12/\n\x07goodbye\x18\x0b \x01(\x0b\x32\x1c.rafthttp.session.v1.GoodbyeH\x00\x42\x07\n\x05\x66rame\"]\n\x05Hello\x12\x0e\n\x06member\x18\x01 \x01(\x04\x12\x0f\n\x07\x63luster\x18\x02 \x01(\x04\x12\x33\n\nmembership\x18\x03 \x01(\x0b\x32\x1f.rafthttp.session.v1.Membership\"O\n\x07Welcome\x12\x0f\n\x07session\x18\x01 \x01(\x04\x12\x19\n\x11max_message_bytes\x18\x02 \x01(\x04\x12\x18\n\x10reports_progress\x18\x03 \x01(\x08\"<\n\x0bRaftMessage\x12\x0e\n\x06member\x18\x01 \x01(\x04\x12\r\n\x05group\x18\x02 \x01(\x04\x12\x0e\n\x06raftpb\x18\x03 \x01(\x0c\"L\n\nMembership\x12,\n\x07members\x18\x01 \x03(\x0b\x32\x1b.rafthttp.session.v1.Member\x12\x10\n\x08\x63omplete\x18\x02 \x01(\x08\"\xb8\x02\n\x06Member\x12\n\n\x02id\x18\x01 \x01(\x04\x12\x0c\n\x04urls\x18\x02 \x03(\t\x12\x32\n\x06status\x18\x03 \x01(\x0e\x32\".rafthttp.session.v1.Member.Status\x12\x34\n\x07\x64ialect\x18\x04 \x01(\x0e\x32#.rafthttp.session.v1.Member.Dialect\x12\x0c\n\x04name\x18\x05 \x01(\t\"X\n\x06Status\x12\x10\n\x0cSTATUS_VOTER\x10\x00\x12\x12\n\x0eSTATUS_LEARNER\x10\x01\x12\x14\n\x10STATUS_FORGOTTEN\x10\x02\x12\x12\n\x0eSTATUS_REMOVED\x10\x03\"B\n\x07\x44ialect\x12\x13\n\x0f\x44IALECT_DEFAULT\x10\x00\x12\x10\n\x0c\x44IALECT_PUSH\x10\x01\x12\x10\n\x0c\x44IALECT_ETCD\x10\x02\"F\n\x04Loss\x12\x0e\n\x06member\x18\x01 \x01(\x04\x12\x0e\n\x06groups\x18\x02 \x03(\x04\x12\x0e\n\x06reason\x18\x03 \x01(\t\x12\x0e\n\x06\x64\x65tail\x18\x04 \x01(\t\"\x06\n\x04Ping\" \n\x08\x44raining\x12\x14\n\x0cgrace_millis\x18\x01 \x01(\x04\"\xf7\x01\n\x07Goodbye\x12\x33\n\x06reason\x18\x01 \x01(\x0e\x32#.rafthttp.session.v1.Goodbye.Reason\x12\x0e\n\x06\x64\x65tail\x18\x02 \x01(\t\"\xa6\x01\n\x06Reason\x12\x16\n\x12REASON_UNSPECIFIED\x10\x00\x12\x19\n\x15REASON_PROTOCOL_ERROR\x10\x01\x12\x12\n\x0eREASON_TIMEOUT\x10\x02\x12\x13\n\x0fREASON_REPLACED\x10\x03\x12\x13\n\x0fREASON_SHUTDOWN\x10\x04\x12\x17\n\x13REASON_WRONG_MEMBER\x10\x05\x12\x12\n\x0eREASON_REMOVED\x10\x06\"\x97\x01\n\x0cSendSnapshot\x12\x0f\n\x07session\x18\x01 \x01(\x04\x12\x31\n\x07message\x18\x02 \x01(\x0b\x32 .rafthttp.session.v1.RaftMessage\x12\x0e\n\x06inline\x18\x03 \x01(\x08\x12\x11\n\x04size\x18\x04 \x01(\x04H\x00\x88\x01\x01\x12\x17\n\x0freport_progress\x18\x05 \x01(\x08\x42\x07\n\x05_size\"\x07\n\x05Ready\"\t\n\x07Waiting\"l\n\rSnapshotOffer\x12\n\n\x02id\x18\x01 \x01(\x04\x12\x31\n\x07message\x18\x02 \x01(\x0b\x32 .rafthttp.session.v1.RaftMessage\x12\x0e\n\x06inline\x18\x03 \x01(\x08\x12\x0c\n\x04size\x18\x04 \x01(\x04\",\n\rFetchSnapshot\x12\x0f\n\x07session\x18\x01 \x01(\x04\x12\n\n\x02id\x18\x02 \x01(\x04\"\x05\n\x03\x45nd\"\x17\n\x06Result\x12\r\n\x05\x65rror\x18\x01 \x01(\tB&\n\x14\x64\x65v.rafthttp.sessionB\x0cSessionProtoP\x01\x62\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -35,33 +35,33 @@ if _descriptor._USE_C_DESCRIPTORS == False:
   _globals['_MEMBERSHIP']._serialized_start=1365
   _globals['_MEMBERSHIP']._serialized_end=1441
   _globals['_MEMBER']._serialized_start=1444
-  _globals['_MEMBER']._serialized_end=1742
-  _globals['_MEMBER_STATUS']._serialized_start=1586
-  _globals['_MEMBER_STATUS']._serialized_end=1674
-  _globals['_MEMBER_DIALECT']._serialized_start=1676
-  _globals['_MEMBER_DIALECT']._serialized_end=1742
-  _globals['_LOSS']._serialized_start=1744
-  _globals['_LOSS']._serialized_end=1814
-  _globals['_PING']._serialized_start=1816
-  _globals['_PING']._serialized_end=1822
-  _globals['_DRAINING']._serialized_start=1824
-  _globals['_DRAINING']._serialized_end=1856
-  _globals['_GOODBYE']._serialized_start=1859
-  _globals['_GOODBYE']._serialized_end=2106
-  _globals['_GOODBYE_REASON']._serialized_start=1940
-  _globals['_GOODBYE_REASON']._serialized_end=2106
-  _globals['_SENDSNAPSHOT']._serialized_start=2109
-  _globals['_SENDSNAPSHOT']._serialized_end=2260
-  _globals['_READY']._serialized_start=2262
-  _globals['_READY']._serialized_end=2269
-  _globals['_WAITING']._serialized_start=2271
-  _globals['_WAITING']._serialized_end=2280
-  _globals['_SNAPSHOTOFFER']._serialized_start=2282
-  _globals['_SNAPSHOTOFFER']._serialized_end=2390
-  _globals['_FETCHSNAPSHOT']._serialized_start=2392
-  _globals['_FETCHSNAPSHOT']._serialized_end=2436
-  _globals['_END']._serialized_start=2438
-  _globals['_END']._serialized_end=2443
-  _globals['_RESULT']._serialized_start=2445
-  _globals['_RESULT']._serialized_end=2468
+  _globals['_MEMBER']._serialized_end=1756
+  _globals['_MEMBER_STATUS']._serialized_start=1600
+  _globals['_MEMBER_STATUS']._serialized_end=1688
+  _globals['_MEMBER_DIALECT']._serialized_start=1690
+  _globals['_MEMBER_DIALECT']._serialized_end=1756
+  _globals['_LOSS']._serialized_start=1758
+  _globals['_LOSS']._serialized_end=1828
+  _globals['_PING']._serialized_start=1830
+  _globals['_PING']._serialized_end=1836
+  _globals['_DRAINING']._serialized_start=1838
+  _globals['_DRAINING']._serialized_end=1870
+  _globals['_GOODBYE']._serialized_start=1873
+  _globals['_GOODBYE']._serialized_end=2120
+  _globals['_GOODBYE_REASON']._serialized_start=1954
+  _globals['_GOODBYE_REASON']._serialized_end=2120
+  _globals['_SENDSNAPSHOT']._serialized_start=2123
+  _globals['_SENDSNAPSHOT']._serialized_end=2274
+  _globals['_READY']._serialized_start=2276
+  _globals['_READY']._serialized_end=2283
+  _globals['_WAITING']._serialized_start=2285
+  _globals['_WAITING']._serialized_end=2294
+  _globals['_SNAPSHOTOFFER']._serialized_start=2296
+  _globals['_SNAPSHOTOFFER']._serialized_end=2404
+  _globals['_FETCHSNAPSHOT']._serialized_start=2406
+  _globals['_FETCHSNAPSHOT']._serialized_end=2450
+  _globals['_END']._serialized_start=2452
+  _globals['_END']._serialized_end=2457
+  _globals['_RESULT']._serialized_start=2459
+  _globals['_RESULT']._serialized_end=2482
 # @@protoc_insertion_point(module_scope)

@@ -97,7 +97,7 @@ class Membership(_message.Message):
     def __init__(self, members: _Optional[_Iterable[_Union[Member, _Mapping]]] = ..., complete: bool = ...) -> None: ...
 
 class Member(_message.Message):
-    __slots__ = ("id", "urls", "status", "dialect")
+    __slots__ = ("id", "urls", "status", "dialect", "name")
     class Status(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
         __slots__ = ()
         STATUS_VOTER: _ClassVar[Member.Status]
@@ -120,11 +120,13 @@ class Member(_message.Message):
     URLS_FIELD_NUMBER: _ClassVar[int]
     STATUS_FIELD_NUMBER: _ClassVar[int]
     DIALECT_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
     id: int
     urls: _containers.RepeatedScalarFieldContainer[str]
     status: Member.Status
     dialect: Member.Dialect
-    def __init__(self, id: _Optional[int] = ..., urls: _Optional[_Iterable[str]] = ..., status: _Optional[_Union[Member.Status, str]] = ..., dialect: _Optional[_Union[Member.Dialect, str]] = ...) -> None: ...
+    name: str
+    def __init__(self, id: _Optional[int] = ..., urls: _Optional[_Iterable[str]] = ..., status: _Optional[_Union[Member.Status, str]] = ..., dialect: _Optional[_Union[Member.Dialect, str]] = ..., name: _Optional[str] = ...) -> None: ...
 
 class Loss(_message.Message):
     __slots__ = ("member", "groups", "reason", "detail")

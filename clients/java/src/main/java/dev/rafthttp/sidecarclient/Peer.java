@@ -12,8 +12,9 @@ import java.util.Optional;
  * @param urls the peer URLs, {@code http(s)://HOST:PORT}, which are tried in order. Ignored for the local member
  * @param isLearner whether the member does not count toward the quorum
  * @param dialect the member's dialect, or empty for the sidecar's {@code --peer-dialect}
+ * @param name what the sidecar's tools show in place of the ID, or the empty string
  */
-public record Peer(MemberId id, List<URI> urls, boolean isLearner, Optional<Dialect> dialect) {
+public record Peer(MemberId id, List<URI> urls, boolean isLearner, Optional<Dialect> dialect, String name) {
     /** Creates a peer. The sidecar validates the URLs. */
     public Peer {
         urls = List.copyOf(urls);
@@ -21,16 +22,21 @@ public record Peer(MemberId id, List<URI> urls, boolean isLearner, Optional<Dial
 
     /** Returns a voting member with the default dialect. */
     public static Peer voter(MemberId id, List<URI> urls) {
-        return new Peer(id, urls, false, Optional.empty());
+        return new Peer(id, urls, false, Optional.empty(), "");
     }
 
     /** Returns a learner with the default dialect. */
     public static Peer learner(MemberId id, List<URI> urls) {
-        return new Peer(id, urls, true, Optional.empty());
+        return new Peer(id, urls, true, Optional.empty(), "");
     }
 
     /** Returns a copy with the given dialect. */
     public Peer withDialect(Dialect peerDialect) {
-        return new Peer(id, urls, isLearner, Optional.of(peerDialect));
+        return new Peer(id, urls, isLearner, Optional.of(peerDialect), name);
+    }
+
+    /** Returns a copy with the given display name. */
+    public Peer withName(String displayName) {
+        return new Peer(id, urls, isLearner, dialect, displayName);
     }
 }

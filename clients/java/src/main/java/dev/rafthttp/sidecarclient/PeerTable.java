@@ -42,6 +42,7 @@ final class PeerTable {
                 .setId(peer.id().value())
                 .setStatus(peer.isLearner() ? Member.Status.STATUS_LEARNER : Member.Status.STATUS_VOTER)
                 .addAllUrls(peer.urls().stream().map(URI::toString).toList())
+                .setName(peer.name())
                 .setDialect(peer.dialect()
                         .map(dialect -> switch (dialect) {
                             case PUSH -> Member.Dialect.DIALECT_PUSH;
