@@ -10,7 +10,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
@@ -50,8 +49,12 @@ final class GroupPeers {
     private void put(MemberEndpoint member, boolean isLearner, ManagedLink link) {
         Peer known = added.get(member.id());
         List<URI> urls = known == null ? member.urls() : known.urls();
+        // The log never records a move. Its URLs would cut this member off from a leader that has moved since.
+        if (known == null && member.equals(leader) && link.isRemoteElsewhere(member)) {
+            return;
+        }
         if (!urls.isEmpty() && !removed.contains(member.id())) {
-            Peer peer = new Peer(member.id(), urls, isLearner, Optional.empty());
+            Peer peer = isLearner ? Peer.learner(member.id(), urls) : Peer.voter(member.id(), urls);
             if (!peer.equals(added.put(member.id(), peer))) {
                 link.addPeer(peer);
             }

@@ -22,6 +22,9 @@ interface ManagedLink extends PeerLink {
     /** Adds a member, which may be the local one, or changes whether it is a learner. */
     void addPeer(Peer peer);
 
+    /** Returns whether a member was accepted as a remote at other URLs, and {@link #addPeer} would replace those. */
+    boolean isRemoteElsewhere(MemberEndpoint member);
+
     /** Disconnects from a member, and undoes {@link #notifyRemoved}. */
     void forgetPeer(MemberId id);
 

@@ -65,6 +65,12 @@ final class SidecarLink implements ManagedLink {
         client.addPeer(peer);
     }
 
+    /** The sidecar itself retains the leader's URLs while this member catches up. */
+    @Override
+    public boolean isRemoteElsewhere(MemberEndpoint member) {
+        return false;
+    }
+
     @Override
     public void forgetPeer(MemberId id) {
         reachable.remove(id);

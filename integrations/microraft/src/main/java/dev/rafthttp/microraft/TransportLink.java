@@ -5,6 +5,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.sidecarclient.Peer;
 import dev.rafthttp.transport.JettyRaftTransport;
+import java.util.Collections;
 import java.util.concurrent.CompletionStage;
 
 /** Connects a member to its peers through an in-process transport. */
@@ -37,6 +38,14 @@ record TransportLink(MemberId local, JettyRaftTransport transport, ChunkReceiver
         if (!peer.id().equals(local)) {
             transport.addPeer(peer.id(), peer.urls());
         }
+    }
+
+    @Override
+    public boolean isRemoteElsewhere(MemberEndpoint member) {
+        return transport.status().peers().stream()
+                .anyMatch(peer -> peer.remote()
+                        && peer.id().equals(member.id())
+                        && Collections.disjoint(peer.urls(), member.urls()));
     }
 
     @Override

@@ -13,6 +13,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.transport.JettyRaftTransport;
 import io.microraft.MembershipChangeMode;
 import io.microraft.Ordered;
 import io.microraft.RaftConfig;
@@ -118,6 +119,26 @@ class MicroRaftMemberIT {
             assertThat(node(id).getReport().join().getResult().getLog().getInstallSnapshotCount() > 0)
                     .isEqualTo(bySnapshot);
         }
+    }
+
+    @Test
+    void shouldKeepVerifiedUrlOfLeaderWhenLogHasItsFormerOne() throws IOException {
+        start(1, 2, 3, 4);
+        change(MemberEndpoint.of(4, FreeUrls.next().toString()), ADD_OR_PROMOTE_TO_FOLLOWER);
+        for (int id : List.of(1, 2, 3)) {
+            JettyRaftTransport transport = member(id).transport();
+            eventually().until(() -> transport.status().peers().size() == 3);
+            transport.updatePeer(endpoint(4).id(), endpoint(4).urls());
+        }
+        lead(4);
+
+        start(5);
+        change(endpoint(5), ADD_LEARNER);
+        assertReplicatedTo(5);
+
+        assertThat(member(5).transport().status().peers())
+                .extracting(PeerStatus::urls)
+                .contains(endpoint(4).urls());
     }
 
     @ParameterizedTest
